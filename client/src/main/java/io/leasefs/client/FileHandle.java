@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * An open file with the semantics of a local one, as the mount and {@code java.nio.file} use it.
  * All handles of one file in a client share a buffer, and see each other's writes.
  *
- * <p>Buffered bytes are sent after about a second. If they are lost, the writer's next write or
- * flush fails, and so do its next sync and every close. A write past the end fills the gap with
- * zeros.
+ * <p>Buffered bytes are sent after about a second, separate ranges in any order. If they are lost,
+ * the writer's next write or flush fails, and so do its next sync and every close. A write past the
+ * end fills the gap with zeros.
  *
  * <p>Thread-safe. Failures are unchecked {@code LeaseFsException}s. An interrupt ends a wait, but
  * not the work that it waited for.

@@ -20,20 +20,25 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ServerAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
  * Writes at offsets in one file and truncates it (protocol, section 8). While it is open, an editor
  * has a client id and a session to itself, so its sequence numbers and fencing token are
  * independent of the process's other writers.
  *
- * <p>One call at a time, from any thread; never blocks.
+ * <p>Writes that do not overlap may run concurrently, and take effect in any order. Every other
+ * call needs the editor to itself. Any thread may call; nothing blocks.
  */
 public final class AsyncEditor {
   private static final RetryPolicy PAUSES = new RetryPolicy(2_000_000, 250_000_000, 0);
@@ -46,10 +51,12 @@ public final class AsyncEditor {
    */
   public record Part(int bytes, Optional<AppendResult> place) {}
 
+  private record Attempted(Frame frame, WriteAttempt.Outcome outcome) {}
+
   private final ClientEdges edges;
   private final MasterRouter router;
   private final ClientSession session;
-  private final ChunkWrites streams;
+  private final AttemptWindow attempts;
   private final FileId file;
   private final long token;
   private final long timeoutNanos;
@@ -59,8 +66,12 @@ public final class AsyncEditor {
   private final ConcurrentSkipListMap<Integer, ChunkLayout> unsynced =
       new ConcurrentSkipListMap<>();
 
-  private final AtomicLong sequences = new AtomicLong();
+  /** The running lookups that other writes may wait for, by offset divided by the chunk size. */
+  private final Map<Long, CompletableFuture<Void>> lookups = new ConcurrentHashMap<>();
+
+  private final AtomicLong knownLength;
   private volatile OpenFile opening;
+  private volatile CompletableFuture<Void> reopening = CompletableFuture.allOf();
   private volatile CompletableFuture<?> lastChange = CompletableFuture.completedFuture(true);
 
   private AsyncEditor(
@@ -68,7 +79,8 @@ public final class AsyncEditor {
     this.edges = edges;
     this.router = router;
     this.session = new ClientSession(edges, router);
-    this.streams = new ChunkWrites(edges.network());
+    this.attempts = new AttemptWindow(edges.network());
+    this.knownLength = new AtomicLong(opening.status().lengthBytes());
     this.file = opening.status().id();
     this.opening = opening;
     this.token = token;
@@ -106,6 +118,11 @@ public final class AsyncEditor {
     return opening.status().path();
   }
 
+  /** Returns a length that the file has had. It may have grown or been truncated since. */
+  public long knownLength() {
+    return knownLength.get();
+  }
+
   /**
    * Writes as much of the data as one atomic write can hold: up to 1 MiB, within one chunk. The
    * data must not be empty and must never change afterwards. Fails with INVALID_ARGUMENT if the
@@ -130,13 +147,26 @@ public final class AsyncEditor {
   /** The last chunk stays open while it is idle, so only a mutation exposes a failed member. */
   private CompletableFuture<?> probe() {
     ChunkLayout chunk = unsynced.lastEntry().getValue();
-    Frame abort =
-        WriteAttempt.abortFrame(file, chunk, token, opening.session(), sequences.incrementAndGet());
-    return new WriteAttempt(edges, router, streams, abort, now() + timeoutNanos, cache::clear)
-        .start(chunk.primary().orElseThrow().address());
+    return attempt(
+        chunk,
+        slot -> WriteAttempt.abortFrame(file, chunk, token, opening.session(), slot),
+        now() + timeoutNanos);
   }
 
-  private void noteWritten(ChunkLayout chunk) {
+  private CompletableFuture<Attempted> attempt(
+      ChunkLayout chunk, Function<AttemptWindow.Slot, Frame> frames, long deadline) {
+    ServerAddress primary = chunk.primary().orElseThrow().address();
+    return attempts
+        .reserve(chunk.handle())
+        .thenApply(frames)
+        .thenCompose(
+            frame ->
+                new WriteAttempt(edges, router, attempts, frame, deadline, cache::clear)
+                    .start(primary)
+                    .thenApply(outcome -> new Attempted(frame, outcome)));
+  }
+
+  private synchronized void noteWritten(ChunkLayout chunk) {
     if (unsynced.put(chunk.index(), chunk) == null && unsynced.size() > FileSync.PAGE + 1) {
       unsynced.remove(unsynced.higherKey(unsynced.firstKey()));
     }
@@ -145,6 +175,7 @@ public final class AsyncEditor {
   /** Shortens the file atomically. Fails with INVALID_ARGUMENT if it is shorter than the length. */
   public CompletableFuture<Void> truncate(long length) {
     cache.clear();
+    knownLength.accumulateAndGet(length, Math::min);
     CompletableFuture<Void> truncated = requestTruncation(length);
     lastChange = truncated;
     return FileErrors.withPath(path(), truncated);
@@ -193,6 +224,19 @@ public final class AsyncEditor {
             failure);
   }
 
+  /** Replaces an opening whose session has expired, unless another write is doing so or has. */
+  private CompletableFuture<Void> replace(OpenFile expired) {
+    CompletableFuture<Void> mine = new CompletableFuture<>();
+    synchronized (this) {
+      if (!reopening.isDone()) {
+        return reopening;
+      }
+      reopening = mine;
+    }
+    Futures.pass(opening.equals(expired) ? reopen() : CompletableFuture.allOf(), mine);
+    return mine;
+  }
+
   /** Opens the file again after the session has expired. */
   private CompletableFuture<Void> reopen() {
     return router
@@ -234,7 +278,7 @@ public final class AsyncEditor {
               } else {
                 router.close();
               }
-              streams.close();
+              attempts.close();
             });
   }
 
@@ -285,6 +329,7 @@ public final class AsyncEditor {
     private final ByteBuffer data;
     private final long deadline = now() + timeoutNanos;
     private final CompletableFuture<Part> result = new CompletableFuture<>();
+    private OpenFile locatedWith = opening;
     private int rounds;
 
     Write(long offset, ByteBuffer data) {
@@ -293,12 +338,37 @@ public final class AsyncEditor {
     }
 
     void start() {
-      cache.find(offset, now()).ifPresentOrElse(chunk -> send(chunk, true), this::locate);
+      sendIfCached(this::shareLookup);
     }
 
-    private void locate() {
+    private void sendIfCached(Runnable otherwise) {
+      cache.find(offset, now()).ifPresentOrElse(chunk -> send(chunk, true), otherwise);
+    }
+
+    /** Concurrent writes that probably fall into one chunk ask the master only once. */
+    private void shareLookup() {
+      long key = offset / opening.status().chunkBytes();
+      CompletableFuture<Void> mine = new CompletableFuture<>();
+      CompletableFuture<Void> running = lookups.putIfAbsent(key, mine);
+      if (running == null) {
+        Futures.pass(locate().whenComplete((done, failure) -> lookups.remove(key)), mine);
+      } else {
+        Futures.onDone(running, done -> sendIfCached(this::locateAlone), this::masterFailed);
+      }
+    }
+
+    private void locateAlone() {
+      Futures.ignore(locate());
+    }
+
+    /** Completes when the master's answer has been handled. */
+    private CompletableFuture<Void> locate() {
       long requestedAt = now();
-      Futures.onDone(askMaster(), layout -> located(layout, requestedAt), this::masterFailed);
+      locatedWith = opening;
+      CompletableFuture<Void> handled =
+          askMaster().thenAccept(layout -> located(layout, requestedAt));
+      Futures.onDone(handled, done -> {}, this::masterFailed);
+      return handled;
     }
 
     private CompletableFuture<FileLayout> askMaster() {
@@ -308,6 +378,7 @@ public final class AsyncEditor {
     private void located(FileLayout layout, long requestedAt) {
       ChunkLayout chunk = layout.chunks().isEmpty() ? null : layout.chunks().get(0);
       long end = chunk == null ? 0 : WritableChunks.end(chunk);
+      knownLength.accumulateAndGet(layout.status().lengthBytes(), Math::max);
       if (offset > end) {
         failPastEnd();
       } else if (chunk == null
@@ -332,34 +403,35 @@ public final class AsyncEditor {
       long room = WritableChunks.end(chunk) - offset;
       int bytes = (int) Math.min(room, Math.min(data.remaining(), Frame.MAX_PAYLOAD));
       ByteBuffer payload = data.slice(data.position(), bytes);
-      long sequence = sequences.incrementAndGet();
+      Checksums checksums = Checksums.of(payload, Frame.PIECE);
       noteWritten(chunk);
-      Frame frame =
-          new Frame(
-              file,
-              chunk.handle(),
-              chunk.configuration().version(),
-              token,
-              opening.session(),
-              sequence,
-              sequence,
-              0,
-              MutationKind.WRITE,
-              offset - chunk.fileOffset(),
-              false,
-              Checksums.of(payload, Frame.PIECE),
-              payload,
-              Optional.empty());
+      Function<AttemptWindow.Slot, Frame> frames =
+          slot ->
+              new Frame(
+                  file,
+                  chunk.handle(),
+                  chunk.configuration().version(),
+                  token,
+                  opening.session(),
+                  slot.sequence(),
+                  slot.floor(),
+                  0,
+                  MutationKind.WRITE,
+                  offset - chunk.fileOffset(),
+                  false,
+                  checksums,
+                  payload,
+                  Optional.empty());
       Futures.onDone(
-          new WriteAttempt(edges, router, streams, frame, deadline, cache::clear)
-              .start(chunk.primary().orElseThrow().address()),
-          outcome -> finished(frame, bytes, cached, outcome),
+          attempt(chunk, frames, deadline),
+          done -> finished(done.frame(), bytes, cached, done.outcome()),
           this::fail);
     }
 
     private void finished(Frame frame, int bytes, boolean cached, WriteAttempt.Outcome outcome) {
       if (outcome instanceof WriteAttempt.Applied applied) {
         FrameAnswer.Applied at = applied.answer();
+        knownLength.accumulateAndGet(offset + bytes, Math::max);
         result.complete(
             new Part(
                 bytes,
@@ -373,7 +445,7 @@ public final class AsyncEditor {
                         frame.sequence()))));
       } else if (cached && outcome.isNotApplied()) {
         // The refusal may be due to the stale layout, so only a current one can fail the write.
-        locate();
+        locateAlone();
       } else if (outcome instanceof WriteAttempt.NotApplied notApplied) {
         ErrorCode refusal = notApplied.refusal().orElse(null);
         if (refusal == ErrorCode.INVALID_ARGUMENT) {
@@ -414,7 +486,7 @@ public final class AsyncEditor {
       cache.clear();
       switch (failure.code()) {
         case UNKNOWN_SESSION ->
-            Futures.onDone(reopen(), done -> retry("a new session"), this::fail);
+            Futures.onDone(replace(locatedWith), done -> retry("a new session"), this::fail);
         case BUSY, STALE_VERSION -> retry("the master: " + failure.getMessage());
         default -> fail(failure);
       }
@@ -426,11 +498,12 @@ public final class AsyncEditor {
             new LeaseFsException(
                 ErrorCode.TIMED_OUT, "waited " + timeoutNanos / 1_000_000 + " ms for " + awaited));
       } else {
-        Futures.onDone(pause(++rounds), done -> locate(), this::fail);
+        Futures.onDone(pause(++rounds), done -> locateAlone(), this::fail);
       }
     }
 
     private void failPastEnd() {
+      knownLength.set(0);
       fail(
           new LeaseFsException(
               ErrorCode.INVALID_ARGUMENT,

@@ -53,7 +53,7 @@ final class WriteAttempt implements ChunkWrites.Listener {
 
   private final ClientEdges edges;
   private final MasterRouter router;
-  private final ChunkWrites streams;
+  private final AttemptWindow window;
   private final Frame frame;
   private final long deadline;
   private final Runnable whenStale;
@@ -72,18 +72,19 @@ final class WriteAttempt implements ChunkWrites.Listener {
   private volatile boolean seenAfterSend;
 
   /**
+   * @param frame has a sequence of the window, which the attempt releases when it ends
    * @param whenStale runs before the attempt ends, unless the primary applies the frame at once
    */
   WriteAttempt(
       ClientEdges edges,
       MasterRouter router,
-      ChunkWrites streams,
+      AttemptWindow window,
       Frame frame,
       long deadline,
       Runnable whenStale) {
     this.edges = edges;
     this.router = router;
-    this.streams = streams;
+    this.window = window;
     this.frame = frame;
     this.deadline = deadline;
     this.whenStale = whenStale;
@@ -95,7 +96,7 @@ final class WriteAttempt implements ChunkWrites.Listener {
     mailbox.execute(() -> send(primary, frame));
     return result.whenComplete(
         (outcome, failure) -> {
-          streams.forget(frame.chunk(), this);
+          window.release(frame.sequence());
           if (resolving || !(outcome instanceof Applied)) {
             whenStale.run();
           }
@@ -106,7 +107,7 @@ final class WriteAttempt implements ChunkWrites.Listener {
     awaited = server;
     timer = edges.scheduler().after(WriteLimits.DEFAULT.silentNanos(), () -> broken(server, false));
     try {
-      streams.send(server, next, this);
+      window.send(server, next, this);
     } catch (LeaseFsException refused) {
       resolve();
     }
@@ -194,22 +195,27 @@ final class WriteAttempt implements ChunkWrites.Listener {
     }
     send(
         servers.get(rounds % servers.size()).address(),
-        abortFrame(frame.file(), chunk, frame.token(), frame.session(), frame.sequence()));
+        abortFrame(
+            frame.file(),
+            chunk,
+            frame.token(),
+            frame.session(),
+            new AttemptWindow.Slot(frame.sequence(), frame.floor())));
   }
 
   static Frame abortFrame(
-      FileId file, ChunkLayout chunk, long token, SessionId session, long sequence) {
+      FileId file, ChunkLayout chunk, long token, SessionId session, AttemptWindow.Slot slot) {
     return new Frame(
         file,
         chunk.handle(),
         chunk.configuration().version(),
         token,
         session,
-        sequence,
-        sequence,
+        slot.sequence(),
+        slot.floor(),
         0,
         MutationKind.ABORT,
-        sequence,
+        slot.sequence(),
         false,
         Checksums.NONE,
         ByteBuffer.allocate(0),

@@ -94,6 +94,18 @@ final class Extent {
     }
   }
 
+  /** Takes over the unclaimed extent that begins at its end, unless that needs a shared buffer. */
+  boolean absorb(Extent next) {
+    if (length + next.length
+        > Math.max(loan.buffer().capacity(), StreamBuffers.MAX_UNPOOLED_BYTES)) {
+      return false;
+    }
+    add(next.offset, next.bytes());
+    writers.addAll(next.writers);
+    next.loan.release();
+    return true;
+  }
+
   private void growTo(int needed) {
     int capacity = loan.buffer().capacity();
     if (needed <= capacity) {

@@ -11,7 +11,6 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>A new file, or a long run of writes at the end, uses a pipelined <b>stream</b>. A stream
  *       appends, so it must be the exclusive writer; it ends regularly to let others in.
- *   <li>Other writes at an offset use an <b>editor</b>.
+ *   <li>Other writes at an offset use an <b>editor</b>, through an {@link OverwritePipeline}.
  *   <li>Appends use a shared <b>appender</b>, and each extent is one record.
  * </ul>
  */
@@ -44,6 +43,9 @@ final class FileWriters {
 
     /** Fails if no more bytes may be sent. */
     void checkMayWrite();
+
+    /** Has {@link FileWriters#settle} called after the calls that are waiting. Any thread. */
+    void requestSettle();
   }
 
   private final FileContext context;
@@ -51,6 +53,7 @@ final class FileWriters {
   private final WriterOpener opener;
   private final FilePath address;
   private final Users users;
+  private final OverwritePipeline overwrites;
   private final AtomicReference<@Nullable AppendPipeline> stream = new AtomicReference<>();
   private @Nullable AsyncEditor editor;
   private @Nullable AppendPipeline appender;
@@ -70,6 +73,12 @@ final class FileWriters {
     this.address = address;
     this.users = users;
     this.opener = new WriterOpener(context, address, () -> endStream(null));
+    this.overwrites =
+        new OverwritePipeline(
+            (long) context.framesInFlight() * Frame.MAX_PAYLOAD,
+            this::claim,
+            this::grow,
+            users::requestSettle);
   }
 
   /** Continues with the exclusive opening that has created the file. */
@@ -104,7 +113,10 @@ final class FileWriters {
   }
 
   private CompletableFuture<Void> append(Extent extent) {
-    return appender(true).thenCompose(pipeline -> sendThrough(pipeline, extent));
+    return overwrites
+        .settle()
+        .thenCompose(settled -> appender(true))
+        .thenCompose(pipeline -> sendThrough(pipeline, extent));
   }
 
   private CompletableFuture<Void> write(Extent extent) {
@@ -118,14 +130,13 @@ final class FileWriters {
     boolean streams = current == null && run >= context.streamAfterBytes();
     runEnd = extent.end();
     runBytes = streams ? 0 : run + extent.length();
-    return settle()
-        .thenCompose(settled -> streams ? tryStream(extent.offset) : Steps.done())
+    return (streams ? settle().thenCompose(settled -> tryStream(extent.offset)) : settleAppends())
         .thenCompose(
             tried -> {
               AppendPipeline started = streams ? stream.get() : null;
               return started != null && started.continuesWith(extent)
                   ? sendThrough(started, extent)
-                  : editor(true).thenCompose(open -> overwrite(open, extent));
+                  : editor(true).thenCompose(open -> overwrites.send(open, extent));
             });
   }
 
@@ -140,41 +151,6 @@ final class FileWriters {
       writtenMillis = Optional.of(extent.writtenMillis);
     }
     return claimed;
-  }
-
-  private CompletableFuture<Void> overwrite(AsyncEditor open, Extent extent) {
-    if (!claim(extent)) {
-      return Steps.done();
-    }
-    // The editor's frames can outlive the write, so they must not use a shared buffer.
-    ByteBuffer copy = ByteBuffer.allocate(extent.length()).put(extent.bytes()).flip();
-    return overwrite(open, extent.offset, copy)
-        .handle(
-            (written, failure) -> {
-              if (failure == null) {
-                extent.finish(true);
-              } else {
-                extent.fail(failure, true);
-              }
-              return null;
-            });
-  }
-
-  private CompletableFuture<Void> overwrite(AsyncEditor open, long offset, ByteBuffer bytes) {
-    return open.write(offset, bytes)
-        .exceptionallyCompose(
-            failure ->
-                Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT) // The offset is past the end.
-                    ? grow(offset).thenCompose(grown -> open.write(offset, bytes))
-                    : CompletableFuture.failedFuture(failure))
-        .thenCompose(
-            part ->
-                part.bytes() == bytes.remaining()
-                    ? Steps.done()
-                    : overwrite(
-                        open,
-                        offset + part.bytes(),
-                        bytes.slice(part.bytes(), bytes.remaining() - part.bytes())));
   }
 
   /** Starts a stream if the offset is the end of the file and nobody else is writing. */
@@ -292,6 +268,10 @@ final class FileWriters {
 
   /** Completes when every extent that was sent has been acknowledged or has failed. */
   CompletableFuture<Void> settle() {
+    return overwrites.settle().thenCompose(settled -> settleAppends());
+  }
+
+  private CompletableFuture<Void> settleAppends() {
     AppendPipeline pipeline = pipeline();
     return pipeline == null ? Steps.done() : pipeline.settle();
   }
@@ -340,7 +320,8 @@ final class FileWriters {
   /** Sends the extent, if any, and closes all writers. Never fails. */
   CompletableFuture<Void> close(@Nullable Extent last) {
     return endStream(last)
-        .thenCompose(ended -> closeAppender())
+        .thenCompose(ended -> overwrites.settle())
+        .thenCompose(settled -> closeAppender())
         .thenCompose(
             closed -> {
               AsyncEditor closing = editor;

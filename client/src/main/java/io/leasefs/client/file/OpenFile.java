@@ -1,6 +1,5 @@
 package io.leasefs.client.file;
 
-import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Frame;
@@ -11,9 +10,12 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -22,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state that all of a client's {@link Descriptor}s of one file share. It buffers their writes,
- * and sends them in order. Thread-safe; never blocks.
+ * and sends them so that they take effect as if in order. Thread-safe; never blocks.
  *
  * <p>All work on the {@link FileWriters} is a step in one queue, so a flush, sync or close follows
  * every earlier write of any descriptor. A step continues if its caller stops waiting. The lock
@@ -58,8 +60,8 @@ public final class OpenFile {
   private volatile int keepers;
 
   // Guarded by this.
-  private final List<Extent> unacknowledged = new ArrayList<>();
-  private @Nullable Extent buffer;
+  private final Set<Extent> unacknowledged = new LinkedHashSet<>();
+  private final DirtyExtents buffer;
   private @Nullable LeaseFsException lastLoss;
   private long losses;
   private boolean writing;
@@ -71,11 +73,16 @@ public final class OpenFile {
   private long modifiedMillis = Long.MIN_VALUE;
 
   OpenFile(
-      FileContext context, FileStatus file, FilePath address, OpenFileTable.Listener listener) {
+      FileContext context,
+      FileStatus file,
+      FilePath address,
+      OpenFileTable.Listener listener,
+      Semaphore bufferPermits) {
     this.id = file.id();
     this.path = file.path();
     this.context = context;
     this.listener = listener;
+    this.buffer = new DirtyExtents(bufferPermits, this::newExtent, unacknowledged::remove);
     this.writers =
         new FileWriters(
             context,
@@ -92,6 +99,11 @@ public final class OpenFile {
                 if (!mayWrite.getAsBoolean()) {
                   throw new LeaseFsException(ErrorCode.FENCED, path + ": its lock has been lost");
                 }
+              }
+
+              @Override
+              public void requestSettle() {
+                Futures.ignore(flush());
               }
             });
   }
@@ -173,21 +185,15 @@ public final class OpenFile {
     synchronized (this) {
       writer.beforeWrite();
       int start = source.position();
-      boolean filled = false;
       while (source.hasRemaining()) {
-        int before = source.position();
-        long at = offset == Descriptor.APPEND ? offset : offset + before - start;
-        Extent extent = buffer != null ? buffer : newBuffer(at, source.remaining(), filled);
-        extent.add(at, source);
-        if (source.position() > before) {
+        long at = offset == Descriptor.APPEND ? offset : offset + source.position() - start;
+        Extent extent = buffer.add(at, source);
+        if (extent != null) {
           extent.writers.add(writer);
-          extent.writtenMillis = stampWrite();
+          stampWrite();
         }
-        if (source.hasRemaining()
-            || (extent.lacksBuffer() && extent.length() >= StreamBuffers.MAX_UNPOOLED_BYTES)) {
-          filled = extent.length() == Frame.MAX_PAYLOAD;
-          CompletableFuture<Void> started = sendBuffer();
-          room = extent.lacksBuffer() ? Steps.whenOver(extent.acknowledged) : started;
+        if (buffer.mustBeSent()) {
+          room = sendBuffer();
         }
       }
     }
@@ -205,10 +211,11 @@ public final class OpenFile {
     synchronized (this) {
       writer.beforeWrite();
       Futures.ignore(sendBuffer());
-      extent = newBuffer(offset, source.remaining(), false);
+      extent = newExtent(offset, source.remaining(), false);
       extent.add(offset, source);
-      extent.writtenMillis = stampWrite();
-      Futures.ignore(sendBuffer());
+      stampWrite();
+      extent.writtenMillis = writtenMillis;
+      Futures.ignore(send(List.of(extent)));
     }
     CompletableFuture<Void> result = new CompletableFuture<>();
     Futures.pass(extent.acknowledged, result);
@@ -273,20 +280,21 @@ public final class OpenFile {
     return result;
   }
 
-  /** Runs a step that sends the buffer itself. */
+  /** Runs a step that sends the buffer's last extent itself. */
   private CompletableFuture<Void> withBuffer(
       Function<@Nullable Extent, CompletableFuture<Void>> step) {
     CompletableFuture<Void> result;
     synchronized (this) {
-      Extent last = buffer;
-      buffer = null;
+      List<Extent> extents = takeBuffer().extents();
+      Extent last = extents.isEmpty() ? null : extents.get(extents.size() - 1);
+      Futures.ignore(send(extents.subList(0, Math.max(0, extents.size() - 1))));
       result = steps.add(() -> step.apply(last));
     }
     steps.run();
     return result;
   }
 
-  private Extent newBuffer(long offset, int bytes, boolean expectsMore) {
+  private Extent newExtent(long offset, int bytes, boolean expectsMore) {
     Extent extent =
         new Extent(
             offset,
@@ -294,16 +302,31 @@ public final class OpenFile {
             expectsMore,
             context.buffers(),
             this::ended);
-    buffer = extent;
-    bufferedNanos = context.now();
+    if (buffer.isEmpty()) {
+      bufferedNanos = context.now();
+    }
     unacknowledged.add(extent);
     return extent;
   }
 
+  /** Completes when the buffer may be filled again. */
   private CompletableFuture<Void> sendBuffer() {
-    Extent extent = buffer;
-    buffer = null;
-    return extent == null ? Steps.done() : steps.add(() -> writers.send(extent));
+    DirtyExtents.Batch batch = takeBuffer();
+    CompletableFuture<Void> started = send(batch.extents());
+    return batch.mustWait() ? batch.whenOver() : started;
+  }
+
+  private DirtyExtents.Batch takeBuffer() {
+    DirtyExtents.Batch batch = buffer.take();
+    batch.extents().forEach(extent -> extent.writtenMillis = writtenMillis);
+    return batch;
+  }
+
+  /** Adds a step for each extent, and returns the first. */
+  private CompletableFuture<Void> send(List<Extent> extents) {
+    List<CompletableFuture<Void>> added = new ArrayList<>();
+    extents.forEach(extent -> added.add(steps.add(() -> writers.send(extent))));
+    return added.isEmpty() ? Steps.done() : added.get(0);
   }
 
   private void ended(Extent extent, @Nullable LeaseFsException failure) {
@@ -322,9 +345,7 @@ public final class OpenFile {
             dropped.add(later);
           }
         }
-        if (dropped.contains(buffer)) {
-          buffer = null;
-        }
+        buffer.take(); // Its extents are among the dropped ones.
       }
     }
     if (failure != null) {
@@ -341,10 +362,9 @@ public final class OpenFile {
     listener.changed(id);
   }
 
-  private long stampWrite() {
+  private void stampWrite() {
     used();
     writtenMillis = nextWriteMillis();
-    return writtenMillis;
   }
 
   private long nextWriteMillis() {
@@ -370,7 +390,7 @@ public final class OpenFile {
   }
 
   private void scheduleTick() {
-    if (!ticking && writing && (keepers == 0 || streaming || buffer != null)) {
+    if (!ticking && writing && (keepers == 0 || streaming || !buffer.isEmpty())) {
       ticking = true;
       context.edges().scheduler().after(TICK_NANOS, this::tick);
     }
@@ -387,9 +407,9 @@ public final class OpenFile {
         due = this::finishWrites;
       } else if (streaming
           && now - usedNanos > FLUSH_NANOS
-          && unacknowledged.size() <= (buffer == null ? 0 : 1)) {
+          && unacknowledged.size() <= buffer.size()) {
         due = this::share;
-      } else if (buffer != null && now - bufferedNanos > FLUSH_NANOS) {
+      } else if (!buffer.isEmpty() && now - bufferedNanos > FLUSH_NANOS) {
         due = this::flush;
       }
       ticking = false;

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 
 /** The files for which a client has descriptors. Thread-safe; never blocks. */
 public final class OpenFileTable {
@@ -33,6 +34,7 @@ public final class OpenFileTable {
 
   private final FileContext context;
   private final Listener listener;
+  private final Semaphore bufferPermits = new Semaphore(DirtyExtents.PERMITS_PER_CLIENT);
 
   // Guarded by this.
   private final Map<FileId, Entry> entries = new LinkedHashMap<>();
@@ -78,7 +80,8 @@ public final class OpenFileTable {
     synchronized (this) {
       entry =
           entries.computeIfAbsent(
-              file.id(), id -> new Entry(new OpenFile(context, file, address, listener)));
+              file.id(),
+              id -> new Entry(new OpenFile(context, file, address, listener, bufferPermits)));
       entry.descriptors++;
     }
     entry.file.opened(file);

@@ -1,5 +1,6 @@
 package io.leasefs.client.fake;
 
+import io.leasefs.client.file.OpenFile;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
@@ -93,6 +94,10 @@ public final class MemoryCluster {
     final int index;
     final long fileOffset;
     final Map<Long, FrameAnswer> table = new TreeMap<>();
+
+    /** An editor has sequences of its own. */
+    final Map<Long, FrameAnswer> editorTable = new TreeMap<>();
+
     byte[] bytes = new byte[4096];
     int length;
     long serial;
@@ -151,6 +156,10 @@ public final class MemoryCluster {
   }
 
   private ChunkLayout layout(MemoryChunk chunk) {
+    return layout(chunk, chunk.seal.isEmpty());
+  }
+
+  private ChunkLayout layout(MemoryChunk chunk, boolean hasPrimary) {
     ServerId server = new ServerId("cs1");
     Member member = new Member(server, new DiskId("disk"), new ReplicaId(1));
     return new ChunkLayout(
@@ -158,7 +167,7 @@ public final class MemoryCluster {
         chunk.index,
         chunk.fileOffset,
         new Configuration(
-            1, chunk.seal.isPresent() ? Optional.empty() : Optional.of(server), List.of(member), 0),
+            1, hasPrimary ? Optional.of(server) : Optional.empty(), List.of(member), 0),
         List.of(new Location(member, address, "rack")),
         chunk.seal,
         1);
@@ -287,6 +296,21 @@ public final class MemoryCluster {
       return answer(() -> layout(by(file), fromIndex, limit));
     }
 
+    /** Supports only writes within a sealed chunk, which stays sealed. */
+    @Override
+    public CompletableFuture<FileLayout> locateWrite(FileId file, long openNumber, long offset) {
+      return answer(
+          () -> {
+            MemoryFile found = by(file);
+            List<ChunkLayout> located =
+                found.chunks.stream()
+                    .filter(c -> c.fileOffset <= offset && offset < c.fileOffset + c.length)
+                    .map(c -> MemoryCluster.this.layout(c, true))
+                    .toList();
+            return new FileLayout(file, status(found), located, true);
+          });
+    }
+
     @Override
     public CompletableFuture<ChunkLayout> chunkLayout(
         ChunkHandle chunk, long knownVersion, long waitNanos) {
@@ -405,12 +429,19 @@ public final class MemoryCluster {
       }
       synchronized (MemoryCluster.this) {
         MemoryChunk chunk = chunks.get((int) frame.chunk().value());
-        return chunk.table.computeIfAbsent(frame.sequence(), s -> apply(chunk, frame));
+        return (frame.kind() == MutationKind.WRITE || frame.kind() == MutationKind.ABORT
+                ? chunk.editorTable
+                : chunk.table)
+            .computeIfAbsent(frame.sequence(), s -> apply(chunk, frame));
       }
     }
 
     private FrameAnswer apply(MemoryChunk chunk, Frame frame) {
       int bytes = frame.payload().remaining();
+      if (frame.kind() == MutationKind.WRITE) {
+        frame.payload().duplicate().get(chunk.bytes, (int) frame.offset(), bytes);
+        return new FrameAnswer.Applied(frame.offset(), 1, ++chunk.serial, Optional.empty());
+      }
       boolean full = chunk.length + bytes > chunkBytes;
       if (chunk.seal.isPresent() || full) {
         if (chunk.seal.isEmpty()) {

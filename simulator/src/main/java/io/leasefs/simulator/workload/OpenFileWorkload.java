@@ -28,6 +28,7 @@ public final class OpenFileWorkload extends SteppedWorkload {
   private static final int STEPS = 5;
   private static final int TURNS = 3;
   private static final int MAX_CALLS = 7;
+  private static final int MAX_BURST = 200;
   private static final long MAX_IDLE_NANOS = 1_600_000_000L;
 
   private final List<OpenFileTable> mounts;
@@ -89,7 +90,7 @@ public final class OpenFileWorkload extends SteppedWorkload {
 
   private CompletableFuture<?> call(FileStatus file, Descriptor descriptor) {
     int anywhere = random.nextInt(expected.length + 100);
-    return switch (random.nextInt(16)) {
+    return switch (random.nextInt(19)) {
       case 0, 1, 2, 3, 4, 5 -> descriptor.write(expected.length, newBytesAt(expected.length));
       case 6, 7 -> descriptor.write(anywhere, newBytesAt(anywhere));
       case 8 -> descriptor.writeThrough(anywhere, newBytesAt(anywhere));
@@ -105,8 +106,31 @@ public final class OpenFileWorkload extends SteppedWorkload {
         Futures.ignore(descriptor.close()); // The program does not wait for its child.
         yield CompletableFuture.completedFuture(true);
       }
+      case 15, 16, 17 -> burst(descriptor, 1 + random.nextInt(MAX_BURST));
       default -> pause();
     };
+  }
+
+  /**
+   * Makes small writes all over the file without waiting in between, as several threads would. Many
+   * overlap, so that some are merged in the buffer and others meet in the pipeline.
+   */
+  private CompletableFuture<?> burst(Descriptor descriptor, int count) {
+    CompletableFuture<?>[] writes = new CompletableFuture<?>[count];
+    int oneInUnbuffered = 1 + random.nextInt(count);
+    int offset = 0;
+    for (int i = 0; i < count; i++) {
+      offset =
+          random.nextInt(4) == 0
+              ? Math.max(0, offset + random.nextInt(-200, 200))
+              : random.nextInt(expected.length + 100);
+      ByteBuffer bytes = newBytesAt(offset, 1 + random.nextInt(200));
+      writes[i] =
+          random.nextInt(oneInUnbuffered) == 0
+              ? descriptor.writeThrough(offset, bytes)
+              : descriptor.write(offset, bytes);
+    }
+    return CompletableFuture.allOf(writes);
   }
 
   /**
@@ -126,7 +150,11 @@ public final class OpenFileWorkload extends SteppedWorkload {
   }
 
   private ByteBuffer newBytesAt(int offset) {
-    byte[] bytes = new byte[1 + random.nextInt(random.nextInt(4) == 0 ? 150_000 : 200)];
+    return newBytesAt(offset, 1 + random.nextInt(random.nextInt(4) == 0 ? 150_000 : 200));
+  }
+
+  private ByteBuffer newBytesAt(int offset, int length) {
+    byte[] bytes = new byte[length];
     Arrays.fill(bytes, (byte) (1 + random.nextInt(255)));
     expected = Arrays.copyOf(expected, Math.max(expected.length, offset + bytes.length));
     System.arraycopy(bytes, 0, expected, offset, bytes.length);
