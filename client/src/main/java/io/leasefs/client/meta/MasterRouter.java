@@ -106,13 +106,14 @@ public final class MasterRouter {
 
   /**
    * Like {@link #forClient}, with an id that is not in use. Ids are reused after {@link #release},
-   * because the master remembers each for minutes.
+   * because the master remembers each for minutes. They begin like this router's id, so that their
+   * writes do not recall its delegations.
    */
   public MasterRouter forSpareClient() {
     RequestIds spare = spareIds.poll();
     return spare != null
         ? child(spare)
-        : forClient(new ClientId(edges.random().nextLong(), edges.random().nextLong()));
+        : forClient(new ClientId(client.high(), edges.random().nextLong()));
   }
 
   /**

@@ -122,6 +122,7 @@ class OwnershipTest {
     addHandles();
     addReservations();
     add("RevokeLock", "lock", () -> master.revokeLock("job", lockToken));
+    add("OpenDelegationSession", "client id", () -> master.openDelegationSession(OWNER_ID, "job"));
     add("OpenCacheSession", "client id", () -> master.openCacheSession(OWNER_ID, "job", 1));
   }
 
@@ -173,6 +174,8 @@ class OwnershipTest {
         session -> master.chunkToken(new Request(Access.WRITE, handle(writable), session.value())));
     withCacheSessions("RenewCacheSession", (api, session) -> api.renewCacheSession(session, 0));
     withCacheSessions("CloseCacheSession", MasterApi::closeCacheSession);
+    withCacheSessions("CacheList", (api, session) -> api.cacheList(session, FilePath.ROOT, "", 1));
+    withCacheSessions("Delegate", (api, session) -> api.delegate(session, FilePath.ROOT));
     withCacheSessions("CacheLookup", (api, session) -> api.cacheLookup(session, FilePath.ROOT, 0));
   }
 

@@ -19,6 +19,8 @@ public final class Caching {
   /** The longest name of a holder. */
   public static final int MAX_NAME_CHARS = 128;
 
+  private static final long MAX_POLL_NANOS = 1_000_000_000L;
+
   private Caching() {}
 
   /**
@@ -29,7 +31,7 @@ public final class Caching {
   public record Session(SessionId id, ClientId client, long ttlNanos) {
     /** The longest that the master delays the reply to a renewal. */
     public long pollNanos() {
-      return ttlNanos / 3;
+      return Math.min(ttlNanos / 3, MAX_POLL_NANOS);
     }
   }
 
@@ -52,10 +54,26 @@ public final class Caching {
    * The reply to a lookup.
    *
    * @param found empty if the path does not exist; a directory has no chunks
-   * @param leased whether the reply may be cached
+   * @param leased whether the reply may be cached. In a delegation session, this also means that no
+   *     writer, fencing token, quota, snapshot or hidden entry can make a change fail.
    * @param revocations the session's count at the time; a later one may have overtaken this reply
    */
   public record Lookup(Optional<FileLayout> found, boolean leased, long revocations) {}
+
+  /**
+   * One page of a directory. The directory's lease covers the names of its entries. An entry that
+   * is not leased may be out of date, except for its name, id and type.
+   *
+   * @param entries a file has its chunk if it has only one, and the caller may read it
+   */
+  public record Listing(Lookup directory, List<Lookup> entries) {
+    /** The most entries in one page. */
+    public static final int MAX_ENTRIES = 1_000;
+
+    public Listing {
+      entries = List.copyOf(entries);
+    }
+  }
 
   /**
    * A client that a change of some path may have to wait for.

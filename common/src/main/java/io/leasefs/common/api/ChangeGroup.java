@@ -14,7 +14,9 @@ import java.util.List;
 public record ChangeGroup(List<SmallFiles.Change> members) implements SmallFiles.Change {
   public ChangeGroup {
     members = List.copyOf(members);
-    if (members.isEmpty() || members.stream().anyMatch(ChangeGroup.class::isInstance)) {
+    if (members.isEmpty()
+        || members.stream()
+            .anyMatch(one -> one instanceof ChangeGroup || one instanceof Delegating.Changes)) {
       throw new IllegalArgumentException("a group needs a change, and cannot contain a group");
     }
   }

@@ -109,6 +109,23 @@ public interface LockApi {
     return unsupported();
   }
 
+  /**
+   * Like {@link #setRangeLock}, for a lock that a holder has granted itself. Recalls none of its
+   * delegations, and fails with FENCED if their session has ended.
+   */
+  default CompletableFuture<Optional<LockRange>> setDelegatedRangeLock(
+      SessionId delegations, RangeRequest request) {
+    return Delegating.unsupported();
+  }
+
+  /**
+   * Like {@link #testRangeLock} without a wait, and otherwise as {@link #setDelegatedRangeLock}.
+   */
+  default CompletableFuture<Optional<LockRange>> testDelegatedRangeLock(
+      SessionId delegations, SessionId session, String name, LockRange range) {
+    return Delegating.unsupported();
+  }
+
   private static <T> CompletableFuture<T> unsupported() {
     return CompletableFuture.failedFuture(
         new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "this master does not support locks"));

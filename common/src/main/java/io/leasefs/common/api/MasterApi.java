@@ -442,6 +442,26 @@ public interface MasterApi extends LockApi, SnapshotApi {
     return Caching.unsupported();
   }
 
+  /** Lists the entries of a directory that follow a name, under cache leases where possible. */
+  default CompletableFuture<Caching.Listing> cacheList(
+      Caching.Session session, FilePath directory, String after, int limit) {
+    return Caching.unsupported();
+  }
+
+  /** Opens a session for delegations, which is renewed and closed like a cache session. */
+  default CompletableFuture<Delegating.Session> openDelegationSession(
+      ClientId client, String name) {
+    return Delegating.unsupported();
+  }
+
+  /**
+   * Asks for a delegation, which replaces the session's own ones below the directory. The reply is
+   * leased, and has the directory's status, if it is granted.
+   */
+  default CompletableFuture<Caching.Lookup> delegate(Caching.Session session, FilePath directory) {
+    return Delegating.unsupported();
+  }
+
   /**
    * Returns the chunk that holds the offset, or else the file's last chunk, after trying to make it
    * writable. Fails with UNKNOWN_SESSION if the opening has ended, and FENCED if its token is too

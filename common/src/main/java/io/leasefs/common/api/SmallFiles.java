@@ -91,7 +91,14 @@ public final class SmallFiles {
    * A change to the namespace. It fails with STALE_VERSION if its content must be stored again
    * under a new reservation.
    */
-  public sealed interface Change permits Create, Close, Put, PathChange.At, ChangeGroup {
+  public sealed interface Change
+      permits Create,
+          Close,
+          Put,
+          PathChange.At,
+          ChangeGroup,
+          Delegating.Changes,
+          Delegating.Rewrite {
     /** The length of the path and the extended attributes that it carries. */
     int pathChars();
 
@@ -100,7 +107,7 @@ public final class SmallFiles {
       return Optional.empty();
     }
 
-    /** The members of a group, or else this change alone. */
+    /** The members of a group or of a holder's changes, or else this change alone. */
     default List<Change> members() {
       return List.of(this);
     }
@@ -295,6 +302,14 @@ public final class SmallFiles {
 
   /** Throws INVALID_ARGUMENT if the batch exceeds a limit. */
   public static void verify(Batch batch) {
+    for (Change change : batch.changes()) {
+      if (change instanceof Delegating.Changes
+          ? batch.changes().size() > 1
+          : change.members().stream().anyMatch(Delegating.Rewrite.class::isInstance)) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT, "a holder's changes need a batch of their own");
+      }
+    }
     requireRange("changes in a batch", batch.members().size(), 0, MAX_BATCH);
     requireRange("released reservations", batch.released().size(), 0, MAX_BATCH);
     requireRange(

@@ -1,6 +1,7 @@
 package io.leasefs.master.cache;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
@@ -10,6 +11,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.lease.CacheLeaseTable;
 import io.leasefs.master.lease.CacheLeaseTable.Holder;
+import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.state.CacheSessionEntry;
@@ -26,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves cache sessions, and keeps every operation out of the log until the leases that it
- * conflicts with have ended. Does no work while there is no session. Control loop only.
+ * Serves cache sessions, and makes every operation and lookup wait until the leases and delegations
+ * that it conflicts with have ended. Does no work while there is no session. Control loop only.
  */
 public final class CacheLeases implements ProposalGate {
   private static final Logger logger = LoggerFactory.getLogger(CacheLeases.class);
@@ -42,13 +45,19 @@ public final class CacheLeases implements ProposalGate {
   /** Short enough for a change to outlast a silent holder within one attempt of its client. */
   private static final long MAX_TTL_NANOS = 3_000_000_000L;
 
+  /** Short enough for a lookup to outlast a silent holder within its client's timeout. */
+  private static final long MAX_DELEGATION_TTL_NANOS = 10_000_000_000L;
+
   private static final int MAX_SESSIONS = 4_096;
   private static final long MAX_LEASE_BYTES = 32 << 20;
 
-  private record Change(
-      WriteSet writes,
-      Supplier<CompletableFuture<Committed>> append,
-      CompletableFuture<Committed> result) {}
+  /**
+   * An operation or another request at the gate.
+   *
+   * @param blocker revokes what is in its way, and returns a holder to wait for, or null
+   */
+  private record Waiter(
+      Supplier<@Nullable Holder> blocker, Runnable proceed, CompletableFuture<?> result) {}
 
   /** A renewal whose reply waits for revocations. */
   private record Poll(
@@ -57,11 +66,20 @@ public final class CacheLeases implements ProposalGate {
   private final LeaderContext context;
   private final CacheLeaseTable table;
   private final PendingWrites pending = new PendingWrites();
+
+  /** The requests that are not operations, and keep delegations from being granted. */
+  private final PendingWrites recalling = new PendingWrites();
+
   private final Map<Holder, Poll> polls = new LinkedHashMap<>();
   private final Set<Holder> toNotify = new LinkedHashSet<>();
 
-  /** Each waiting change, under one of the holders that block it. Bounded by its proposers. */
-  private final Map<Holder, List<Change>> waiting = new LinkedHashMap<>();
+  /** Each waiter, under one of the holders that block it. */
+  private final Map<Holder, List<Waiter>> waiting = new LinkedHashMap<>();
+
+  private final DelegationGrants grants;
+
+  /** The term in which this serves; 0 before it starts. */
+  private volatile long term;
 
   private int opening;
   private long timerNanos = Long.MAX_VALUE;
@@ -81,6 +99,7 @@ public final class CacheLeases implements ProposalGate {
               revocations++;
               toNotify.add(holder);
             });
+    this.grants = new DelegationGrants(context, this, table, List.of(pending, recalling));
   }
 
   /** Must run before the first proposal of the term. */
@@ -89,6 +108,7 @@ public final class CacheLeases implements ProposalGate {
     for (CacheSessionEntry session : context.read(StateView::cacheSessions)) {
       table.inherit(session, context.startNanos);
     }
+    term = context.role().term();
     scheduleExpiry();
     publish();
   }
@@ -111,59 +131,225 @@ public final class CacheLeases implements ProposalGate {
     WriteSet writes = context.read(view -> new WriteSet(operation, view));
     pending.add(writes);
     writes.scopes.forEach(table::revoke);
-    Change change = new Change(writes, () -> append.apply(operation), new CompletableFuture<>());
-    if (!appendOrWait(change)) {
+    CompletableFuture<Committed> result = new CompletableFuture<>();
+    enter(
+        new Waiter(
+            () -> blocker(operation, writes),
+            () -> appendPending(writes, append.apply(operation), result),
+            result));
+    return result;
+  }
+
+  private @Nullable Holder blocker(Operation operation, WriteSet writes) {
+    Optional<Holder> author = Authors.delegationOf(operation).map(table::find);
+    if (author.filter(table::isInherited).isPresent()) {
+      return null; // Its delegations have kept all other leases out.
+    }
+    Holder sharing = table.blocker(writes.scopes);
+    if (!table.hasDelegations()) {
+      return sharing;
+    }
+    // What it names by id may have moved since it arrived.
+    Holder delegate =
+        table.recall(
+            context.read(view -> new WriteSet(operation, view)).reach,
+            holder -> context.read(view -> Authors.isFrom(holder.session(), operation, view)));
+    return delegate != null ? delegate : sharing;
+  }
+
+  private void appendPending(
+      WriteSet writes, CompletableFuture<Committed> appended, CompletableFuture<Committed> result) {
+    var _ =
+        appended.whenComplete(
+            (committed, failure) -> {
+              // An operation with an unknown outcome may still be applied, and the term is about
+              // to end.
+              if (failure == null
+                  || (failure instanceof LeaseFsException known
+                      && known.code() != ErrorCode.OUTCOME_UNKNOWN)) {
+                context.background(() -> pending.remove(writes));
+              }
+              if (failure == null) {
+                result.complete(committed);
+              } else {
+                result.completeExceptionally(failure);
+              }
+            });
+  }
+
+  /**
+   * Runs a request once the delegations that it reaches have been returned. Nothing there is
+   * delegated until it is answered.
+   *
+   * @param holder the session whose delegations it does not recall, and without which it is fenced
+   */
+  public void afterRecall(
+      Function<StateView, Optional<Scope>> reach,
+      Optional<SessionId> holder,
+      CompletableFuture<?> reply,
+      Runnable request) {
+    if (holder.isPresent() && holder.map(table::find).filter(one -> !one.isEnding()).isEmpty()) {
+      throw new LeaseFsException(
+          ErrorCode.FENCED, "the delegations of session " + holder.get() + " have ended");
+    }
+    Optional<WriteSet> reads =
+        context.read(view -> reach.apply(view).map(scope -> WriteSet.recalling(view, scope)));
+    if (reads.isEmpty() || holder.map(table::find).filter(table::isInherited).isPresent()) {
+      request.run();
+      return;
+    }
+    recalling.add(reads.get());
+    var _ = reply.whenComplete((_, _) -> context.background(() -> recalling.remove(reads.get())));
+    admit(reply, () -> recall(reach, holder), request);
+  }
+
+  /** Runs a session's lookup once other sessions have returned the path. */
+  public void beforeLookup(
+      Caching.Session session, FilePath path, CompletableFuture<?> reply, Runnable lookup) {
+    if (table.hasDelegations()) {
+      Optional<Scope> scope = Optional.of(new Scope(path, false));
+      admit(reply, () -> recall(_ -> scope, Optional.of(session.id())), lookup);
+    } else {
+      lookup.run();
+    }
+  }
+
+  /** Runs a request once the shared leases in a tree have ended. */
+  void afterRevocation(FilePath tree, CompletableFuture<?> reply, Runnable request) {
+    WriteSet writes = WriteSet.revoking(tree);
+    checkRoom();
+    pending.add(writes);
+    writes.scopes.forEach(table::revoke);
+    admit(
+        reply,
+        () -> table.blocker(writes.scopes),
+        () -> {
+          pending.remove(writes);
+          request.run();
+        });
+  }
+
+  private @Nullable Holder recall(
+      Function<StateView, Optional<Scope>> reach, Optional<SessionId> exempt) {
+    Set<Scope> scopes =
+        context.read(
+            view ->
+                reach
+                    .apply(view)
+                    .map(scope -> WriteSet.recalling(view, scope).reach)
+                    .orElse(Set.of()));
+    return table.recall(scopes, holder -> exempt.equals(Optional.of(holder.session().session())));
+  }
+
+  private void admit(
+      CompletableFuture<?> reply, Supplier<@Nullable Holder> blocker, Runnable request) {
+    checkRoom();
+    Runnable guarded =
+        () -> {
+          try {
+            request.run();
+          } catch (RuntimeException failure) {
+            LeaderCheck.refuse(context, reply, failure);
+          }
+        };
+    enter(new Waiter(blocker, guarded, reply));
+  }
+
+  /** Operations need no such check, because their proposers bound them. */
+  private void checkRoom() {
+    if (waitingChanges >= context.settings.maxPending()) {
+      throw new LeaseFsException(
+          ErrorCode.BUSY, "too many requests are waiting for leases to end", "try again");
+    }
+  }
+
+  private void enter(Waiter waiter) {
+    if (!proceedOrWait(waiter)) {
       delayedChanges++;
     }
     publish();
-    return change.result();
   }
 
-  private boolean appendOrWait(Change change) {
-    Holder blocker = table.blocker(change.writes().scopes);
+  private boolean proceedOrWait(Waiter waiter) {
+    Holder blocker = waiter.blocker().get();
     if (blocker != null) {
-      waiting.computeIfAbsent(blocker, _ -> new ArrayList<>()).add(change);
+      waiting.computeIfAbsent(blocker, _ -> new ArrayList<>()).add(waiter);
       waitingChanges++;
       return false;
     }
-    var _ =
-        change
-            .append()
-            .get()
-            .whenComplete(
-                (committed, failure) -> {
-                  // An operation with an unknown outcome may still be applied, and the term is
-                  // about to end.
-                  if (failure == null
-                      || (failure instanceof LeaseFsException known
-                          && known.code() != ErrorCode.OUTCOME_UNKNOWN)) {
-                    context.background(() -> pending.remove(change.writes()));
-                  }
-                  if (failure == null) {
-                    change.result().complete(committed);
-                  } else {
-                    change.result().completeExceptionally(failure);
-                  }
-                });
+    waiter.proceed().run();
     return true;
   }
 
   private void resumeChanges(Holder holder) {
-    List<Change> changes = waiting.remove(holder);
-    if (changes != null) {
-      waitingChanges -= changes.size();
-      changes.forEach(this::appendOrWait);
+    List<Waiter> waiters = waiting.remove(holder);
+    if (waiters != null) {
+      waitingChanges -= waiters.size();
+      waiters.forEach(this::proceedOrWait);
     }
   }
 
-  /** Logs a session, so that later leaders know of it before it holds a lease. */
+  public DelegationGrants grants() {
+    return grants;
+  }
+
+  /** Whether a lookup in this term may have to wait for a recall. Any thread. */
+  public boolean hasDelegations(long currentTerm) {
+    return term != currentTerm || table.hasDelegations();
+  }
+
+  /** Like {@link #hasDelegations}, for one scope. */
+  public boolean mayBeDelegated(long currentTerm, StateView view, Scope scope) {
+    return term != currentTerm
+        || WriteSet.recalling(view, scope).reach.stream().anyMatch(table::mayBeDelegated);
+  }
+
+  /** Opens a session of shared leases. */
   public void openSession(
       ClientId client,
       String name,
       int maxLeases,
       Optional<Identity> caller,
       CompletableFuture<Caching.Session> reply) {
-    if (maxLeases < 1 || name.length() > Caching.MAX_NAME_CHARS) {
+    long ttl = Math.min(MAX_TTL_NANOS, context.settings.terms().ttlNanos());
+    open(
+        new Operation.OpenCacheSession(context.role().term(), client, name, ttl, caller),
+        maxLeases,
+        reply,
+        entry -> reply.complete(new Caching.Session(entry.session(), client, ttl)));
+  }
+
+  /** Opens a session of delegations. It has the TTL of a lock, because its holder grants locks. */
+  public void openDelegationSession(
+      ClientId client,
+      String name,
+      Optional<Identity> caller,
+      CompletableFuture<Delegating.Session> reply) {
+    if (!context.upgradesRules() && !context.read(StateView::hasCurrentRules)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "not every master is known to support delegations",
+          "upgrade and start all masters");
+    }
+    long ttl = Math.min(MAX_DELEGATION_TTL_NANOS, context.settings.terms().ttlNanos());
+    open(
+        new Operation.OpenCacheSession(context.role().term(), client, name, ttl, caller, true),
+        Delegating.MAX_HELD,
+        reply,
+        entry ->
+            reply.complete(
+                new Delegating.Session(
+                    new Caching.Session(entry.session(), client, ttl),
+                    entry.firstId().orElseThrow())));
+  }
+
+  /** Logs a session, so that later leaders know of it before it holds a lease. */
+  private void open(
+      Operation.OpenCacheSession operation,
+      int maxLeases,
+      CompletableFuture<?> reply,
+      Consumer<CacheSessionEntry> opened) {
+    if (maxLeases < 1 || operation.name().length() > Caching.MAX_NAME_CHARS) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           "a cache needs room for at least one entry, and a name of at most "
@@ -178,13 +364,12 @@ public final class CacheLeases implements ProposalGate {
     }
     context.read(
         view -> {
-          view.identities().checkRoom(IdentityTable.SessionKind.CACHE, caller);
+          view.identities().checkRoom(IdentityTable.SessionKind.CACHE, operation.creator());
           return true;
         });
-    long ttl = Math.min(MAX_TTL_NANOS, context.settings.terms().ttlNanos());
     opening++;
     context.propose(
-        new Operation.OpenCacheSession(context.role().term(), client, name, ttl, caller),
+        operation,
         reply,
         (committed, failure) -> {
           opening--;
@@ -193,19 +378,23 @@ public final class CacheLeases implements ProposalGate {
             return;
           }
           SessionId id = new SessionId(committed.ordinal());
-          table.open(
-              new CacheSessionEntry(id, client, name, ttl), maxLeases, context.clock.nanos());
+          CacheSessionEntry entry = context.read(view -> view.cacheSession(id)).orElse(null);
+          if (entry == null) {
+            reply.completeExceptionally(context.notServing()); // A later leader has ended it.
+            return;
+          }
+          table.open(entry, maxLeases, context.clock.nanos());
           scheduleExpiry();
           publish();
-          reply.complete(new Caching.Session(id, client, ttl));
+          opened.accept(entry);
         });
   }
 
   /** Takes acknowledgements at once, and replies only after leadership has been confirmed. */
   public void renewSession(
       Caching.Session session, long acknowledged, CompletableFuture<Caching.Renewal> reply) {
-    Holder holder = find(session);
-    if (holder == null || table.isInherited(holder)) {
+    Holder holder = findActive(session);
+    if (holder == null) {
       LeaderCheck.answer(context, reply, () -> reply.complete(Caching.Renewal.ENDED));
       return;
     }
@@ -217,7 +406,7 @@ public final class CacheLeases implements ProposalGate {
         (leading, failure) -> {
           if (!leading) {
             reply.completeExceptionally(failure != null ? failure : context.notServing());
-          } else if (find(session) == null) {
+          } else if (findActive(session) == null) {
             reply.complete(Caching.Renewal.ENDED);
           } else {
             park(holder, poll, session.pollNanos());
@@ -252,7 +441,7 @@ public final class CacheLeases implements ProposalGate {
 
   public void closeSession(Caching.Session session) {
     Holder holder = find(session);
-    if (holder != null) {
+    if (holder != null && !holder.isEnding()) {
       end(List.of(holder));
     }
   }
@@ -260,9 +449,14 @@ public final class CacheLeases implements ProposalGate {
   /** Leases the result of a lookup, which was read from this view, if nothing can change it. */
   public Caching.Lookup lease(
       Caching.Session session, StateView view, FilePath path, Optional<FileLayout> found) {
-    Holder holder = find(session);
-    if (holder == null || table.isInherited(holder)) {
+    Holder holder = findActive(session);
+    if (holder == null) {
       return new Caching.Lookup(found, false, 0);
+    }
+    if (holder.session().delegates()) {
+      FilePath canonical = PendingWrites.leadsTo(view, path);
+      boolean held = table.isDelegatedTo(holder, canonical) && view.isPlain(canonical);
+      return new Caching.Lookup(found, held, holder.revocations());
     }
     boolean leased =
         view.isCacheable(path)
@@ -279,6 +473,12 @@ public final class CacheLeases implements ProposalGate {
   /** Any thread. */
   public CacheStats stats() {
     return stats;
+  }
+
+  /** A session that may obtain leases. */
+  @Nullable Holder findActive(Caching.Session session) {
+    Holder holder = find(session);
+    return holder == null || table.isInherited(holder) || holder.isEnding() ? null : holder;
   }
 
   private @Nullable Holder find(Caching.Session session) {
@@ -320,31 +520,42 @@ public final class CacheLeases implements ProposalGate {
     scheduleExpiry();
   }
 
+  /** Delegations last until their end is logged, because only that fences the holder. */
   private void end(List<Holder> holders) {
     for (Holder holder : holders) {
-      table.remove(holder);
+      if (holder.session().delegates()) {
+        table.markEnding(holder);
+      } else {
+        table.remove(holder);
+      }
       Poll poll = polls.remove(holder);
       if (poll != null) {
         poll.reply().complete(Caching.Renewal.ENDED);
       }
     }
-    logEnd(holders.stream().map(holder -> holder.session().session()).toList());
+    logEnd(holders);
     holders.forEach(this::resumeChanges);
     publish();
   }
 
-  private void logEnd(List<SessionId> sessions) {
+  private void logEnd(List<Holder> holders) {
     context.propose(
-        new Operation.EndCacheSessions(sessions),
+        new Operation.EndCacheSessions(
+            holders.stream().map(holder -> holder.session().session()).toList()),
         (committed, _) -> {
           if (committed == null) {
-            context.after(MAX_TTL_NANOS, () -> logEnd(sessions));
+            context.after(MAX_TTL_NANOS, () -> logEnd(holders));
+            return;
           }
+          List<Holder> fenced = holders.stream().filter(Holder::isEnding).toList();
+          fenced.forEach(table::remove);
+          fenced.forEach(this::resumeChanges);
+          publish();
         });
   }
 
   /** Sends new revocations and updates the statistics. */
-  private void publish() {
+  void publish() {
     toNotify.forEach(this::answerPoll);
     toNotify.clear();
     stats =

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The write sets of operations that are waiting or not yet applied. Nothing they may reach is
@@ -45,6 +46,15 @@ final class PendingWrites {
             .filter(
                 found -> found.folder() ? losesEntry(view, path) : files.containsKey(found.id()))
             .isPresent();
+  }
+
+  /** Whether anything at or below a directory may change, or the directory may move. */
+  boolean mayChangeWithin(StateView view, FilePath directory) {
+    return mayChange(view, directory, Optional.empty())
+        || files.size() + moved.size() > MAX_MOVES_CHECKED
+        || Stream.concat(files.keySet().stream(), moved.keySet().stream())
+            .flatMap(file -> view.path(file).stream())
+            .anyMatch(path -> path.isWithin(directory));
   }
 
   private boolean reachedById(StateView view, FilePath path) {

@@ -1,5 +1,7 @@
 package io.leasefs.master.cache;
 
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -24,6 +26,9 @@ final class WriteSet {
   /** The leases that must end before the operation is logged. */
   final Set<Scope> scopes = new LinkedHashSet<>();
 
+  /** What it reads or changes, which no other client may hold a delegation of. */
+  final Set<Scope> reach = new LinkedHashSet<>();
+
   /** The paths that it names. */
   final List<FilePath> paths = new ArrayList<>();
 
@@ -36,13 +41,37 @@ final class WriteSet {
   /** The files that it moves out of whichever directory they are in by then. */
   final List<FileId> moved = new ArrayList<>();
 
+  private WriteSet() {}
+
+  /** Ends the shared leases in a tree, and recalls nothing. */
+  static WriteSet revoking(FilePath tree) {
+    WriteSet set = new WriteSet();
+    set.paths.add(tree);
+    set.scopes.add(new Scope(tree, true));
+    return set;
+  }
+
+  /** Recalls the delegations that a path reaches, and ends no shared lease. */
+  static WriteSet recalling(StateView view, Scope scope) {
+    WriteSet set = new WriteSet();
+    set.reach.add(new Scope(set.names(view, scope.path()), scope.depth()));
+    return set;
+  }
+
   /** The switch has no default, so that every new operation must be classified. */
   WriteSet(Operation operation, StateView view) {
     switch (operation) {
+      case Operation.RecoverLease o -> reaches(view, o.path(), false);
       case Operation.FileOperation o ->
           ChangeRules.touches(o).forEach(touch -> add(view, o.call(), touch));
-      case Operation.WriteFiles o ->
-          ChangeRules.touches(o).forEach(touch -> add(view, o.call(), touch));
+      case Operation.WriteFiles o -> {
+        ChangeRules.touches(o).forEach(touch -> add(view, o.call(), touch));
+        for (SmallFiles.Change change : o.batch().members()) {
+          if (change instanceof PathChange.At(FilePath path, PathChange.Require _)) {
+            reaches(view, path, false);
+          }
+        }
+      }
       case Operation.ReplaceChunk o -> modifies(view, o.file());
       case Operation.CopyTree o -> replaces(view, o.target());
       case Operation.DeleteSnapshot o -> replaces(view, o.snapshot().parent());
@@ -99,6 +128,17 @@ final class WriteSet {
       case Touch.Moves it -> moves(view, it.file());
       case Touch.Limits _, Touch.Extends _ -> {}
     }
+    switch (touch) {
+      case Touch.ChangesAccess it -> reaches(view, it.path(), true);
+      case Touch.Limits it -> reaches(view, it.path(), true);
+      case Touch.OfPath it -> reaches(view, it.path(), false);
+      case Touch.Writes it -> view.path(it.file()).ifPresent(path -> reaches(view, path, false));
+      case Touch.Moves _, Touch.Extends _ -> {}
+    }
+  }
+
+  private void reaches(StateView view, FilePath named, boolean subtree) {
+    reach.add(new Scope(names(view, named), subtree));
   }
 
   /** Records a path that the operation names, and returns where it leads now. */
@@ -123,6 +163,7 @@ final class WriteSet {
   private void replaces(StateView view, FilePath named) {
     FilePath path = names(view, named);
     scopes.add(new Scope(path, true));
+    reach.add(new Scope(path, true));
     FilePath ancestor = path.parent();
     while (!view.exists(ancestor)) {
       scopes.add(new Scope(ancestor, false));
@@ -148,6 +189,7 @@ final class WriteSet {
     FilePath path = names(view, named);
     if (view.exists(path) && view.stat(path).openWriters() == 0) {
       scopes.add(new Scope(path, false));
+      reach.add(new Scope(path, false));
     }
   }
 

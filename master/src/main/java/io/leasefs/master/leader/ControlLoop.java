@@ -13,11 +13,13 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.master.cache.CacheStats;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.heartbeat.HeartbeatStreams;
+import io.leasefs.master.lease.CacheLeaseTable;
 import io.leasefs.master.lease.LeaderLease;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.OperationLog.Role;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.LeaderCheck;
@@ -179,6 +181,16 @@ public final class ControlLoop {
 
   public CacheStats cacheStats() {
     return leader.caches().stats();
+  }
+
+  /** Whether a lookup may have to wait for the recall of a delegation. */
+  public boolean hasDelegations() {
+    return leader.caches().hasDelegations(role().term());
+  }
+
+  /** Like {@link #hasDelegations}, for a lookup of this scope. */
+  public boolean mayBeDelegated(StateView view, CacheLeaseTable.Scope scope) {
+    return leader.caches().mayBeDelegated(role().term(), view, scope);
   }
 
   /** Chunkservers that readers need not try. */

@@ -18,7 +18,9 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.OptionalLong;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -34,8 +36,22 @@ public final class CacheLeaseTable {
   /** An upper estimate of the memory of one lease, without its path. */
   private static final int LEASE_BYTES = 400;
 
-  /** The paths that a change affects: one path, and possibly everything below it. */
-  public record Scope(FilePath path, boolean subtree) {}
+  /** The paths that a request affects: one path, and possibly some below it. */
+  public record Scope(FilePath path, Depth depth) {
+    public enum Depth {
+      PATH,
+      ENTRIES,
+      SUBTREE
+    }
+
+    public Scope(FilePath path, boolean subtree) {
+      this(path, subtree ? Depth.SUBTREE : Depth.PATH);
+    }
+
+    boolean subtree() {
+      return depth != Depth.PATH;
+    }
+  }
 
   /** One cache session. */
   public static final class Holder {
@@ -51,6 +67,7 @@ public final class CacheLeaseTable {
     private long acknowledged;
     private long sent;
     private long endNanos;
+    private boolean ending;
 
     private Holder(CacheSessionEntry session, int maxLeases) {
       this.session = session;
@@ -59,6 +76,11 @@ public final class CacheLeaseTable {
 
     public CacheSessionEntry session() {
       return session;
+    }
+
+    /** Whether it is over, and keeps its delegations only until that is logged. */
+    public boolean isEnding() {
+      return ending;
     }
 
     /** The number of revocations in this session so far. */
@@ -73,6 +95,11 @@ public final class CacheLeaseTable {
   private final LinkedHashSet<Holder> inherited = new LinkedHashSet<>();
 
   private final NavigableMap<String, SequencedSet<Holder>> byPath = new TreeMap<>();
+
+  /** The delegations, of which none is below another. Other threads read it. */
+  private final NavigableMap<String, Holder> delegated = new ConcurrentSkipListMap<>();
+
+  private volatile boolean inheritsDelegations;
   private final LeaseTerms terms;
   private final long maxBytes;
   private final Consumer<Holder> onRevocation;
@@ -96,6 +123,7 @@ public final class CacheLeaseTable {
   /** Adds a session that an earlier leader may have renewed until now. */
   public void inherit(CacheSessionEntry session, long now) {
     inherited.add(open(session, 0, now));
+    inheritsDelegations |= session.delegates();
   }
 
   public boolean isInherited(Holder holder) {
@@ -114,9 +142,14 @@ public final class CacheLeaseTable {
     if (holder.revoked.contains(path) || holder.revoked.size() >= holder.maxLeases) {
       return false;
     }
+    if (mayBeDelegated(new Scope(path, false))) {
+      return false;
+    }
     if (bytes + bytesOf(path) > maxBytes) {
       revokeOldest(
-          Collections.max(holders.values(), Comparator.comparingInt(one -> one.granted.size())));
+          Collections.max(
+              holders.values(),
+              Comparator.comparingInt(one -> one.session.delegates() ? -1 : one.granted.size())));
       return false;
     }
     if (holder.granted.size() >= holder.maxLeases) {
@@ -127,6 +160,120 @@ public final class CacheLeaseTable {
     bytes += bytesOf(path);
     leases++;
     return true;
+  }
+
+  /**
+   * Whether a directory can be delegated once its shared leases have ended, of which other clients
+   * may have at most this many.
+   */
+  public boolean mayDelegate(Holder holder, FilePath directory, int maxForeignLeases) {
+    Scope tree = new Scope(directory, true);
+    boolean onlyOwnWithin =
+        delegationsAt(tree).entrySet().stream()
+            .allMatch(
+                one -> {
+                  FilePath path = new FilePath(one.getKey());
+                  return holder.granted.contains(path) && path.isWithin(directory);
+                });
+    long foreign =
+        leasesIn(tree).stream()
+            .flatMap(range -> range.values().stream())
+            .flatMap(Collection::stream)
+            .filter(other -> !other.session.client().equals(holder.session.client()))
+            .limit(maxForeignLeases + 1L)
+            .count();
+    return inherited.isEmpty()
+        && onlyOwnWithin
+        && foreign <= maxForeignLeases
+        && holder.revoked.size() < holder.maxLeases;
+  }
+
+  /**
+   * Grants a delegation in place of the holder's own ones there, unless anything else is leased.
+   */
+  public boolean delegate(Holder holder, FilePath directory) {
+    Scope tree = new Scope(directory, true);
+    if (!mayDelegate(holder, directory, 0) || blocker(List.of(tree)) != null) {
+      return false;
+    }
+    Set<String> replaced = delegationsAt(tree).keySet();
+    delegated.put(directory.text(), holder);
+    for (String text : replaced) {
+      holder.granted.remove(new FilePath(text));
+      if (!text.equals(directory.text())) {
+        delegated.remove(text);
+      }
+    }
+    if (holder.granted.size() >= holder.maxLeases) {
+      revokeOldest(holder);
+    }
+    holder.granted.add(directory);
+    return true;
+  }
+
+  /**
+   * Recalls the delegations that an access to these scopes reaches. Returns one holder that the
+   * access must wait for; null if there is none.
+   */
+  public @Nullable Holder recall(Collection<Scope> scopes, Predicate<Holder> exempt) {
+    Holder blocker = null;
+    for (Scope scope : scopes) {
+      for (Map.Entry<String, Holder> one : delegationsAt(scope).entrySet()) {
+        if (!exempt.test(one.getValue())) {
+          blocker = one.getValue();
+          revoke(blocker, new FilePath(one.getKey()));
+        }
+      }
+    }
+    return blocker != null || scopes.isEmpty() || !inheritsDelegations
+        ? blocker
+        : inherited.stream()
+            .filter(holder -> holder.session.delegates() && !exempt.test(holder))
+            .findFirst()
+            .orElse(null);
+  }
+
+  /** Whether any directory may be delegated. Any thread. */
+  public boolean hasDelegations() {
+    return inheritsDelegations || !delegated.isEmpty();
+  }
+
+  /** Whether an access to this scope may have to wait for a recall. Any thread. */
+  public boolean mayBeDelegated(Scope scope) {
+    return inheritsDelegations || !delegationsAt(scope).isEmpty();
+  }
+
+  /** Whether the path is in a delegation of this holder, recalled or not. */
+  public boolean isDelegatedTo(Holder holder, FilePath path) {
+    return delegationsAt(new Scope(path, false)).containsValue(holder);
+  }
+
+  private Map<String, Holder> delegationsAt(Scope scope) {
+    if (delegated.isEmpty()) {
+      return Map.of();
+    }
+    Map<String, Holder> found = new TreeMap<>();
+    if (scope.subtree()) {
+      found.putAll(below(delegated, scope.path()));
+    }
+    if (scope.depth() == Scope.Depth.ENTRIES) {
+      found.keySet().removeIf(text -> !new FilePath(text).parent().equals(scope.path()));
+    }
+    String text = scope.path().text();
+    for (int end = text.length(); end >= 0; end = text.lastIndexOf('/', end - 1)) {
+      String above = text.substring(0, Math.max(1, end));
+      Holder holder = delegated.get(above);
+      if (holder != null) {
+        found.put(above, holder);
+      }
+    }
+    return found;
+  }
+
+  /** Stops renewing a session and counting its time. Its leases last until {@link #remove}. */
+  public void markEnding(Holder holder) {
+    holder.ending = true;
+    holder.endNanos = Long.MAX_VALUE;
   }
 
   public void revoke(Scope scope) {
@@ -195,7 +342,9 @@ public final class CacheLeaseTable {
   /** Removes a session that was closed or has expired. */
   public void remove(Holder holder) {
     holders.remove(holder.session.session());
-    inherited.remove(holder);
+    if (inherited.remove(holder)) {
+      inheritsDelegations = inherited.stream().anyMatch(other -> other.session.delegates());
+    }
     holder.granted.forEach(path -> drop(holder, path));
     holder.revoked.forEach(path -> drop(holder, path));
   }
@@ -231,7 +380,7 @@ public final class CacheLeaseTable {
                 held,
                 revoked,
                 isInherited(holder),
-                Math.max(0, holder.endNanos - now)));
+                holder.ending ? 0 : Math.max(0, holder.endNanos - now)));
       }
     }
     return found;
@@ -259,6 +408,10 @@ public final class CacheLeaseTable {
   }
 
   private void drop(Holder holder, FilePath path) {
+    if (holder.session.delegates()) {
+      delegated.remove(path.text());
+      return;
+    }
     byPath.computeIfPresent(
         path.text(), (_, all) -> all.remove(holder) && all.isEmpty() ? null : all);
     bytes -= bytesOf(path);

@@ -135,13 +135,15 @@ final class ClusterOperationCodec {
         .build();
   }
 
-  static Operation toModel(OperationProto.OpenCacheSession from, Optional<Identity> creator) {
+  static Operation toModel(
+      OperationProto.OpenCacheSession from, Optional<Identity> creator, boolean delegates) {
     return new Operation.OpenCacheSession(
         from.getTerm(),
         ProtoCodec.toModel(from.getClient()),
         from.getName(),
         from.getTtlNanos(),
-        creator);
+        creator,
+        delegates);
   }
 
   static OperationProto.EndCacheSessions toProto(Operation.EndCacheSessions o) {

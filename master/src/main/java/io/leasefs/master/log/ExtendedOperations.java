@@ -1,6 +1,7 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.api.ChangeGroup;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -60,7 +61,7 @@ final class ExtendedOperations {
       case SmallFiles.Put put -> byId(put.file().path()) || !put.options().isNone();
       case SmallFiles.Close close -> isExtended(close.publication());
       // An older master stops at these in any case.
-      case PathChange.At _, ChangeGroup _ -> false;
+      case PathChange.At _, ChangeGroup _, Delegating.Changes _, Delegating.Rewrite _ -> false;
     };
   }
 

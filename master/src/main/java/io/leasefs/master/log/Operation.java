@@ -596,10 +596,24 @@ public sealed interface Operation {
 
   // ---------------------------------------------------------------- cache sessions
 
-  /** Records a client that may hold cache leases. The session id is the ordinal. */
+  /**
+   * Records a client that may hold cache leases. The session id is the ordinal.
+   *
+   * @param delegates whether the leases are delegations, for which it reserves inode ids
+   */
   record OpenCacheSession(
-      long term, ClientId client, String name, long ttlNanos, Optional<Identity> creator)
-      implements Operation {}
+      long term,
+      ClientId client,
+      String name,
+      long ttlNanos,
+      Optional<Identity> creator,
+      boolean delegates)
+      implements Operation {
+    public OpenCacheSession(
+        long term, ClientId client, String name, long ttlNanos, Optional<Identity> creator) {
+      this(term, client, name, ttlNanos, creator, false);
+    }
+  }
 
   /** Removes cache sessions that were closed or have expired. Unknown ones are skipped. */
   record EndCacheSessions(List<SessionId> sessions) implements Operation {

@@ -25,6 +25,10 @@ final class OperationTagCodec {
       case Operation.EndSessions o -> to.setEndSessions(ClusterOperationCodec.toProto(o)).build();
       case Operation.ForgetClients o ->
           to.setForgetClients(ClusterOperationCodec.toProto(o)).build();
+      case Operation.OpenCacheSession o when o.delegates() ->
+          ClusterOperationCodec.createdBy(to, o.creator())
+              .setOpenDelegationSession(ClusterOperationCodec.toProto(o))
+              .build();
       case Operation.OpenCacheSession o ->
           ClusterOperationCodec.createdBy(to, o.creator())
               .setOpenCacheSession(ClusterOperationCodec.toProto(o))
@@ -75,7 +79,12 @@ final class OperationTagCodec {
       case FORGET_CLIENTS -> ClusterOperationCodec.toModel(from.getForgetClients());
       case OPEN_CACHE_SESSION ->
           ClusterOperationCodec.toModel(
-              from.getOpenCacheSession(), IdentityCodec.toModel(from.getSessionCreator()));
+              from.getOpenCacheSession(), IdentityCodec.toModel(from.getSessionCreator()), false);
+      case OPEN_DELEGATION_SESSION ->
+          ClusterOperationCodec.toModel(
+              from.getOpenDelegationSession(),
+              IdentityCodec.toModel(from.getSessionCreator()),
+              true);
       case END_CACHE_SESSIONS -> ClusterOperationCodec.toModel(from.getEndCacheSessions());
       case CREATE_FILE -> FileOperationCodec.toModel(from.getCreateFile());
       case OPEN_FOR_WRITE -> FileOperationCodec.toModel(from.getOpenForWrite());

@@ -8,11 +8,17 @@ import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
+import io.leasefs.master.cache.CacheLeases;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.term.LeaderCheck;
+import io.leasefs.master.term.LeaderContext;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /** Answers the lookups of caching clients. They run on the control loop, which owns the leases. */
 final class CacheLookups {
@@ -28,33 +34,65 @@ final class CacheLookups {
 
   CompletableFuture<Caching.Lookup> lookUp(
       Caching.Session session, FilePath path, int maxChunks, Optional<Identity> caller) {
+    return read(
+        session,
+        path,
+        (caches, view) -> caches.lease(session, view, path, find(view, path, maxChunks, caller)));
+  }
+
+  CompletableFuture<Caching.Listing> list(
+      Caching.Session session, FilePath path, String after, int limit, Optional<Identity> caller) {
+    return read(
+        session,
+        path,
+        (caches, view) -> {
+          FileAccess access = view.access(caller);
+          access.checkList(path);
+          FileStatus directory = view.stat(path);
+          if (!directory.folder()) {
+            throw LeaseFsException.at(path.text(), ErrorCode.NOT_A_DIRECTORY, "is not a directory");
+          }
+          Function<FileStatus, Caching.Lookup> lease =
+              status ->
+                  caches.lease(
+                      session, view, status.path(), Optional.of(entry(view, access, status)));
+          List<FileStatus> page =
+              view.list(path, after, Math.clamp(limit, 1, Caching.Listing.MAX_ENTRIES));
+          return new Caching.Listing(lease.apply(directory), page.stream().map(lease).toList());
+        });
+  }
+
+  CompletableFuture<Caching.Lookup> delegate(
+      Caching.Session session, FilePath directory, Optional<Identity> caller) {
     return loop.later(
         (leader, reply) ->
-            leader
-                .context()
-                .afterBarrier(
-                    (leading, failure) -> {
-                      if (!leading) {
-                        reply.completeExceptionally(failure != null ? failure : loop.notServing());
-                        return;
-                      }
-                      try {
-                        reply.complete(
-                            leader
-                                .context()
-                                .read(
-                                    view ->
-                                        leader
-                                            .caches()
-                                            .lease(
-                                                session,
-                                                view,
-                                                path,
-                                                find(view, path, maxChunks, caller))));
-                      } catch (RuntimeException e) {
-                        reply.completeExceptionally(e);
-                      }
-                    }));
+            LeaderCheck.answer(
+                leader.context(),
+                reply,
+                () -> leader.caches().grants().request(session, directory, caller, reply)));
+  }
+
+  /** Reads once other sessions have returned the path, and this master is known to lead. */
+  private <T> CompletableFuture<T> read(
+      Caching.Session session, FilePath path, BiFunction<CacheLeases, StateView, T> reads) {
+    return loop.later(
+        (leader, reply) -> {
+          LeaderContext context = leader.context();
+          Runnable answer =
+              () -> reply.complete(context.read(view -> reads.apply(leader.caches(), view)));
+          leader
+              .caches()
+              .beforeLookup(session, path, reply, () -> LeaderCheck.answer(context, reply, answer));
+        });
+  }
+
+  private FileLayout entry(StateView view, FileAccess access, FileStatus status) {
+    boolean located = !status.folder() && status.chunkCount() == 1 && access.mayRead(status.id());
+    return access.withXattrs(
+        located
+            ? layouts.file(view, status.id(), 0, 1, loop.unreachable())
+            : new FileLayout(
+                status.id(), status, List.of(), status.folder() || status.chunkCount() == 0));
   }
 
   private Optional<FileLayout> find(

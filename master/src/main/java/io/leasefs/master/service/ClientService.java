@@ -2,6 +2,7 @@ package io.leasefs.master.service;
 
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ChunkTokens;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -30,6 +31,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.EmptyTrash;
 import io.leasefs.master.log.OperationResult.Counted;
@@ -50,7 +52,10 @@ import java.util.function.LongSupplier;
  * non-blocking.
  */
 public final class ClientService implements MasterApi {
+  private static final Scope EVERYTHING = new Scope(FilePath.ROOT, true);
+
   private final ControlLoop loop;
+  private final Recalls recalls;
   private final ControlSettings settings;
   private final StateReads state;
   private final CacheLookups cacheLookups;
@@ -80,6 +85,7 @@ public final class ClientService implements MasterApi {
       boolean staleOk,
       Optional<TokenSigner> signer) {
     this.loop = loop;
+    this.recalls = new Recalls(loop, state);
     this.settings = settings;
     this.state = state;
     this.ownership = new Ownership(state);
@@ -141,6 +147,11 @@ public final class ClientService implements MasterApi {
     for (SmallFiles.Change change : batch.members()) {
       if (change instanceof SmallFiles.Close close) {
         ownership.checkOpening(close.file(), close.openNumber());
+      }
+    }
+    for (SmallFiles.Change change : batch.changes()) {
+      if (change instanceof Delegating.Changes held) {
+        ownership.checkSession(held.session());
       }
     }
     return smallFiles.write(id, batch);
@@ -208,6 +219,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Boolean> isFileClosed(FilePath path) {
     return requests.lookUp(
+        new Scope(path, false),
         Requests.checked(
             access -> access.check(path, 0), view -> ExclusiveWriterService.isClosed(view, path)));
   }
@@ -355,9 +367,31 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
+  public CompletableFuture<Caching.Listing> cacheList(
+      Caching.Session session, FilePath directory, String after, int limit) {
+    ownership.checkSession(session.id());
+    return cacheLookups.list(session, directory, after, limit, Caller.current());
+  }
+
+  @Override
+  public CompletableFuture<Delegating.Session> openDelegationSession(ClientId client, String name) {
+    ownership.checkClient(client);
+    Optional<Identity> caller = Caller.current();
+    return loop.later(
+        (leader, reply) -> leader.caches().openDelegationSession(client, name, caller, reply));
+  }
+
+  @Override
+  public CompletableFuture<Caching.Lookup> delegate(Caching.Session session, FilePath directory) {
+    ownership.checkSession(session.id());
+    return cacheLookups.delegate(session, directory, Caller.current());
+  }
+
+  @Override
   public CompletableFuture<FileStatus> stat(FilePath path) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUpUnderLease(
+        new Scope(path, false),
         view -> {
           FileAccess access = view.access(caller);
           access.check(path, 0);
@@ -369,6 +403,7 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<List<FileStatus>> list(FilePath path, String after, int limit) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUpUnderLease(
+        new Scope(path, Scope.Depth.ENTRIES),
         view -> {
           FileAccess access = view.access(caller);
           access.checkList(path);
@@ -420,13 +455,13 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<List<Trashed>> trash() {
     Optional<Identity> caller = Caller.current();
-    return requests.lookUp(view -> view.trash(caller));
+    return requests.lookUp(EVERYTHING, view -> view.trash(caller));
   }
 
   @Override
   public CompletableFuture<TrashPage> listTrash(long cursor) {
     Optional<Identity> caller = Caller.current();
-    return requests.lookUp(view -> view.trash(cursor, caller));
+    return requests.lookUp(EVERYTHING, view -> view.trash(cursor, caller));
   }
 
   @Override
@@ -446,6 +481,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Usage> usage(FilePath path) {
     return requests.lookUp(
+        new Scope(path, true),
         Requests.checked(
             access -> access.checkUsage(path), view -> view.usageWithOpenChunks(path)));
   }
@@ -461,14 +497,17 @@ public final class ClientService implements MasterApi {
     return (bits & ~FileMode.ALL) != 0
         ? Requests.invalid("access is 0 to 7, not " + bits)
         : requests
-            .lookUp(Requests.checked(access -> access.check(path, bits), view -> view.lookUp(path)))
+            .lookUp(
+                new Scope(path, false),
+                Requests.checked(access -> access.check(path, bits), view -> view.lookUp(path)))
             .thenAccept(_ -> {});
   }
 
   @Override
   public CompletableFuture<Void> checkDelete(FilePath path) {
     return requests
-        .lookUp(Requests.checked(access -> access.checkDelete(path), _ -> true))
+        .lookUp(
+            new Scope(path, true), Requests.checked(access -> access.checkDelete(path), _ -> true))
         .thenAccept(_ -> {});
   }
 
@@ -486,6 +525,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<QuotaUsage> quota(FilePath path) {
     return requests.lookUp(
+        new Scope(path, false), // Nothing below a quota is delegated.
         Requests.checked(access -> access.checkQuotaUsage(path), view -> view.quota(path)));
   }
 
@@ -565,15 +605,38 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Optional<LockRange>> setRangeLock(RangeRequest request) {
     ownership.checkSession(request.claim().session());
-    return loop.later((leader, reply) -> leader.locks().setRange(request, reply));
+    return recalls.beforeLock(
+        request.name(), Optional.empty(), (locks, reply) -> locks.setRange(request, reply));
+  }
+
+  @Override
+  public CompletableFuture<Optional<LockRange>> setDelegatedRangeLock(
+      SessionId delegations, RangeRequest request) {
+    ownership.checkSession(delegations);
+    ownership.checkSession(request.claim().session());
+    return recalls.beforeLock(
+        request.name(), Optional.of(delegations), (locks, reply) -> locks.setRange(request, reply));
+  }
+
+  @Override
+  public CompletableFuture<Optional<LockRange>> testDelegatedRangeLock(
+      SessionId delegations, SessionId session, String name, LockRange range) {
+    ownership.checkSession(delegations);
+    ownership.checkSession(session);
+    return recalls.beforeLock(
+        name,
+        Optional.of(delegations),
+        (locks, reply) -> locks.testRange(session, name, range, 0, reply));
   }
 
   @Override
   public CompletableFuture<Optional<LockRange>> testRangeLock(
       SessionId session, String name, LockRange range, long waitNanos) {
     ownership.checkSession(session);
-    return loop.later(
-        (leader, reply) -> leader.locks().testRange(session, name, range, waitNanos, reply));
+    return recalls.beforeLock(
+        name,
+        Optional.empty(),
+        (locks, reply) -> locks.testRange(session, name, range, waitNanos, reply));
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileAccess;
@@ -56,6 +57,7 @@ final class LayoutService {
     Optional<Identity> caller = Caller.current();
     return forReader(
         requests.lookUp(
+            new Scope(path, false),
             view -> {
               FileAccess access = view.access(caller);
               access.check(path, FileMode.READ);

@@ -9,6 +9,7 @@ import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.OperationResult.Touched;
@@ -20,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** The steps that the client services share: current reads, logged changes and common refusals. */
 final class Requests {
@@ -29,11 +31,13 @@ final class Requests {
   private final ControlLoop loop;
   private final StateReads state;
   private final boolean staleOk;
+  private final Recalls recalls;
 
   Requests(ControlLoop loop, StateReads state, boolean staleOk) {
     this.loop = loop;
     this.state = state;
     this.staleOk = staleOk;
+    this.recalls = new Recalls(loop, state);
   }
 
   static <T> void forward(CompletableFuture<T> from, CompletableFuture<T> to) {
@@ -56,8 +60,20 @@ final class Requests {
   }
 
   /** Not for layouts: strict reads and writes must not depend on clocks. */
-  <T> CompletableFuture<T> lookUpUnderLease(Function<StateView, T> reads) {
-    return lookUp(reads, loop.alone() || loop.useLeaderLease());
+  <T> CompletableFuture<T> lookUpUnderLease(Scope scope, Function<StateView, T> reads) {
+    return afterRecall(scope, () -> lookUp(reads, loop.alone() || loop.useLeaderLease()));
+  }
+
+  /** A lookup of a path or a tree, which sees the changes that delegations have delayed there. */
+  <T> CompletableFuture<T> lookUp(Scope scope, Function<StateView, T> reads) {
+    return afterRecall(scope, () -> lookUp(reads));
+  }
+
+  private <T> CompletableFuture<T> afterRecall(Scope scope, Supplier<CompletableFuture<T>> lookup) {
+    // A master that does not lead refuses the lookup itself.
+    return staleOk || !(loop.role().leading() && loop.role().ready())
+        ? lookup.get()
+        : recalls.before(scope, lookup);
   }
 
   /** Checks the current caller's permissions and reads, both in the same state. */

@@ -1,6 +1,7 @@
 package io.leasefs.master.service;
 
 import io.leasefs.common.api.ChangeGroup;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SmallFiles.Batch;
@@ -86,7 +87,9 @@ final class SmallFileService {
   }
 
   private static void checkKnownToOlderMasters(Change change) {
-    if (change instanceof PathChange.At || change instanceof ChangeGroup) {
+    if (change instanceof PathChange.At
+        || change instanceof ChangeGroup
+        || change instanceof Delegating.Changes) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           "not every master is known to support this batch",
@@ -116,7 +119,16 @@ final class SmallFileService {
               put.modifiedMillis(),
               put.options());
       case ChangeGroup group -> new ChangeGroup(withDefaults(group.members()));
-      case Close _, PathChange.At _ -> change;
+      case Delegating.Changes held ->
+          new Delegating.Changes(
+              held.session(),
+              held.steps().stream()
+                  .map(
+                      step ->
+                          new Delegating.Step(
+                              withDefaults(step.change()), step.wallMillis(), step.created()))
+                  .toList());
+      case Close _, PathChange.At _, Delegating.Rewrite _ -> change;
     };
   }
 

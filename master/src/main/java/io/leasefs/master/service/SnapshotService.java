@@ -10,6 +10,7 @@ import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.TreeCopies;
+import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.Operation.DeleteSnapshot;
 import io.leasefs.master.log.Operation.RenameSnapshot;
@@ -101,6 +102,7 @@ final class SnapshotService implements SnapshotApi {
       FilePath directory, String from, Optional<String> to, Optional<String> cursor) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUp(
+        new Scope(directory, true),
         view -> view.snapshots().diff(view.access(caller), directory, from, to, cursor));
   }
 
@@ -110,26 +112,36 @@ final class SnapshotService implements SnapshotApi {
     Optional<Identity> caller = Caller.current();
     return loop.later(
         (leader, reply) -> {
-          var _ =
-              leader
-                  .copies()
-                  .copy(new TreeCopies.Request(id, caller, kind, source.get(), target.get()))
-                  .whenComplete(
-                      (result, failure) -> {
-                        switch (result) {
-                          case null -> reply.completeExceptionally(failure);
-                          case OperationResult.Rejected rejected ->
-                              reply.completeExceptionally(rejected.toException());
-                          case OperationResult.Applied(OperationResult.Touched touched)
-                              when touched.status().isPresent() ->
-                              reply.complete(touched.status().get());
-                          case OperationResult.Applied _ ->
-                              reply.completeExceptionally(
-                                  new LeaseFsException(
-                                      ErrorCode.INVALID_ARGUMENT,
-                                      "request " + id + " was first used for another change"));
-                        }
-                      });
+          var request = new TreeCopies.Request(id, caller, kind, source.get(), target.get());
+          // The pause of the source would keep its holders from sending their changes.
+          leader
+              .caches()
+              .afterRecall(
+                  _ -> Optional.of(new Scope(request.source(), true)),
+                  Optional.empty(),
+                  reply,
+                  () -> forward(id, leader.copies().copy(request), reply));
         });
+  }
+
+  private static void forward(
+      RequestId id, CompletableFuture<OperationResult> copy, CompletableFuture<FileStatus> reply) {
+    var _ =
+        copy.whenComplete(
+            (result, failure) -> {
+              switch (result) {
+                case null -> reply.completeExceptionally(failure);
+                case OperationResult.Rejected rejected ->
+                    reply.completeExceptionally(rejected.toException());
+                case OperationResult.Applied(OperationResult.Touched touched)
+                    when touched.status().isPresent() ->
+                    reply.complete(touched.status().get());
+                case OperationResult.Applied _ ->
+                    reply.completeExceptionally(
+                        new LeaseFsException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "request " + id + " was first used for another change"));
+              }
+            });
   }
 }

@@ -1,7 +1,29 @@
 package io.leasefs.master.state;
 
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
+import java.util.Optional;
 
-/** A client that may hold cache leases. Only the leader that opened the session knows which. */
-public record CacheSessionEntry(SessionId session, ClientId client, String name, long ttlNanos) {}
+/**
+ * A client that may hold cache leases. Only the leader that opened the session knows which.
+ *
+ * @param firstId the first of its reserved inode ids; present if its leases are delegations
+ */
+public record CacheSessionEntry(
+    SessionId session, ClientId client, String name, long ttlNanos, Optional<FileId> firstId) {
+  /** A session of shared leases. */
+  public CacheSessionEntry(SessionId session, ClientId client, String name, long ttlNanos) {
+    this(session, client, name, ttlNanos, Optional.empty());
+  }
+
+  public boolean delegates() {
+    return firstId.isPresent();
+  }
+
+  boolean hasId(FileId id) {
+    long offset = firstId.map(first -> id.value() - first.value()).orElse(-1L);
+    return offset >= 0 && offset < Delegating.IDS;
+  }
+}

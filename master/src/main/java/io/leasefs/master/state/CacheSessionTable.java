@@ -1,14 +1,19 @@
 package io.leasefs.master.state;
 
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
+import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.namespace.Namespace;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** The logged cache sessions, which tell a new leader whom it must wait for. */
@@ -20,11 +25,18 @@ final class CacheSessionTable {
     this.identities = identities;
   }
 
-  Value open(Operation.OpenCacheSession operation, long ordinal, long entryTerm) {
+  Value open(
+      Operation.OpenCacheSession operation, Namespace namespace, long ordinal, long entryTerm) {
     SessionChanges.checkTerm(operation.term(), entryTerm);
     add(
         new CacheSessionEntry(
-            new SessionId(ordinal), operation.client(), operation.name(), operation.ttlNanos()));
+            new SessionId(ordinal),
+            operation.client(),
+            operation.name(),
+            operation.ttlNanos(),
+            operation.delegates()
+                ? Optional.of(new FileId(namespace.reserveIds(Delegating.IDS, ordinal)))
+                : Optional.empty()));
     identities.addSession(
         new SessionId(ordinal), IdentityTable.SessionKind.CACHE, operation.creator());
     return Done.DONE;
@@ -43,6 +55,10 @@ final class CacheSessionTable {
     }
   }
 
+  Optional<CacheSessionEntry> find(SessionId session) {
+    return Optional.ofNullable(sessions.get(session));
+  }
+
   List<CacheSessionEntry> all() {
     return List.copyOf(sessions.values());
   }
@@ -55,6 +71,7 @@ final class CacheSessionTable {
       sink.number(entry.client().low());
       sink.text(entry.name());
       sink.number(entry.ttlNanos());
+      ChunkEntryCodec.writeOptional(sink, entry.firstId(), id -> sink.number(id.value()));
     }
   }
 
@@ -65,7 +82,10 @@ final class CacheSessionTable {
               new SessionId(source.number()),
               new ClientId(source.number(), source.number()),
               source.text(),
-              source.number()));
+              source.number(),
+              source.format() >= 7
+                  ? ChunkEntryCodec.readOptional(source, from -> new FileId(from.number()))
+                  : Optional.empty()));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.leasefs.master.state;
 
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -31,6 +32,7 @@ final class ChangeApplier {
 
   private final Namespace namespace;
   private final SnapshotGuard guard;
+  private final DelegatedChanges delegated;
   private final LongSupplier newOrdinal;
 
   ChangeApplier(
@@ -38,12 +40,14 @@ final class ChangeApplier {
       ChunkTable chunks,
       FileChanges files,
       SmallFileChanges smallFiles,
+      CacheSessionTable cacheSessions,
       LongSupplier newOrdinal) {
     this.namespace = namespace;
     this.files = files;
     this.smallFiles = smallFiles;
     this.newOrdinal = newOrdinal;
     this.paths = new PathChanges(namespace, chunks);
+    this.delegated = new DelegatedChanges(namespace, cacheSessions);
     this.guard = new SnapshotGuard(namespace, chunks);
   }
 
@@ -64,10 +68,34 @@ final class ChangeApplier {
             write.call(), session, ordinal, term, write.wallMillis(), newOrdinal, write.noSpace());
     List<OperationResult> results = new ArrayList<>();
     for (SmallFiles.Change change : write.batch().changes()) {
-      results.addAll(applyAtomically(change.members(), access, in));
+      results.addAll(
+          change instanceof Delegating.Changes held
+              ? applyInOrder(held, access, in)
+              : applyAtomically(change.members(), access, in));
     }
     smallFiles.finish(write.batch(), in);
     return new FilesWritten(session, ordinal, results);
+  }
+
+  /** Stops at the first failure, so that the state has a prefix of the holder's changes. */
+  private List<OperationResult> applyInOrder(
+      Delegating.Changes changes, FileAccess access, ChangeContext in) {
+    List<OperationResult> results = new ArrayList<>();
+    try {
+      CacheSessionEntry session = delegated.requireSession(changes.session(), in);
+      for (Delegating.Step step : changes.steps()) {
+        Rule<Inode> rule = ChangeRules.of(step.change());
+        check(rule, access);
+        Inode inode = rule.effect().apply(this, delegated.admit(session, step, access, in));
+        step.created().ifPresent(shown -> delegated.finish(shown, inode, in));
+        results.add(new Applied(files.touched(inode)));
+      }
+    } catch (LeaseFsException e) {
+      results.addAll(
+          Collections.nCopies(
+              changes.steps().size() - results.size(), new OperationResult.Rejected(e)));
+    }
+    return results;
   }
 
   /** A change that fails has modified nothing, so only the members before it are undone. */

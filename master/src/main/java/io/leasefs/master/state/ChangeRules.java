@@ -1,6 +1,7 @@
 package io.leasefs.master.state;
 
 import io.leasefs.common.api.ChangeGroup;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -74,7 +75,13 @@ public final class ChangeRules {
               c.content().isPresent(),
               c.publication(),
               (to, in) -> to.smallFiles.close(c, in));
-      case ChangeGroup group -> throw new IllegalArgumentException("not one change: " + group);
+      case Delegating.Rewrite c ->
+          rule(
+              List.of(new Touch.Writes(c.file())),
+              may -> may.checkClose(c.file(), true, Optional.empty()),
+              (to, in) -> to.smallFiles.rewrite(c, in));
+      case ChangeGroup _, Delegating.Changes _ ->
+          throw new IllegalArgumentException("not one change: " + change);
     };
   }
 

@@ -116,7 +116,8 @@ final class FileChanges {
       namespace.quotas().checkOpenChunk(slot.existing(), create.chunkBytes());
     }
     Inode.File file =
-        namespace.createFile(slot, create, in.session(), in.user(), in.ordinal(), in.wallMillis());
+        namespace.createFile(
+            slot, create, in.session(), in.user(), in.ids(namespace), in.wallMillis());
     namespace.writers().open(file, new Opening(in.session(), in.ordinal(), 0, create.exclusive()));
     if (withChunk) {
       var _ = chunkChanges.create(file, file.chunkBytes(), firstChunk, in.ordinal());

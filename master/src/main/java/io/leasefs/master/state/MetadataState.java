@@ -101,7 +101,8 @@ public final class MetadataState extends StateView {
             sessionChanges,
             this::reserveOrdinals);
     changes =
-        new ChangeApplier(namespace, chunks, fileChanges, smallFiles, () -> reserveOrdinals(1));
+        new ChangeApplier(
+            namespace, chunks, fileChanges, smallFiles, cacheSessions, () -> reserveOrdinals(1));
   }
 
   // ---------------------------------------------------------------- changing
@@ -191,7 +192,7 @@ public final class MetadataState extends StateView {
                   restoreChanges.track(
                       o, () -> changes.apply(o, access(o.call().caller()), session, at, term)));
       case ChunkOperation o -> applied(chunkChanges.apply(o, at, term));
-      case Operation.OpenCacheSession o -> applied(cacheSessions.open(o, at, term));
+      case Operation.OpenCacheSession o -> applied(cacheSessions.open(o, namespace, at, term));
       case Operation.EndCacheSessions o -> applied(cacheSessions.end(o));
       case Operation.OpenLockSession o -> applied(locks.open(o, at));
       case Operation.ChangeLocks o -> applied(locks.apply(o, at, term));

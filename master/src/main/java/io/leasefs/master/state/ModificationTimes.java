@@ -28,6 +28,14 @@ final class ModificationTimes {
     this.chunks = chunks;
   }
 
+  /** A client's time if it is near the master's, and otherwise the master's. */
+  static long plausible(long clientMillis, long wallMillis) {
+    return clientMillis >= wallMillis - MAX_SKEW_MILLIS
+            && clientMillis <= wallMillis + MAX_SKEW_MILLIS
+        ? clientMillis
+        : wallMillis;
+  }
+
   /** Applies a time that a user has chosen. */
   void set(Inode inode, long modifiedMillis) {
     namespace.edit(inode).modifiedMillis = modifiedMillis;
@@ -56,10 +64,7 @@ final class ModificationTimes {
    * @param before the times before the close, whose seal has replaced them
    */
   void written(Inode.File file, Times before, long writtenMillis, long wallMillis) {
-    boolean plausible =
-        writtenMillis >= wallMillis - MAX_SKEW_MILLIS
-            && writtenMillis <= wallMillis + MAX_SKEW_MILLIS;
-    long time = plausible ? writtenMillis : wallMillis;
+    long time = plausible(writtenMillis, wallMillis);
     if (before.modifiedMillis <= wallMillis + MAX_SKEW_MILLIS) {
       time = Math.max(time, before.modifiedMillis + 1);
     }

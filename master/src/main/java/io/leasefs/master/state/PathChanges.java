@@ -49,11 +49,13 @@ final class PathChanges {
       return existing;
     }
     Namespace.Slot slot = namespace.slotFor(path, mkdir.parents());
-    return namespace.createDirectory(slot, mkdir.mode(), in.user(), in.ordinal(), in.wallMillis());
+    return namespace.createDirectory(
+        slot, mkdir.mode(), in.user(), in.ids(namespace), in.wallMillis());
   }
 
   Inode symlink(FilePath path, PathChange.CreateSymlink link, ChangeContext in) {
-    return namespace.createSymlink(path, link.target(), in.user(), in.ordinal(), in.wallMillis());
+    return namespace.createSymlink(
+        path, link.target(), in.user(), in.ids(namespace), in.wallMillis());
   }
 
   Inode rename(FilePath from, PathChange.Rename rename, ChangeContext in) {

@@ -1,5 +1,6 @@
 package io.leasefs.master.state;
 
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SmallFiles.Close;
@@ -11,6 +12,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.SessionId;
@@ -155,9 +157,9 @@ final class SmallFileChanges {
     Optional<Reserved> reservation =
         put.content().map(content -> checkContent(content, create.replication(), in.session()));
     long id =
-        reservation.isPresent()
+        reservation.isPresent() && in.newId().isEmpty()
             ? fileId(reservation.get(), put.content().orElseThrow())
-            : namespace.reserveIds(1, ordinal);
+            : in.ids(namespace).getAsLong();
     Inode.File file =
         namespace.putFile(
             id,
@@ -172,6 +174,30 @@ final class SmallFileChanges {
     if (!put.options().xattrs().isEmpty()) {
       namespace.setXattrs(file, put.options().xattrs());
     }
+    return file;
+  }
+
+  Inode.File rewrite(Delegating.Rewrite rewrite, ChangeContext in) {
+    Inode.File file = namespace.requireRegularFile(FilePath.ofId(rewrite.file()));
+    if (file.chunks.length > 1
+        || namespace.writers().fenceFloor(rewrite.file()) > 0
+        || !namespace.writers().openings(rewrite.file()).isEmpty()) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_EMPTY, "file " + rewrite.file() + ": has another writer");
+    }
+    if (!FileChanges.isFree(chunks, file)) {
+      throw new LeaseFsException(ErrorCode.BUSY, "file " + rewrite.file() + ": is being repaired");
+    }
+    Optional<Reserved> reservation =
+        rewrite.content().map(content -> checkContent(content, file.replication(), in.session()));
+    rewrite
+        .content()
+        .ifPresent(content -> checkQuota(file, content.lengthBytes(), Optional.empty()));
+    namespace.references().truncate(file, 0, in.ordinal());
+    reservation.ifPresent(reserved -> attach(file, rewrite.content().orElseThrow(), reserved));
+    namespace.newContentVersion(file, in.trashOrdinal());
+    namespace.edit(file).modifiedMillis = rewrite.modifiedMillis();
+    file.changedMillis = in.wallMillis();
     return file;
   }
 

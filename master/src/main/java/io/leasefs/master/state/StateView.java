@@ -132,6 +132,10 @@ public abstract sealed class StateView permits MetadataState {
     return cacheSessions.all();
   }
 
+  public Optional<CacheSessionEntry> cacheSession(SessionId session) {
+    return cacheSessions.find(session);
+  }
+
   public Optional<ClientEntry> client(ClientId client) {
     return Optional.ofNullable(history.client(client));
   }
@@ -263,6 +267,16 @@ public abstract sealed class StateView permits MetadataState {
   /** False while a write in progress can change the path's status without naming the path. */
   public boolean isCacheable(FilePath path) {
     return files.isCacheable(path);
+  }
+
+  /** Whether a delegation's holder can predict the outcome of a change at this path. */
+  public boolean isPlain(FilePath path) {
+    return files.isPlain(path);
+  }
+
+  /** Whether the state allows this caller a delegation of the directory at a canonical path. */
+  public boolean mayDelegate(FilePath path, Optional<Identity> caller) {
+    return files.mayDelegate(path, access(caller));
   }
 
   public FileStatus stat(FilePath path) {

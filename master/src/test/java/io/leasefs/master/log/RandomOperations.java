@@ -1,6 +1,7 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.api.ChangeGroup;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.LockApi.RangeRequest;
@@ -480,7 +481,42 @@ public final class RandomOperations {
     return new Operation.ReserveChunks(call, random.nextInt(12), placements());
   }
 
+  private Operation delegatedChanges(CacheSessionEntry session) {
+    List<Delegating.Step> steps = new ArrayList<>();
+    for (int left = random.nextInt(5); left > 0; left--) {
+      FileId id = new FileId(session.firstId().orElseThrow().value() + random.nextInt(20));
+      SmallFiles.Change change = member();
+      var inode = new Delegating.NewInode(id, "etl", "", wall - 1);
+      steps.add(
+          random.nextInt(3) == 0
+              ? new Delegating.Step(
+                  new Delegating.Rewrite(id, change.content(), wall), wall, Optional.empty())
+              : new Delegating.Step(
+                  change,
+                  wall - random.nextInt(100_000),
+                  Optional.of(inode)
+                      .filter(_ -> change instanceof SmallFiles.Put || random.nextBoolean())));
+    }
+    var changes = new Delegating.Changes(session.session(), steps);
+    return new Operation.WriteFiles(
+        call(session.client()),
+        new SmallFiles.Batch(List.of(changes), List.of(), false),
+        "",
+        wall,
+        term());
+  }
+
   private Operation writeFiles() {
+    if (random.nextInt(4) == 0) {
+      return state.cacheSessions().stream()
+          .filter(session -> session.delegates() && session.client().equals(reserver))
+          .findFirst()
+          .map(this::delegatedChanges)
+          .orElseGet(
+              () ->
+                  new Operation.OpenCacheSession(
+                      term(), reserver, "mount", wall, Optional.empty(), true));
+    }
     List<SmallFiles.Change> changes = new ArrayList<>();
     for (int left = random.nextInt(5); left > 0; left--) {
       changes.add(random.nextInt(3) == 0 ? group() : member());

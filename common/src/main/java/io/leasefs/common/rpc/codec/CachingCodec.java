@@ -1,12 +1,16 @@
 package io.leasefs.common.rpc.codec;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Delegating;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.proto.v1.CacheHolderProto;
+import io.leasefs.proto.v1.CacheListingProto;
 import io.leasefs.proto.v1.CacheLookupProto;
 import io.leasefs.proto.v1.CacheRenewalProto;
 import io.leasefs.proto.v1.CacheSessionProto;
+import io.leasefs.proto.v1.DelegationSessionProto;
 import java.util.Optional;
 
 /** Converts the messages of {@link Caching}. */
@@ -58,6 +62,30 @@ public final class CachingCodec {
         from.getRevoked(),
         from.getInherited(),
         from.getRemainingNanos());
+  }
+
+  public static DelegationSessionProto toProto(Delegating.Session from) {
+    return DelegationSessionProto.newBuilder()
+        .setLeases(toProto(from.leases()))
+        .setFirstId(from.firstId().value())
+        .build();
+  }
+
+  public static Delegating.Session toModel(DelegationSessionProto from) {
+    return new Delegating.Session(toModel(from.getLeases()), new FileId(from.getFirstId()));
+  }
+
+  public static CacheListingProto toProto(Caching.Listing from) {
+    return CacheListingProto.newBuilder()
+        .setDirectory(toProto(from.directory()))
+        .addAllEntries(ProtoCodec.each(from.entries(), CachingCodec::toProto))
+        .build();
+  }
+
+  public static Caching.Listing toModel(CacheListingProto from) {
+    return new Caching.Listing(
+        toModel(from.getDirectory()),
+        ProtoCodec.each(from.getEntriesList(), CachingCodec::toModel));
   }
 
   public static CacheLookupProto toProto(Caching.Lookup from) {

@@ -4,6 +4,7 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.leasefs.common.api.ChangeGroup;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles.Batch;
 import io.leasefs.common.api.SmallFiles.BatchResult;
@@ -111,6 +112,15 @@ public final class SmallFilesCodec {
           .setChange(PathChangeCodec.toProto(at.change()));
     } else if (value instanceof ChangeGroup group) {
       to.getGroupBuilder().addAllMembers(each(group.members(), SmallFilesCodec::changeToProto));
+    } else if (value instanceof Delegating.Changes changes) {
+      to.getDelegatedBuilder()
+          .setSession(changes.session().value())
+          .addAllSteps(each(changes.steps(), SmallFilesCodec::toProto));
+    } else if (value instanceof Delegating.Rewrite rewrite) {
+      to.getRewriteBuilder()
+          .setFile(rewrite.file().value())
+          .setModifiedMillis(rewrite.modifiedMillis());
+      rewrite.content().ifPresent(content -> to.getRewriteBuilder().setContent(toProto(content)));
     } else {
       to.setPut(toProto((Put) value));
     }
@@ -127,8 +137,52 @@ public final class SmallFilesCodec {
               .at(new FilePath(from.getAtPath().getPath()));
       case GROUP ->
           new ChangeGroup(each(from.getGroup().getMembersList(), SmallFilesCodec::toModel));
+      case DELEGATED ->
+          new Delegating.Changes(
+              new SessionId(from.getDelegated().getSession()),
+              each(from.getDelegated().getStepsList(), SmallFilesCodec::toModel));
+      case REWRITE -> toModel(from.getRewrite());
       case CHANGE_NOT_SET -> throw ClusterCodec.unknown("file change");
     };
+  }
+
+  private static FileBatchProto.Step toProto(Delegating.Step value) {
+    var to =
+        FileBatchProto.Step.newBuilder()
+            .setChange(changeToProto(value.change()))
+            .setWallMillis(value.wallMillis());
+    value
+        .created()
+        .ifPresent(
+            inode ->
+                to.getCreatedBuilder()
+                    .setId(inode.id().value())
+                    .setOwner(inode.owner())
+                    .setGroup(inode.group())
+                    .setChangedMillis(inode.changedMillis()));
+    return to.build();
+  }
+
+  private static Delegating.Step toModel(FileBatchProto.Step from) {
+    FileBatchProto.NewInode inode = from.getCreated();
+    return new Delegating.Step(
+        toModel(from.getChange()),
+        from.getWallMillis(),
+        from.hasCreated()
+            ? Optional.of(
+                new Delegating.NewInode(
+                    new FileId(inode.getId()),
+                    inode.getOwner(),
+                    inode.getGroup(),
+                    inode.getChangedMillis()))
+            : Optional.empty());
+  }
+
+  private static Delegating.Rewrite toModel(FileBatchProto.Rewrite from) {
+    return new Delegating.Rewrite(
+        new FileId(from.getFile()),
+        from.hasContent() ? Optional.of(toModel(from.getContent())) : Optional.empty(),
+        from.getModifiedMillis());
   }
 
   private static FileBatchProto.Create toProto(Create value) {

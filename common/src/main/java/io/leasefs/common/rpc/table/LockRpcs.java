@@ -125,7 +125,12 @@ public interface LockRpcs extends LockApi {
       TABLE.add(
           LockServiceGrpc.getSetRangeLockMethod(),
           Access.CLIENTS,
-          (locks, request) -> locks.setRangeLock(RangeLockCodec.toModel(request)),
+          (locks, request) ->
+              request.getDelegationSession() == 0
+                  ? locks.setRangeLock(RangeLockCodec.toModel(request))
+                  : locks.setDelegatedRangeLock(
+                      new SessionId(request.getDelegationSession()),
+                      RangeLockCodec.toModel(request)),
           RangeLockCodec::toProto,
           RangeLockCodec::toModel);
 
@@ -139,11 +144,17 @@ public interface LockRpcs extends LockApi {
           LockServiceGrpc.getTestRangeLockMethod(),
           Access.CLIENTS,
           (locks, request) ->
-              locks.testRangeLock(
-                  new SessionId(request.getSession()),
-                  request.getName(),
-                  RangeLockCodec.toModel(request.getRange()),
-                  request.getWaitNanos()),
+              request.getDelegationSession() == 0
+                  ? locks.testRangeLock(
+                      new SessionId(request.getSession()),
+                      request.getName(),
+                      RangeLockCodec.toModel(request.getRange()),
+                      request.getWaitNanos())
+                  : locks.testDelegatedRangeLock(
+                      new SessionId(request.getDelegationSession()),
+                      new SessionId(request.getSession()),
+                      request.getName(),
+                      RangeLockCodec.toModel(request.getRange())),
           RangeLockCodec::toProto,
           RangeLockCodec::toModel);
 
@@ -159,6 +170,29 @@ public interface LockRpcs extends LockApi {
             .setWaitNanos(waitNanos)
             .build(),
         waitNanos);
+  }
+
+  @Override
+  default CompletableFuture<Optional<LockRange>> setDelegatedRangeLock(
+      SessionId delegations, RangeRequest request) {
+    return SET_RANGE.call(
+        calls(),
+        RangeLockCodec.toProto(request).toBuilder()
+            .setDelegationSession(delegations.value())
+            .build());
+  }
+
+  @Override
+  default CompletableFuture<Optional<LockRange>> testDelegatedRangeLock(
+      SessionId delegations, SessionId session, String name, LockRange range) {
+    return TEST_RANGE.call(
+        calls(),
+        TestRangeLockRequest.newBuilder()
+            .setDelegationSession(delegations.value())
+            .setSession(session.value())
+            .setName(name)
+            .setRange(RangeLockCodec.toProto(range))
+            .build());
   }
 
   Rpc<GetLockRequest, Optional<LockStatus>> GET =

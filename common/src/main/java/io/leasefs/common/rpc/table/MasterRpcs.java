@@ -4,6 +4,7 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ChunkTokens;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -31,6 +32,7 @@ import io.leasefs.common.rpc.codec.SmallFilesCodec;
 import io.leasefs.common.rpc.codec.TokenCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.AddChunkRequest;
+import io.leasefs.proto.v1.CacheListRequest;
 import io.leasefs.proto.v1.CacheLookupRequest;
 import io.leasefs.proto.v1.CacheSessionProto;
 import io.leasefs.proto.v1.ChangePathRequest;
@@ -42,6 +44,7 @@ import io.leasefs.proto.v1.ChunkTokenRequest;
 import io.leasefs.proto.v1.CloseRequest;
 import io.leasefs.proto.v1.ConcatRequest;
 import io.leasefs.proto.v1.CreateRequest;
+import io.leasefs.proto.v1.DelegateRequest;
 import io.leasefs.proto.v1.DeleteRequest;
 import io.leasefs.proto.v1.EmptyTrashRequest;
 import io.leasefs.proto.v1.EmptyTrashResponse;
@@ -59,6 +62,7 @@ import io.leasefs.proto.v1.MasterServiceGrpc;
 import io.leasefs.proto.v1.MkdirRequest;
 import io.leasefs.proto.v1.MoveRequest;
 import io.leasefs.proto.v1.OpenCacheSessionRequest;
+import io.leasefs.proto.v1.OpenDelegationSessionRequest;
 import io.leasefs.proto.v1.OpenForWriteRequest;
 import io.leasefs.proto.v1.PathChangeRequest;
 import io.leasefs.proto.v1.RenameRequest;
@@ -976,6 +980,73 @@ public interface MasterRpcs extends MasterApi {
             .setSession(CachingCodec.toProto(session))
             .setPath(path.text())
             .setMaxChunks(maxChunks)
+            .build());
+  }
+
+  Rpc<CacheListRequest, Caching.Listing> CACHE_LIST =
+      TABLE.add(
+          MasterServiceGrpc.getCacheListMethod(),
+          Access.CLIENTS,
+          (master, request) ->
+              master.cacheList(
+                  CachingCodec.toModel(request.getSession()),
+                  new FilePath(request.getPath()),
+                  request.getAfter(),
+                  request.getLimit()),
+          CachingCodec::toProto,
+          CachingCodec::toModel);
+
+  @Override
+  default CompletableFuture<Caching.Listing> cacheList(
+      Caching.Session session, FilePath directory, String after, int limit) {
+    return CACHE_LIST.call(
+        calls(),
+        CacheListRequest.newBuilder()
+            .setSession(CachingCodec.toProto(session))
+            .setPath(directory.text())
+            .setAfter(after)
+            .setLimit(limit)
+            .build());
+  }
+
+  Rpc<OpenDelegationSessionRequest, Delegating.Session> OPEN_DELEGATION_SESSION =
+      TABLE.add(
+          MasterServiceGrpc.getOpenDelegationSessionMethod(),
+          Access.CLIENTS,
+          (master, request) ->
+              master.openDelegationSession(
+                  ProtoCodec.toModel(request.getClient()), request.getName()),
+          CachingCodec::toProto,
+          CachingCodec::toModel);
+
+  @Override
+  default CompletableFuture<Delegating.Session> openDelegationSession(
+      ClientId client, String name) {
+    return OPEN_DELEGATION_SESSION.call(
+        calls(),
+        OpenDelegationSessionRequest.newBuilder()
+            .setClient(ProtoCodec.toProto(client))
+            .setName(name)
+            .build());
+  }
+
+  Rpc<DelegateRequest, Caching.Lookup> DELEGATE =
+      TABLE.add(
+          MasterServiceGrpc.getDelegateMethod(),
+          Access.CLIENTS,
+          (master, request) ->
+              master.delegate(
+                  CachingCodec.toModel(request.getSession()), new FilePath(request.getDirectory())),
+          CachingCodec::toProto,
+          CachingCodec::toModel);
+
+  @Override
+  default CompletableFuture<Caching.Lookup> delegate(Caching.Session session, FilePath directory) {
+    return DELEGATE.call(
+        calls(),
+        DelegateRequest.newBuilder()
+            .setSession(CachingCodec.toProto(session))
+            .setDirectory(directory.text())
             .build());
   }
 

@@ -241,6 +241,11 @@ public final class FileAccess {
     }
   }
 
+  /** Whether the caller is a superuser, or owns the inode and has all permissions on it. */
+  boolean controls(Inode inode) {
+    return unrestricted || (owns(inode) && mayAccess(inode, FileMode.ALL));
+  }
+
   public boolean isUnrestricted() {
     return unrestricted;
   }

@@ -12,6 +12,7 @@ import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
@@ -141,6 +142,35 @@ public final class FileReads {
                               chunks.unsealed().contains(chunk)
                                   || chunks.changing().contains(chunk));
         };
+  }
+
+  /** Whether a change at this path depends only on what the statuses there show. */
+  public boolean isPlain(FilePath path) {
+    return isCacheable(path)
+        && switch (find(path)) {
+          case null -> false;
+          case Inode.Directory directory ->
+              !directory.holdsSnapshots
+                  && directory.quota.equals(Quota.NONE)
+                  && directory.children.size() == namespace.visibleChildren(directory);
+          case Inode.File file -> namespace.writers().fenceFloor(new FileId(file.id)) == 0;
+        };
+  }
+
+  /** Whether this is a plain directory of the caller, outside all quotas and snapshots. */
+  public boolean mayDelegate(FilePath path, FileAccess access) {
+    if (!(find(path) instanceof Inode.Directory directory)
+        || !isPlain(path)
+        || !access.controls(directory)
+        || namespace.snapshots().staged != null) {
+      return false;
+    }
+    for (Inode.Directory at = directory; at != null; at = at.parent) {
+      if (at.holdsSnapshots || !at.quota.equals(Quota.NONE)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   public long offset(Inode.File file, int index) {

@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -409,21 +410,21 @@ public final class Namespace {
     return new Slot(directory, List.copyOf(missing), path.name());
   }
 
-  private Inode.Directory make(Slot slot, String user, long ordinal, long wallMillis) {
+  private Inode.Directory make(Slot slot, String user, LongSupplier ids, long wallMillis) {
     Inode.Directory directory = slot.existing();
     slot.missing().forEach(Namespace::checkNotReserved);
     for (String name : slot.missing()) {
-      directory = addDirectory(directory, name, DIRECTORY_MODE, user, ordinal, wallMillis);
+      directory = addDirectory(directory, name, DIRECTORY_MODE, user, ids, wallMillis);
     }
     return directory;
   }
 
   public Inode.Directory createDirectory(
-      Slot slot, int mode, String user, long ordinal, long wallMillis) {
+      Slot slot, int mode, String user, LongSupplier ids, long wallMillis) {
     checkNotReserved(slot.name());
     checkQuota(slot, 0);
     return addDirectory(
-        make(slot, user, ordinal, wallMillis), slot.name(), mode, user, ordinal, wallMillis);
+        make(slot, user, ids, wallMillis), slot.name(), mode, user, ids, wallMillis);
   }
 
   /** Checks adding an entry of this length. Callers of {@link #createFile} do this first. */
@@ -437,20 +438,25 @@ public final class Namespace {
   }
 
   private Inode.Directory addDirectory(
-      Inode.Directory parent, String name, int mode, String user, long ordinal, long wallMillis) {
+      Inode.Directory parent,
+      String name,
+      int mode,
+      String user,
+      LongSupplier ids,
+      long wallMillis) {
     InodeAttributes attributes = owned(InodeAttributes.ofDirectory(mode), user, parent);
     Inode.Directory directory =
-        new Inode.Directory(reserveIds(1, ordinal), bytes(name), attributes, wallMillis);
+        new Inode.Directory(ids.getAsLong(), bytes(name), attributes, wallMillis);
     inodes.add(directory);
     attach(parent, directory, wallMillis);
     return directory;
   }
 
   public Inode.File createFile(
-      Slot slot, Create create, SessionId session, String user, long ordinal, long wallMillis) {
-    Inode.Directory parent = make(slot, user, ordinal, wallMillis);
+      Slot slot, Create create, SessionId session, String user, LongSupplier ids, long wallMillis) {
+    Inode.Directory parent = make(slot, user, ids, wallMillis);
     InodeAttributes attributes = owned(InodeAttributes.ofFile(create), user, parent);
-    Inode.File file = addFile(parent, reserveIds(1, ordinal), slot.name(), attributes, wallMillis);
+    Inode.File file = addFile(parent, ids.getAsLong(), slot.name(), attributes, wallMillis);
     if (startsHidden(file.name)) {
       writers.beginPut(file.id, session);
     }
@@ -458,13 +464,12 @@ public final class Namespace {
   }
 
   public Inode createSymlink(
-      FilePath path, String target, String user, long ordinal, long wallMillis) {
+      FilePath path, String target, String user, LongSupplier ids, long wallMillis) {
     Slot slot = slotFor(path, false);
     checkNotReserved(slot.name());
     checkQuota(slot, 0);
     InodeAttributes attributes = owned(LINK_ATTRIBUTES, user, slot.existing());
-    Inode link =
-        addFile(slot.existing(), reserveIds(1, ordinal), slot.name(), attributes, wallMillis);
+    Inode link = addFile(slot.existing(), ids.getAsLong(), slot.name(), attributes, wallMillis);
     edit(link).extras = new InodeExtras(0, Optional.of(target), Xattrs.NONE);
     return link;
   }
@@ -493,7 +498,7 @@ public final class Namespace {
     if (existing == null) {
       checkQuota(slot, lengthBytes);
     }
-    Inode.Directory parent = make(slot, user, ordinal, wallMillis);
+    Inode.Directory parent = make(slot, user, () -> reserveIds(1, ordinal), wallMillis);
     InodeAttributes attributes = owned(InodeAttributes.ofFile(create), user, parent);
     return addFile(parent, id, path.name(), attributes, wallMillis);
   }

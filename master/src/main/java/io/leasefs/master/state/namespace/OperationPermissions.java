@@ -167,6 +167,16 @@ public final class OperationPermissions {
     access.require(path, inode, FileMode.WRITE);
   }
 
+  /** Checks the owner and group that a delegation's holder gives to an inode that it creates. */
+  public void checkNewOwner(FilePath path, String owner, String group) {
+    if (!access.isUnrestricted()
+        && !(access.is(owner)
+            && (access.isIn(group)
+                || group.equals(access.resolve(path).directory().attributes.group())))) {
+      throw access.denied(path, "may not create it for " + owner + ":" + group);
+    }
+  }
+
   public void checkSetOwner(FilePath path, PathChange.SetOwner change) {
     Inode inode = access.resolve(path).inode();
     if (inode == null) {

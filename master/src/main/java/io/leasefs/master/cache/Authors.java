@@ -1,0 +1,56 @@
+package io.leasefs.master.cache;
+
+import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.state.CacheSessionEntry;
+import io.leasefs.master.state.StateView;
+import java.util.Optional;
+
+/** Recognizes the operations of a delegation's holder, which do not recall it. */
+final class Authors {
+  private Authors() {}
+
+  /** The session whose delayed changes the operation carries. */
+  static Optional<SessionId> delegationOf(Operation operation) {
+    return operation instanceof Operation.WriteFiles write
+            && !write.batch().changes().isEmpty()
+            && write.batch().changes().getFirst() instanceof Delegating.Changes changes
+        ? Optional.of(changes.session())
+        : Optional.empty();
+  }
+
+  /**
+   * Whether the operation comes from this holder. The holder keeps track of its own writers, whose
+   * client ids begin like its own. Any other change that it makes is a recall like anyone's.
+   */
+  static boolean isFrom(CacheSessionEntry holder, Operation operation, StateView view) {
+    return delegationOf(operation).equals(Optional.of(holder.session()))
+        || writerCall(operation)
+            .filter(call -> call.id().client().high() == holder.client().high())
+            .filter(
+                call ->
+                    call.caller()
+                        .map(Identity::name)
+                        .equals(view.identities().owner(holder.session())))
+            .isPresent();
+  }
+
+  /** The call of an operation that only opens, truncates or closes a file. */
+  private static Optional<Operation.ClientCall> writerCall(Operation operation) {
+    return switch (operation) {
+      case Operation.OpenForWrite o -> Optional.of(o.call());
+      case Operation.OpenExclusive o -> Optional.of(o.call());
+      case Operation.Truncate o -> Optional.of(o.call());
+      case Operation.WriteFiles o when o.batch().changes().stream().allMatch(Authors::onlyCloses) ->
+          Optional.of(o.call());
+      default -> Optional.empty();
+    };
+  }
+
+  private static boolean onlyCloses(SmallFiles.Change change) {
+    return change instanceof SmallFiles.Close close && close.publication().isEmpty();
+  }
+}

@@ -1,0 +1,89 @@
+package io.leasefs.master.cache;
+
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.lease.CacheLeaseTable;
+import io.leasefs.master.lease.CacheLeaseTable.Holder;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.LeaderContext;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Decides whether a directory may be delegated. Control loop only. */
+public final class DelegationGrants {
+  /**
+   * A request revokes at most this many leases of other clients. More show that they are active.
+   */
+  private static final int MAX_FOREIGN_LEASES = 256;
+
+  private final LeaderContext context;
+  private final CacheLeases caches;
+  private final CacheLeaseTable table;
+  private final List<PendingWrites> pending;
+
+  DelegationGrants(
+      LeaderContext context,
+      CacheLeases caches,
+      CacheLeaseTable table,
+      List<PendingWrites> pending) {
+    this.context = context;
+    this.caches = caches;
+    this.table = table;
+    this.pending = pending;
+  }
+
+  /** Grants a delegation once the shared leases in the directory have ended, or refuses it. */
+  public void request(
+      Caching.Session session,
+      FilePath directory,
+      Optional<Identity> caller,
+      CompletableFuture<Caching.Lookup> reply) {
+    Optional<FilePath> path = context.read(view -> grantable(session, view, directory, caller));
+    if (path.isEmpty()) {
+      reply.complete(refusal());
+      return;
+    }
+    caches.afterRevocation(
+        path.get(),
+        reply,
+        () -> reply.complete(context.read(view -> grant(session, view, directory, caller))));
+  }
+
+  private Caching.Lookup grant(
+      Caching.Session session, StateView view, FilePath directory, Optional<Identity> caller) {
+    Holder holder = caches.findActive(session);
+    Optional<FilePath> path = grantable(session, view, directory, caller);
+    if (holder == null || path.isEmpty() || !table.delegate(holder, path.get())) {
+      return refusal();
+    }
+    context.background(caches::publish); // outside the state's lock
+    FileStatus status = view.access(caller).withXattrs(view.stat(path.get()));
+    return new Caching.Lookup(
+        Optional.of(new FileLayout(status.id(), status, List.of(), true)),
+        true,
+        holder.revocations());
+  }
+
+  /** The directory's current path, if nothing but shared leases prevents its delegation. */
+  private Optional<FilePath> grantable(
+      Caching.Session session, StateView view, FilePath directory, Optional<Identity> caller) {
+    Holder holder = caches.findActive(session);
+    FilePath path = PendingWrites.leadsTo(view, directory);
+    boolean grantable =
+        holder != null
+            && holder.session().delegates()
+            && !context.isHeapNearlyFull()
+            && view.mayDelegate(path, caller)
+            && pending.stream().noneMatch(requests -> requests.mayChangeWithin(view, path))
+            && table.mayDelegate(holder, path, MAX_FOREIGN_LEASES);
+    return grantable ? Optional.of(path) : Optional.empty();
+  }
+
+  private static Caching.Lookup refusal() {
+    return new Caching.Lookup(Optional.empty(), false, 0);
+  }
+}

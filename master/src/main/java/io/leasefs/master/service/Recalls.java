@@ -1,0 +1,64 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.Delegating;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.lock.LockManager;
+import io.leasefs.master.term.StateReads;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+
+/**
+ * Delays the requests that do not pass the log's gate until the delegations that they reach have
+ * been returned. Thread-safe and non-blocking.
+ */
+final class Recalls {
+  private final ControlLoop loop;
+  private final StateReads state;
+
+  Recalls(ControlLoop loop, StateReads state) {
+    this.loop = loop;
+    this.state = state;
+  }
+
+  /** Runs a lookup of a path, or of a tree, at once unless it may be delegated. */
+  <T> CompletableFuture<T> before(Scope scope, Supplier<CompletableFuture<T>> lookup) {
+    if (!loop.hasDelegations() || !state.read(view -> loop.mayBeDelegated(view, scope))) {
+      return lookup.get();
+    }
+    return loop.later(
+        (leader, reply) ->
+            leader
+                .caches()
+                .afterRecall(
+                    _ -> Optional.of(scope),
+                    Optional.empty(),
+                    reply,
+                    () -> Requests.forward(lookup.get(), reply)));
+  }
+
+  /**
+   * Runs a request for a range lock on the control loop.
+   *
+   * @param holder the session whose delegations it does not recall
+   */
+  <T> CompletableFuture<T> beforeLock(
+      String name,
+      Optional<SessionId> holder,
+      BiConsumer<LockManager, CompletableFuture<T>> request) {
+    Optional<FileId> file = Delegating.lockedFile(name);
+    return loop.later(
+        (leader, reply) ->
+            leader
+                .caches()
+                .afterRecall(
+                    view -> file.flatMap(view::path).map(path -> new Scope(path, false)),
+                    holder,
+                    reply,
+                    () -> request.accept(leader.locks(), reply)));
+  }
+}
