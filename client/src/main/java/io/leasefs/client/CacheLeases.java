@@ -1,9 +1,12 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.MasterCalls;
+import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -13,8 +16,10 @@ import java.util.function.Consumer;
  */
 public final class CacheLeases {
   private final MetadataCache cache;
+  private final MasterCalls masters;
 
-  CacheLeases(MetadataCache cache) {
+  CacheLeases(MetadataCache cache, MasterCalls masters) {
+    this.masters = masters;
     this.cache = cache;
   }
 
@@ -24,6 +29,16 @@ public final class CacheLeases {
    */
   public void whenDropped(Consumer<FilePath> listener) {
     cache.whenDropped(listener);
+  }
+
+  /**
+   * Like {@link LeaseFs#list(String, String, int)}, but only the entries' paths, ids and types are
+   * sure to be current. It stays cached while the entries are written or their attributes change.
+   */
+  public List<FileStatus> names(String directory, String after, int limit) {
+    FilePath parsed = FilePath.parse(directory);
+    masters.beforeRequest();
+    return Waits.join(cache.names(parsed, after, limit));
   }
 
   /** Returns how long this result of {@code stat} may be kept; zero if it is not leased. */

@@ -435,7 +435,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Returns the leases of the metadata cache; empty without {@link LeaseFsConfig#withCache}. */
   public Optional<CacheLeases> cacheLeases() {
-    return Optional.ofNullable(metadata).map(CacheLeases::new);
+    return Optional.ofNullable(metadata).map(cache -> new CacheLeases(cache, masters));
   }
 
   // names ------------------------------------------------------------------------------------

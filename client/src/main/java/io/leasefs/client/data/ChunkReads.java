@@ -42,11 +42,18 @@ public final class ChunkReads {
   private final ClientEdges edges;
   private final MasterRouter router;
   private final ReplicaSelector selector;
+  private final PrefetchedChunks prefetched;
 
   public ChunkReads(ClientEdges edges, MasterRouter router) {
     this.edges = edges;
     this.router = router;
     this.selector = new ReplicaSelector(edges);
+    this.prefetched = new PrefetchedChunks(edges, selector);
+  }
+
+  /** The chunks that direct reads find in memory. */
+  public PrefetchedChunks prefetched() {
+    return prefetched;
   }
 
   ReplicaSelector selector() {

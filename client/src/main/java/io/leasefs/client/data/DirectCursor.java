@@ -67,6 +67,11 @@ public final class DirectCursor implements AutoCloseable {
       }
     }
     Transfer current = transfer;
+    int copied = current == null ? readPrefetched(target) : 0;
+    if (copied > 0) {
+      position += copied;
+      return copied;
+    }
     if (current == null || current.reader().buffered() < target.remaining()) {
       current = transferByCurrentLayout(limit);
     }
@@ -90,6 +95,12 @@ public final class DirectCursor implements AutoCloseable {
       close();
     }
     return count;
+  }
+
+  private int readPrefetched(ByteBuffer target) {
+    PrefetchedChunks prefetched = source.reads().prefetched();
+    ChunkLayout chunk = prefetched.isEmpty() ? null : sealedChunk(position);
+    return chunk == null ? 0 : prefetched.read(chunk, position - chunk.fileOffset(), target);
   }
 
   private @Nullable Transfer transferByCurrentLayout(long limit) {

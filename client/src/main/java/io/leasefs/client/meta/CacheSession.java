@@ -4,6 +4,9 @@ import io.leasefs.common.api.Caching;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,17 +31,40 @@ final class CacheSession {
    * @param found empty if the path does not exist
    * @param located whether chunks were requested, which needs permission to read the file
    */
-  record Entry(Optional<FileLayout> found, boolean located, long fetchedNanos) {}
+  record Entry(Optional<FileLayout> found, boolean located, long fetchedNanos) {
+    static final Entry ABSENT = new Entry(Optional.empty(), false, 0);
+  }
+
+  /** What is known of a leased directory besides its status. */
+  private static final class Directory {
+    volatile CachedListing listing = CachedListing.NONE;
+
+    // Guarded by the session.
+    int lookups;
+    String lastName = "";
+  }
+
+  /** One more lookup must precede a listing for each so many entries. */
+  private static final int ENTRIES_PER_LOOKUP = 64;
 
   final Caching.Session id;
+
+  /** Cleared when the leader turns out to be too old for listings. */
+  volatile boolean lists = true;
+
+  private final int maxNames;
   private final Clock clock;
   private final Consumer<FilePath> dropped;
   private final Map<String, Entry> entries = new ConcurrentHashMap<>();
+  private final Map<String, Directory> directories = new ConcurrentHashMap<>();
   private volatile Time renewed;
+  private int names;
   private long revocations;
   private boolean ended;
 
-  CacheSession(Caching.Session id, Clock clock, Time requested, Consumer<FilePath> dropped) {
+  CacheSession(
+      Caching.Session id, int maxNames, Clock clock, Time requested, Consumer<FilePath> dropped) {
+    this.maxNames = maxNames;
     this.id = id;
     this.dropped = dropped;
     this.clock = clock;
@@ -48,6 +74,29 @@ final class CacheSession {
   @Nullable Entry get(String path) {
     Entry entry = entries.get(path);
     return entry != null && isValid() ? entry : null;
+  }
+
+  CachedListing listing(FilePath path) {
+    Directory directory = directories.get(path.text());
+    return directory != null && isValid() ? directory.listing : CachedListing.NONE;
+  }
+
+  /** A cached page; null if it lacks a name, or attributes that are asked for. */
+  synchronized @Nullable List<FileStatus> page(
+      FilePath path, String after, int limit, boolean attributes) {
+    List<FileStatus> listed = listing(path).page(after, limit);
+    if (listed == null) {
+      return null;
+    }
+    List<FileStatus> page = new ArrayList<>(listed.size());
+    for (FileStatus name : listed) {
+      Entry entry = entries.get(name.path().text());
+      if (entry == null && attributes) {
+        return null;
+      }
+      page.add(entry == null ? name : entry.found().map(FileLayout::status).orElse(name));
+    }
+    return page;
   }
 
   /** Returns how long the entries stay valid without a renewal, by the stricter clock's margin. */
@@ -63,13 +112,61 @@ final class CacheSession {
   }
 
   /** Keeps a leased reply, unless its revocation may have arrived first. */
-  synchronized void put(FilePath path, Caching.Lookup reply, boolean located, long now) {
-    if (reply.leased() && !ended && revocations <= reply.revocations()) {
+  synchronized boolean put(FilePath path, Caching.Lookup reply, boolean located, long now) {
+    if (!reply.leased() || ended || revocations > reply.revocations()) {
+      return false;
+    }
+    if (located || !entries.containsKey(path.text())) {
       entries.put(path.text(), new Entry(reply.found(), located, now));
+    }
+    return true;
+  }
+
+  /** Keeps the leased parts of a page that was requested with this name and limit. */
+  synchronized void put(Caching.Listing reply, String after, int limit, long now) {
+    List<FileStatus> page = new ArrayList<>();
+    for (Caching.Lookup entry : reply.entries()) {
+      FileLayout found = entry.found().orElseThrow();
+      page.add(found.status());
+      put(found.status().path(), entry, !found.chunks().isEmpty(), now);
+    }
+    FilePath path = reply.directory().found().orElseThrow().status().path();
+    if (put(path, reply.directory(), false, now)) {
+      Directory directory = directories.computeIfAbsent(path.text(), text -> new Directory());
+      CachedListing longer = directory.listing.with(after, page, page.size() < limit);
+      int added = longer.entries().size() - directory.listing.entries().size();
+      if (names + added <= maxNames) {
+        names += added;
+        directory.listing = longer;
+      }
     }
   }
 
+  /** Counts an entry that was fetched on its own, under the current lease of its directory. */
+  synchronized void countLookup(FilePath path) {
+    String parent = path.parent().text();
+    if (entries.containsKey(parent)) {
+      Directory directory = directories.computeIfAbsent(parent, text -> new Directory());
+      if (!directory.lastName.equals(path.name())) {
+        directory.lastName = path.name();
+        directory.lookups++;
+      }
+    }
+  }
+
+  /** Whether so many entries were fetched on their own that a listing is due. Counts anew if so. */
+  synchronized boolean claimListing(FileStatus status) {
+    Directory directory = directories.get(status.path().text());
+    if (directory == null || directory.lookups < 2 + status.chunkCount() / ENTRIES_PER_LOOKUP) {
+      return false;
+    }
+    directory.lookups = 0;
+    return true;
+  }
+
   synchronized void remove(FilePath path) {
+    Directory directory = directories.remove(path.text());
+    names -= directory == null ? 0 : directory.listing.entries().size();
     entries.remove(path.text());
     dropped.accept(path);
   }

@@ -4,6 +4,7 @@ import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.CacheSession.Entry;
 import io.leasefs.client.meta.CacheSession.Time;
+import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -24,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers lookups under cache leases; see {@link io.leasefs.common.api.Caching}. The first lookup
- * opens a session, which lasts until the cache is idle or the leader changes. The master bounds the
- * number of entries by revoking the oldest. Thread-safe and non-blocking.
+ * Answers lookups and listings under cache leases; see {@link io.leasefs.common.api.Caching}. The
+ * first lookup opens a session, which lasts until the cache is idle or the leader changes. The
+ * master bounds the number of entries by revoking the oldest. Thread-safe and non-blocking.
  */
 public final class MetadataCache {
   private static final Logger log = LoggerFactory.getLogger(MetadataCache.class);
@@ -116,6 +117,88 @@ public final class MetadataCache {
         master -> master.layout(path, 0, LocationCache.PAGE));
   }
 
+  /** Like {@link MasterApi#list}. */
+  public CompletableFuture<List<FileStatus>> list(FilePath path, String after, int limit) {
+    return list(path, after, limit, true);
+  }
+
+  /** Like {@link #list}, but only the entries' paths, ids and types are sure to be current. */
+  public CompletableFuture<List<FileStatus>> names(FilePath path, String after, int limit) {
+    return list(path, after, limit, false);
+  }
+
+  /** As much of the result of {@link #names} as is cached. */
+  public List<FileStatus> cachedNames(FilePath path, String after, int limit) {
+    CacheSession session = current;
+    return session == null ? List.of() : session.listing(path).known(after, limit);
+  }
+
+  private CompletableFuture<List<FileStatus>> list(
+      FilePath path, String after, int limit, boolean attributes) {
+    CacheSession session = current;
+    List<FileStatus> page =
+        session == null || limit < 1 ? null : session.page(path, after, limit, attributes);
+    if (page != null) {
+      hits.increment();
+      return CompletableFuture.completedFuture(page);
+    }
+    misses.increment();
+    boolean leasable =
+        path.anchor().isEmpty() && limit >= 1 && limit <= Caching.Listing.MAX_ENTRIES;
+    CompletableFuture<Optional<Caching.Listing>> leased =
+        !leasable
+            ? CompletableFuture.completedFuture(Optional.empty())
+            : cached(path.text()) != null
+                ? fetchListing(path, after, limit)
+                : stat(path).thenCompose(status -> fetchListing(path, after, limit));
+    return leased.thenCompose(
+        reply ->
+            reply
+                .filter(listing -> !attributes || hasCurrentAttributes(listing))
+                .map(listing -> CompletableFuture.completedFuture(listing.statuses()))
+                .orElseGet(
+                    () -> router.ask("list " + path, master -> master.list(path, after, limit))));
+  }
+
+  /** A subdirectory without a lease may be delegated. Only an ordinary listing recalls it. */
+  private static boolean hasCurrentAttributes(Caching.Listing listing) {
+    return listing.entries().stream()
+        .allMatch(entry -> entry.leased() || !entry.found().orElseThrow().status().isDirectory());
+  }
+
+  /** Empty unless the path is a leased directory that fits the cache, and the master lists it. */
+  private CompletableFuture<Optional<Caching.Listing>> fetchListing(
+      FilePath path, String after, int limit) {
+    CacheSession session = current;
+    if (session == null || listable(session, path).isEmpty()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    return router
+        .ask("list " + path, master -> master.cacheList(session.id, path, after, limit))
+        .handle(
+            (reply, thrown) -> {
+              if (thrown == null) {
+                session.put(reply, after, limit, edges.clock().nanos());
+                return Optional.of(reply);
+              }
+              LeaseFsException failure = Futures.failureOf(thrown);
+              if (failure.code().reaction() != ErrorCode.Reaction.TELL) {
+                throw failure;
+              }
+              if (failure.code() == ErrorCode.INVALID_ARGUMENT) {
+                session.lists = false;
+              }
+              return Optional.empty();
+            });
+  }
+
+  private Optional<FileStatus> listable(CacheSession session, FilePath path) {
+    return Optional.ofNullable(session.lists ? session.get(path.text()) : null)
+        .flatMap(Entry::found)
+        .map(FileLayout::status)
+        .filter(status -> status.isDirectory() && status.chunkCount() <= maxEntries / 2);
+  }
+
   /** Discards an entry whose replica locations have failed. */
   public void forget(FilePath path) {
     CacheSession session = current;
@@ -177,8 +260,8 @@ public final class MetadataCache {
                             ErrorCode.NOT_FOUND,
                             ErrorReason.NO_SUCH_PATH,
                             path + ErrorReason.NO_SUCH_PATH.text())));
-    Entry entry = cached(path.text());
-    if (entry != null && (maxChunks == 0 || hasLocations(entry))) {
+    Entry entry = usable(path, maxChunks);
+    if (entry != null) {
       hits.increment();
       return CompletableFuture.completedFuture(entry.found()).thenApply(answer);
     }
@@ -187,8 +270,38 @@ public final class MetadataCache {
         .thenCompose(
             session ->
                 session.isPresent()
-                    ? fetch(what, session.get(), path, maxChunks).thenApply(answer)
+                    ? fetchWithSiblings(what, session.get(), path, maxChunks).thenApply(answer)
                     : router.ask(what, uncached));
+  }
+
+  private @Nullable Entry usable(FilePath path, int maxChunks) {
+    Entry entry = cached(path.text());
+    if (entry != null && (maxChunks == 0 || hasLocations(entry))) {
+      return entry;
+    }
+    CacheSession session = current;
+    return session != null && !path.isRoot() && session.listing(path.parent()).lacks(path.name())
+        ? Entry.ABSENT
+        : null;
+  }
+
+  /** Lists the directory instead if a program is looking up its entries one by one. */
+  private CompletableFuture<Optional<FileLayout>> fetchWithSiblings(
+      String what, CacheSession session, FilePath path, int maxChunks) {
+    int limit = Caching.Listing.MAX_ENTRIES;
+    if (listable(session, path.parent())
+        .filter(parent -> parent.chunkCount() <= limit && session.claimListing(parent))
+        .isEmpty()) {
+      return fetch(what, session, path, maxChunks);
+    }
+    return fetchListing(path.parent(), "", limit)
+        .thenCompose(
+            listed -> {
+              Entry entry = usable(path, maxChunks);
+              return entry != null
+                  ? CompletableFuture.completedFuture(entry.found())
+                  : fetch(what, session, path, maxChunks);
+            });
   }
 
   private CompletableFuture<Optional<FileLayout>> fetch(
@@ -197,7 +310,13 @@ public final class MetadataCache {
         .ask(what, master -> master.cacheLookup(session.id, path, maxChunks))
         .thenApply(
             reply -> {
-              session.put(path, reply, maxChunks > 0, edges.clock().nanos());
+              // A listing would not bring the chunks that a known entry has always lacked.
+              Entry known = session.get(path.text());
+              if (session.put(path, reply, maxChunks > 0, edges.clock().nanos())
+                  && reply.found().isPresent()
+                  && (known == null || known.located())) {
+                session.countLookup(path);
+              }
               return reply.found();
             });
   }
@@ -218,7 +337,8 @@ public final class MetadataCache {
         timed(what, 0, master -> master.openCacheSession(router.client(), name, maxEntries)),
         open -> {
           CacheSession session =
-              new CacheSession(open.reply(), edges.clock(), open.requested(), this::dropped);
+              new CacheSession(
+                  open.reply(), maxEntries, edges.clock(), open.requested(), this::dropped);
           current = session;
           renew(session, 0);
           result.complete(Optional.of(session));

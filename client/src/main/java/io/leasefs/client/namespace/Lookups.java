@@ -86,9 +86,16 @@ public final class Lookups {
   }
 
   public List<FileStatus> list(String path, String after, int limit) {
-    return lengths.completeAll(
-        masters.ask("list", path, (master, parsed) -> master.list(parsed, after, limit)),
-        IfUnavailable.SKIP);
+    return lengths.completeAll(loggedEntries(path, after, limit), IfUnavailable.SKIP);
+  }
+
+  private List<FileStatus> loggedEntries(String path, String after, int limit) {
+    if (cache == null) {
+      return masters.ask("list", path, (master, parsed) -> master.list(parsed, after, limit));
+    }
+    FilePath parsed = FilePath.parse(path);
+    masters.beforeRequest();
+    return Waits.join(cache.list(parsed, after, limit));
   }
 
   public Iterator<FileStatus> list(String path) {

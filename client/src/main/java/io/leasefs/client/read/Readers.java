@@ -25,6 +25,7 @@ public final class Readers {
   private final ReadMode defaultMode;
   private final long timeoutNanos;
   private final ChunkReads chunkReads;
+  private final @Nullable SiblingPrefetcher prefetcher;
   private final LocationCache locations = new LocationCache(CACHED_FILES);
 
   public Readers(
@@ -39,11 +40,18 @@ public final class Readers {
     this.defaultMode = defaultMode;
     this.timeoutNanos = timeoutNanos;
     this.chunkReads = new ChunkReads(edges, masters.router());
+    this.prefetcher =
+        metadata == null ? null : new SiblingPrefetcher(metadata, chunkReads.prefetched());
   }
 
   public AsyncReader open(String path, ReadMode mode) {
     masters.beforeRequest();
-    return Waits.join(AsyncReader.open(FilePath.parse(path), source(mode, timeoutNanos), mode));
+    AsyncReader reader =
+        Waits.join(AsyncReader.open(FilePath.parse(path), source(mode, timeoutNanos), mode));
+    if (prefetcher != null && mode != ReadMode.STRICT) {
+      reader.openedAs().ifPresent(prefetcher::opened);
+    }
+    return reader;
   }
 
   /** Returns a reader that asks the master for the layout in every call. */

@@ -6,11 +6,16 @@ import io.leasefs.common.api.Caching;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.NanoTimeClock;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SessionId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class CacheSessionTest {
@@ -21,6 +26,7 @@ class CacheSessionTest {
     CacheSession session =
         new CacheSession(
             new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE),
+            100,
             clock,
             now,
             path -> {});
@@ -33,12 +39,55 @@ class CacheSessionTest {
   }
 
   @Test
+  void pagesJoinIntoOneListingOfBoundedLength() {
+    CacheSession session = session(3);
+    FilePath directory = new FilePath("/d");
+    session.put(listing("/d", "c"), "b", 2, 0);
+    assertThat(session.listing(directory).entries()).isEmpty();
+    session.put(listing("/d", "a", "b"), "", 2, 0);
+    assertThat(session.page(directory, "a", 1, true)).hasSize(1);
+    assertThat(session.page(directory, "a", 2, true)).isNull();
+    assertThat(session.listing(directory).lacks("z")).isFalse();
+    session.put(listing("/d", "c"), "b", 2, 0);
+    assertThat(session.page(directory, "", 9, true)).hasSize(3);
+    assertThat(session.listing(directory).lacks("z")).isTrue();
+
+    session.remove(directory.child("b"));
+    assertThat(session.page(directory, "", 9, true)).isNull();
+    assertThat(session.page(directory, "", 9, false)).hasSize(3);
+
+    session.put(listing("/e", "a"), "", 2, 0);
+    assertThat(session.page(new FilePath("/e"), "", 9, false)).isNull();
+    session.remove(directory);
+    session.put(listing("/e", "a"), "", 2, 0);
+    assertThat(session.page(new FilePath("/e"), "", 9, false)).hasSize(1);
+  }
+
+  private static CacheSession session(int maxNames) {
+    Clock clock = new NanoTimeClock();
+    Caching.Session id = new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE);
+    return new CacheSession(id, maxNames, clock, CacheSession.Time.now(clock), path -> {});
+  }
+
+  private static Caching.Listing listing(String directory, String... names) {
+    return new Caching.Listing(
+        leased(directory), Stream.of(names).map(name -> leased(directory + "/" + name)).toList());
+  }
+
+  private static Caching.Lookup leased(String path) {
+    FileId id = new FileId(path.hashCode());
+    FileStatus status =
+        new FileStatus(new FilePath(path), id, true, 0, 0, 0, Durability.SYNCED, 0755, 0, 0, 0, 0);
+    return new Caching.Lookup(Optional.of(new FileLayout(id, status, List.of(), true)), true, 0);
+  }
+
+  @Test
   void everyEntryThatLeavesTheCacheIsReported() {
     Clock clock = new NanoTimeClock();
     CacheSession.Time now = CacheSession.Time.now(clock);
     List<String> dropped = new ArrayList<>();
     Caching.Session id = new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE);
-    CacheSession session = new CacheSession(id, clock, now, path -> dropped.add(path.text()));
+    CacheSession session = new CacheSession(id, 100, clock, now, path -> dropped.add(path.text()));
     for (String path : List.of("/revoked", "/forgotten", "/kept")) {
       session.put(new FilePath(path), new Caching.Lookup(Optional.empty(), true, 0), false, 0);
     }

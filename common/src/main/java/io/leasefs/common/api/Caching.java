@@ -5,6 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
 import java.util.Optional;
@@ -72,6 +73,11 @@ public final class Caching {
 
     public Listing {
       entries = List.copyOf(entries);
+    }
+
+    /** The statuses of the entries. */
+    public List<FileStatus> statuses() {
+      return entries.stream().map(entry -> entry.found().orElseThrow().status()).toList();
     }
   }
 

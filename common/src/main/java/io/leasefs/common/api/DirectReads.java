@@ -7,7 +7,9 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * problem.
  */
 public interface DirectReads {
+  /** The longest range in a batch. */
+  int MAX_BATCHED_BYTES = Frame.PIECE;
+
   /** Offers no direct reads. */
   DirectReads NONE =
       new DirectReads() {
@@ -43,6 +48,20 @@ public interface DirectReads {
    * @param timeoutNanos how long the server may be silent
    */
   @Nullable RangeReader open(ServerAddress server, ChunkRange range, long timeoutNanos);
+
+  /**
+   * Requests short ranges without waiting for each reply, and passes on their verified bytes in
+   * order. Passes on nothing if no connection is available.
+   *
+   * @param ranges each of 1 to {@link #MAX_BATCHED_BYTES} bytes
+   * @throws java.net.SocketTimeoutException if the server is silent
+   */
+  default void readBatch(
+      ServerAddress server,
+      List<ChunkRange> ranges,
+      long timeoutNanos,
+      BiConsumer<ChunkRange, byte[]> receiver)
+      throws IOException {}
 
   /** Returns a view that sends an access token with each request, as secure mode requires. */
   default DirectReads withAccessTokens(AccessTokens tokens) {

@@ -11,10 +11,12 @@ import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedSelectorException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -61,6 +63,30 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   }
 
   @Override
+  public void readBatch(
+      ServerAddress server,
+      List<ChunkRange> ranges,
+      long timeoutNanos,
+      BiConsumer<ChunkRange, byte[]> receiver)
+      throws IOException {
+    readBatch(server, ranges, NO_TOKENS, timeoutNanos, receiver);
+  }
+
+  private void readBatch(
+      ServerAddress server,
+      List<ChunkRange> ranges,
+      AccessTokens tokens,
+      long timeoutNanos,
+      BiConsumer<ChunkRange, byte[]> receiver)
+      throws IOException {
+    try (Loan loan = ranges.isEmpty() ? null : open(server, ranges.get(0), tokens, timeoutNanos)) {
+      if (loan != null) {
+        loan.use(connection -> connection.readBatch(ranges, tokens, receiver));
+      }
+    }
+  }
+
+  @Override
   public DirectReads withAccessTokens(AccessTokens tokens) {
     return new DirectReads() {
       @Override
@@ -74,13 +100,23 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
       }
 
       @Override
+      public void readBatch(
+          ServerAddress server,
+          List<ChunkRange> ranges,
+          long timeoutNanos,
+          BiConsumer<ChunkRange, byte[]> receiver)
+          throws IOException {
+        DirectReadClient.this.readBatch(server, ranges, tokens, timeoutNanos, receiver);
+      }
+
+      @Override
       public DirectReads withAccessTokens(AccessTokens others) {
         return DirectReadClient.this.withAccessTokens(others);
       }
     };
   }
 
-  private @Nullable RangeReader open(
+  private @Nullable Loan open(
       ServerAddress server, ChunkRange range, AccessTokens tokens, long timeoutNanos) {
     Negotiation negotiation = negotiation(server);
     DirectOffer offer = negotiation.offer();
@@ -124,7 +160,11 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
     pool.close();
   }
 
-  /** A connection, lent for one range. */
+  private interface Transfer {
+    void run(DirectReadConnection connection) throws IOException;
+  }
+
+  /** A connection, lent for one range or one batch. */
   private static final class Loan implements RangeReader {
     private final Negotiation negotiation;
     private final DirectOffer offer;
@@ -149,10 +189,14 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
 
     @Override
     public void read(ByteBuffer target, long readAheadBytes) throws IOException {
+      use(connection -> connection.read(range, tokens, target, readAheadBytes));
+    }
+
+    void use(Transfer transfer) throws IOException {
       slot.markUsed();
       failed = true;
       try {
-        slot.connection().read(range, tokens, target, readAheadBytes);
+        transfer.run(slot.connection());
         failed = false;
       } catch (DirectReadConnection.RangeException | SocketTimeoutException e) {
         throw e;

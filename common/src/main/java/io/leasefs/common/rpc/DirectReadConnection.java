@@ -18,10 +18,12 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
@@ -174,6 +176,32 @@ public final class DirectReadConnection implements ConnectionPool.Member {
     }
   }
 
+  /** See {@link io.leasefs.common.api.DirectReads#readBatch}. Follows {@link #begin}. */
+  void readBatch(
+      List<ChunkRange> ranges, AccessTokens tokens, BiConsumer<ChunkRange, byte[]> receiver)
+      throws IOException {
+    if (tls != null) {
+      for (ChunkRange range : ranges) {
+        var unused = tokens.forRead(range.chunk()); // Fetches the tokens in parallel.
+      }
+    }
+    int sent = 0;
+    for (ChunkRange range : ranges) {
+      while (sent < ranges.size() && awaited.size() < MAX_REQUESTS) {
+        send(ranges.get(sent++), tokens);
+      }
+      position = range.offset();
+      verifiedTo = position;
+      replyEnd = position;
+      requestedTo = range.end();
+      receivePiece();
+      byte[] content = new byte[buffered()];
+      received.get(content);
+      position = verifiedTo;
+      receiver.accept(range, content);
+    }
+  }
+
   int buffered() {
     return (int) (verifiedTo - position);
   }
@@ -189,15 +217,18 @@ public final class DirectReadConnection implements ConnectionPool.Member {
         && awaited.size() < MAX_REQUESTS) {
       long wanted = roundUp(Math.max(neededTo - requestedTo, readAheadBytes));
       long to = Math.min(fetchEnd, requestedTo + Math.min(wanted, DirectReadFormat.MAX_LENGTH));
-      DirectReadFormat.putRequest(
-          request.clear(), token, new ChunkRange(range.chunk(), range.seal(), requestedTo, to));
-      if (tls != null) {
-        DirectReadFormat.putAccessToken(request, accessToken(tokens, range));
-      }
-      frames.send(request.flip());
-      awaited.add((int) (to - requestedTo));
+      send(new ChunkRange(range.chunk(), range.seal(), requestedTo, to), tokens);
       requestedTo = to;
     }
+  }
+
+  private void send(ChunkRange range, AccessTokens tokens) throws IOException {
+    DirectReadFormat.putRequest(request.clear(), token, range);
+    if (tls != null) {
+      DirectReadFormat.putAccessToken(request, accessToken(tokens, range));
+    }
+    frames.send(request.flip());
+    awaited.add((int) (range.end() - range.offset()));
   }
 
   /** A failure here is not the chunkserver's, and the read over gRPC reports its cause. */

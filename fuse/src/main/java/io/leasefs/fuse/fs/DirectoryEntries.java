@@ -67,7 +67,7 @@ final class DirectoryEntries {
   }
 
   List<DirectoryHandle.Entry> list(Inode directory, String after, int limit) {
-    return orNoEntry(() -> fs.list(directory.address(), after, limit)).stream()
+    return orNoEntry(() -> lookups.names(directory, after, limit)).stream()
         .map(
             file ->
                 new DirectoryHandle.Entry(

@@ -1,11 +1,13 @@
 package io.leasefs.fuse.fs;
 
+import io.leasefs.client.CacheLeases;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -51,6 +53,16 @@ final class Lookups {
       }
     }
     return fs.find(address);
+  }
+
+  /** Returns entries of a directory, of which only the names, ids and types are current. */
+  List<FileStatus> names(Inode directory, String after, int limit) {
+    CacheLeases cache = fs.cacheLeases().orElseThrow();
+    Optional<FileStatus> status = atPath(directory).filter(leases::isLeased);
+    return status
+        .flatMap(found -> ifPresent(() -> cache.names(found.path().text(), after, limit)))
+        .filter(_ -> leases.isLeased(status.get()))
+        .orElseGet(() -> fs.list(directory.address(), after, limit));
   }
 
   /** Opens a reader, without a request to the master if the file is leased. */

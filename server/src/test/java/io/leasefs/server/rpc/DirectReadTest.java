@@ -30,6 +30,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -41,6 +42,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -124,6 +127,32 @@ class DirectReadTest {
       assertReads(from, end, 777 << random.nextInt(13), random.nextInt(3) << random.nextInt(23));
     }
     assertThat(connections).hasSize(1);
+  }
+
+  @Test
+  void aBatchEndsAtTheFirstRefusalAndDoesNotReachTheNextReader() throws IOException {
+    List<ChunkRange> ranges =
+        IntStream.range(0, 40)
+            .mapToObj(i -> range(i, i + Math.max(1, Frame.PIECE >> i % 20)))
+            .toList();
+    List<ChunkRange> received = new ArrayList<>();
+    BiConsumer<ChunkRange, byte[]> receiver =
+        (range, bytes) -> {
+          assertThat(bytes)
+              .isEqualTo(Arrays.copyOfRange(content, (int) range.offset(), (int) range.end()));
+          received.add(range);
+        };
+    client.readBatch(address, ranges, PATIENT, receiver);
+    assertThat(received).isEqualTo(ranges);
+    assertReads(5, 100_000, 1_000, 0);
+    assertThat(connections).hasSize(1);
+
+    received.clear();
+    provider = (range, reply) -> range.offset() != 3 && send(content, range, reply);
+    assertThatThrownBy(() -> client.readBatch(address, ranges, PATIENT, receiver))
+        .isInstanceOf(IOException.class);
+    assertThat(received).isEqualTo(ranges.subList(0, 3));
+    assertReads(5, 100_000, 1_000, 0);
   }
 
   @Test

@@ -63,6 +63,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
@@ -144,6 +145,21 @@ class SecureDirectReadTest {
           client, from, end, 777 << random.nextInt(13), random.nextInt(3) << random.nextInt(23));
     }
     assertThat(connections).hasSize(1);
+    assertThat(audit).isEmpty();
+  }
+
+  @Test
+  void aBatchCarriesTokens() throws Exception {
+    ByteBuffer all = ByteBuffer.allocate(38 * Frame.PIECE);
+    client(tls(ETL), address)
+        .readBatch(
+            address,
+            LongStream.range(0, 38)
+                .mapToObj(i -> range(i * Frame.PIECE, (i + 1) * Frame.PIECE))
+                .toList(),
+            PATIENT,
+            (_, bytes) -> all.put(bytes));
+    assertThat(all.flip()).isEqualTo(ByteBuffer.wrap(content, 0, all.capacity()));
     assertThat(audit).isEmpty();
   }
 

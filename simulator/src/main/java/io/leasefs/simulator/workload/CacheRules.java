@@ -18,6 +18,7 @@ import java.util.TreeMap;
 public final class CacheRules {
   private final EventLoop loop;
   private final Map<FilePath, Optional<FileStatus>> logged = new TreeMap<>();
+  private final Map<FilePath, List<FileStatus>> listed = new TreeMap<>();
   private final List<CacheWorkload> clients = new ArrayList<>();
   private long newestOrdinal;
 
@@ -41,9 +42,41 @@ public final class CacheRules {
           view.exists(path)
               ? Optional.of(Trees.withXattrs(view, view.stat(path)))
               : Optional.empty();
-      if (!status.equals(logged.put(path, status))) {
+      List<FileStatus> entries =
+          status.filter(FileStatus::isDirectory).isPresent()
+              ? view.list(path, "", CacheWorkload.MAX_LISTED).stream()
+                  .map(entry -> Trees.withXattrs(view, entry))
+                  .toList()
+              : List.of();
+      boolean relisted = !entries.equals(listed.put(path, entries));
+      if (!status.equals(logged.put(path, status)) || relisted) {
         clients.forEach(client -> client.verify(path));
       }
+    }
+  }
+
+  /** Checks the first page of a directory. */
+  void listed(Host host, FilePath path, int limit, List<FileStatus> cached) {
+    compare(host, path, cached, firstEntries(path, limit));
+  }
+
+  /** Checks the paths and ids of as many of a directory's entries as are cached. */
+  void named(Host host, FilePath path, List<FileStatus> cached) {
+    compare(host, path, names(cached), names(firstEntries(path, cached.size())));
+  }
+
+  private List<FileStatus> firstEntries(FilePath path, int limit) {
+    return listed.getOrDefault(path, List.of()).stream().limit(limit).toList();
+  }
+
+  private static List<String> names(List<FileStatus> entries) {
+    return entries.stream().map(entry -> entry.path() + "=" + entry.id()).toList();
+  }
+
+  private <T> void compare(Host host, FilePath path, List<T> cached, List<T> newest) {
+    if (!cached.equals(newest)) {
+      loop.violated(
+          "I15", host + " lists " + path + " as " + cached + ", but the log has " + newest);
     }
   }
 

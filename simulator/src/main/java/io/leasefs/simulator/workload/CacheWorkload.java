@@ -22,7 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** One caching client, which looks up and changes a few paths that all such clients share. */
+/**
+ * One caching client, which looks up, lists and changes a few paths that all such clients share.
+ */
 public final class CacheWorkload {
   private static final long MILLI = 1_000_000;
   private static final List<FilePath> CHANGED =
@@ -34,6 +36,8 @@ public final class CacheWorkload {
               CHANGED.stream(),
               Stream.of("/c", "/small", "/small/1-1", "/small/2-1").map(FilePath::new))
           .toList();
+
+  static final int MAX_LISTED = 8;
 
   public final MasterRouter router;
   public final MetadataCache cache;
@@ -99,6 +103,9 @@ public final class CacheWorkload {
     for (int i = 0; i < 2 && lookups < 4; i++) {
       lookUp(pick(READ));
     }
+    if (lookups < 4 && random.nextBoolean()) {
+      list(pick(READ), 1 + random.nextInt(MAX_LISTED));
+    }
     var _ = process.after(random.nextInt(300) * MILLI, () -> runUntil(done));
   }
 
@@ -107,6 +114,25 @@ public final class CacheWorkload {
     if (status != null) {
       check(path, Optional.of(status));
     }
+    List<FileStatus> names = cache.cachedNames(path, "", MAX_LISTED);
+    if (isBound()) {
+      rules.named(process.host(), path, names);
+    }
+  }
+
+  private void list(FilePath path, int limit) {
+    long misses = cache.misses();
+    CompletableFuture<List<FileStatus>> answer = cache.list(path, "", limit);
+    if (answer.isDone() && cache.misses() == misses && isBound()) {
+      rules.listed(process.host(), path, limit, answer.join());
+    }
+    lookups++;
+    Futures.ignore(
+        answer.whenComplete(
+            (_, _) -> {
+              lookups--;
+              verify(path);
+            }));
   }
 
   private void lookUp(FilePath path) {
@@ -129,13 +155,18 @@ public final class CacheWorkload {
   }
 
   private void check(FilePath path, Optional<FileStatus> cached) {
+    if (isBound()) {
+      rules.answered(process.host(), path, cached);
+    }
+  }
+
+  /** Whether the assumptions hold under which leases keep the cache current. */
+  private boolean isBound() {
     // After a suspension, only the client's wall clock shows how much time has passed.
     boolean noClock =
         swarm.faults().contains(Swarm.Fault.WALL_STEP)
             && process.host().monotonicNanos() != process.host().bootNanos();
-    if (process.isAlive() && swarm.clocksInBound() && !noClock) {
-      rules.answered(process.host(), path, cached);
-    }
+    return process.isAlive() && swarm.clocksInBound() && !noClock;
   }
 
   private CompletableFuture<?> change(FilePath path, FilePath other) {

@@ -1,0 +1,191 @@
+package io.leasefs.cluster.loopback;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.cli.command.Waiting;
+import io.leasefs.client.BulkWriter;
+import io.leasefs.client.CacheOptions;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.edge.Network;
+import io.leasefs.client.edge.RemoteNetwork;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Which requests a caching client sends when it walks and changes a directory. */
+class CachedListingTest {
+  private static final int FILES = 20;
+  private static final Set<String> BACKGROUND =
+      Set.of("greet", "openCacheSession", "isOffered", "master", "chunkServer", "directReads");
+
+  private static InProcessCluster cluster;
+  private static LeaseFs writer;
+
+  private final List<String> calls = new CopyOnWriteArrayList<>();
+  private final RemoteNetwork network = new RemoteNetwork(10_000_000_000L, false, Optional.empty());
+  private Set<String> unsupported = Set.of();
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = InProcessCluster.start(2);
+    writer = cluster.client();
+  }
+
+  @AfterAll
+  static void stop() {
+    writer.close();
+    cluster.close();
+  }
+
+  @Test
+  void aListingAnswersLookupsUntilTheDirectoryChanges() {
+    List<String> files = fill("/listed");
+    writer.snapshots().create("/listed", "s");
+    try (LeaseFs reader = caching(100)) {
+      assertThat(reader.list("/listed", "", 100)).isEqualTo(writer.list("/listed", "", 100));
+      assertThat(calls).containsExactly("cacheLookup", "cacheList");
+      calls.clear();
+      assertThat(reader.list("/listed", "f12", 3)).isEqualTo(writer.list("/listed", "f12", 3));
+      files.forEach(file -> assertThat(reader.stat(file)).isEqualTo(writer.stat(file)));
+      assertThat(reader.exists("/listed/missing")).isFalse();
+      assertThat(calls).isEmpty();
+      assertThat(reader.exists("/listed/.snapshot")).isTrue();
+
+      writer.setMode(files.get(3), 0600);
+      assertThat(reader.list("/listed", "", 100)).isEqualTo(writer.list("/listed", "", 100));
+      writer.mkdir("/listed/missing");
+      assertThat(reader.exists("/listed/missing")).isTrue();
+      assertThat(reader.list("/listed", "", 100)).isEqualTo(writer.list("/listed", "", 100));
+      assertThat(reader.list(files.get(0), "", 100)).containsExactly(writer.stat(files.get(0)));
+    }
+  }
+
+  @Test
+  void lookingUpEntriesOneByOneFetchesTheListing() {
+    List<String> files = fill("/walked");
+    try (LeaseFs reader = caching(100)) {
+      assertThat(reader.exists("/walked")).isTrue();
+      files.forEach(file -> assertThat(reader.stat(file)).isEqualTo(writer.stat(file)));
+      assertThat(calls).containsExactly("cacheLookup", "cacheLookup", "cacheLookup", "cacheList");
+    }
+  }
+
+  @Test
+  void aDirectoryThatWouldFloodTheCacheIsNotLeased() {
+    fill("/large");
+    try (LeaseFs reader = caching(FILES)) {
+      assertThat(reader.list("/large", "", 100)).hasSize(FILES);
+      assertThat(calls).containsExactly("cacheLookup", "list");
+    }
+  }
+
+  @Test
+  void anOlderMasterIsAskedForALeasedListingOnlyOnce() {
+    fill("/old");
+    unsupported = Set.of("cacheList");
+    try (LeaseFs reader = caching(100)) {
+      assertThat(reader.list("/old", "", 100)).hasSize(FILES);
+      assertThat(reader.list("/old", "", 100)).hasSize(FILES);
+      assertThat(calls).containsExactly("cacheLookup", "cacheList", "list", "list");
+    }
+  }
+
+  @Test
+  void filesThatAreReadInOrderArriveInOneBatchAndAreNeverStale() throws IOException {
+    List<String> files = fill("/read");
+    try (LeaseFs reader = caching(100)) {
+      for (var location : writer.layout(files.get(0)).chunks().getFirst().locations()) {
+        new Waiting("direct reads", 20_000_000_000L)
+            .until(() -> network.directReads().isOffered(location.address()));
+      }
+      assertThat(reader.list("/read", "", 100)).hasSize(FILES);
+      calls.clear();
+      for (String file : List.of(files.get(15), files.get(8), files.get(0))) {
+        assertThat(content(reader, file)).isEqualTo(file);
+      }
+      assertThat(calls).doesNotContain("readBatch", "cacheLookup");
+
+      // A server that is slow to answer ends a batch, and the next file starts another.
+      for (String file : files.subList(1, 10)) {
+        assertThat(content(reader, file)).isEqualTo(file);
+      }
+      assertThat(calls).contains("readBatch").doesNotContain("cacheLookup");
+      calls.clear();
+      assertThat(content(reader, files.get(10))).isEqualTo(files.get(10));
+      assertThat(calls).isEmpty();
+
+      try (var channel = writer.newByteChannel(files.get(11))) {
+        channel.write(ByteBuffer.wrap(new byte[] {'#'}));
+      }
+      writer.rename(files.get(0), files.get(12), true);
+      assertThat(content(reader, files.get(11))).isEqualTo("#" + files.get(11).substring(1));
+      assertThat(content(reader, files.get(12))).isEqualTo(files.get(0));
+    }
+  }
+
+  /** Creates files that hold their own paths. */
+  private static List<String> fill(String directory) {
+    writer.mkdir(directory);
+    List<String> files =
+        IntStream.range(10, 10 + FILES).mapToObj(i -> directory + "/f" + i).toList();
+    try (BulkWriter bulk = writer.bulkWriter()) {
+      files.forEach(
+          file -> Futures.ignore(bulk.put(file, UTF_8.encode(file), CreateOptions.DEFAULT)));
+    }
+    return files;
+  }
+
+  private static String content(LeaseFs reader, String file) throws IOException {
+    try (var in = reader.newInputStream(file)) {
+      return new String(in.readAllBytes(), UTF_8);
+    }
+  }
+
+  private LeaseFs caching(int entries) {
+    return LeaseFs.connect(
+        LeaseFsConfig.of(List.of(cluster.masterAddress()))
+            .withCache(new CacheOptions("test", entries)),
+        recording(Network.class, network));
+  }
+
+  private <T> T recording(Class<T> api, Object target) {
+    return api.cast(
+        Proxy.newProxyInstance(
+            api.getClassLoader(),
+            new Class<?>[] {api},
+            (_, method, arguments) -> {
+              String name = method.getName();
+              if (!BACKGROUND.contains(name) && !name.startsWith("renew")) {
+                calls.add(name);
+              }
+              if (unsupported.contains(name)) {
+                return CompletableFuture.failedFuture(
+                    new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "does not offer " + name));
+              }
+              try {
+                Object result = method.invoke(target, arguments);
+                return api == Network.class && result != null
+                    ? recording(method.getReturnType(), result)
+                    : result;
+              } catch (InvocationTargetException failed) {
+                throw failed.getCause();
+              }
+            }));
+  }
+}
