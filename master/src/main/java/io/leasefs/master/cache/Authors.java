@@ -23,13 +23,13 @@ final class Authors {
   }
 
   /**
-   * Whether the operation comes from this holder. The holder keeps track of its own writers, whose
-   * client ids begin like its own. Any other change that it makes is a recall like anyone's.
+   * Whether the operation comes from this holder. The holder keeps track of its own writers. Any
+   * other change that it makes is a recall like anyone's.
    */
   static boolean isFrom(CacheSessionEntry holder, Operation operation, StateView view) {
     return delegationOf(operation).equals(Optional.of(holder.session()))
         || writerCall(operation)
-            .filter(call -> call.id().client().high() == holder.client().high())
+            .filter(call -> holder.isOf(call.id().client()))
             .filter(
                 call ->
                     call.caller()

@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -141,20 +142,31 @@ public final class CacheLeases implements ProposalGate {
   }
 
   private @Nullable Holder blocker(Operation operation, WriteSet writes) {
-    Optional<Holder> author = Authors.delegationOf(operation).map(table::find);
-    if (author.filter(table::isInherited).isPresent()) {
-      return null; // Its delegations have kept all other leases out.
+    if (Authors.delegationOf(operation).filter(this::needsNoCheck).isPresent()) {
+      return null;
     }
-    Holder sharing = table.blocker(writes.scopes);
+    Predicate<Holder> isAuthor =
+        holder -> context.read(view -> Authors.isFrom(holder.session(), operation, view));
+    Holder sharing = table.blocker(writes.scopes, isAuthor);
     if (!table.hasDelegations()) {
       return sharing;
     }
     // What it names by id may have moved since it arrived.
     Holder delegate =
-        table.recall(
-            context.read(view -> new WriteSet(operation, view)).reach,
-            holder -> context.read(view -> Authors.isFrom(holder.session(), operation, view)));
+        table.recall(context.read(view -> new WriteSet(operation, view)).reach, isAuthor);
     return delegate != null ? delegate : sharing;
+  }
+
+  /**
+   * The log will reject the batch of an ended session. The delegations of an inherited session have
+   * kept all other leases out.
+   */
+  private boolean needsNoCheck(SessionId author) {
+    Holder holder = table.find(author);
+    return holder != null
+        ? table.isInherited(holder)
+        : context.read(
+            view -> author.value() <= view.lastApplied() && view.cacheSession(author).isEmpty());
   }
 
   private void appendPending(
@@ -179,35 +191,56 @@ public final class CacheLeases implements ProposalGate {
 
   /**
    * Runs a request once the delegations that it reaches have been returned. Nothing there is
-   * delegated until it is answered.
+   * delegated until it has ended, even if its caller gives up.
    *
    * @param holder the session whose delegations it does not recall, and without which it is fenced
+   * @param request completes the future that it is given
    */
-  public void afterRecall(
-      Function<StateView, Optional<Scope>> reach,
+  public <T> void afterRecall(
+      Function<StateView, List<Scope>> reach,
       Optional<SessionId> holder,
-      CompletableFuture<?> reply,
-      Runnable request) {
-    if (holder.isPresent() && holder.map(table::find).filter(one -> !one.isEnding()).isEmpty()) {
+      CompletableFuture<T> reply,
+      Consumer<CompletableFuture<T>> request) {
+    Optional<Holder> own =
+        holder.map(table::find).filter(one -> one.session().delegates() && !one.isEnding());
+    if (holder.isPresent() && own.isEmpty()) {
       throw new LeaseFsException(
           ErrorCode.FENCED, "the delegations of session " + holder.get() + " have ended");
     }
-    Optional<WriteSet> reads =
-        context.read(view -> reach.apply(view).map(scope -> WriteSet.recalling(view, scope)));
-    if (reads.isEmpty() || holder.map(table::find).filter(table::isInherited).isPresent()) {
-      request.run();
+    WriteSet reads = context.read(view -> WriteSet.recalling(view, reach.apply(view)));
+    if (reads.reach.isEmpty() || own.filter(table::isInherited).isPresent()) {
+      request.accept(reply);
       return;
     }
-    recalling.add(reads.get());
-    var _ = reply.whenComplete((_, _) -> context.background(() -> recalling.remove(reads.get())));
-    admit(reply, () -> recall(reach, holder), request);
+    recalling.add(reads);
+    CompletableFuture<T> ended = new CompletableFuture<>();
+    var _ =
+        ended.whenComplete(
+            (value, failure) -> {
+              context.background(() -> recalling.remove(reads));
+              if (failure == null) {
+                reply.complete(value);
+              } else {
+                reply.completeExceptionally(failure);
+              }
+            });
+    admit(
+        ended,
+        () -> recall(reach, holder),
+        () -> {
+          if (reply.isDone()) {
+            ended.cancel(false);
+          } else {
+            request.accept(ended);
+          }
+        });
   }
 
   /** Runs a session's lookup once other sessions have returned the path. */
   public void beforeLookup(
       Caching.Session session, FilePath path, CompletableFuture<?> reply, Runnable lookup) {
     if (table.hasDelegations()) {
-      Optional<Scope> scope = Optional.of(new Scope(path, false));
+      List<Scope> scope = List.of(new Scope(path, false));
       admit(reply, () -> recall(_ -> scope, Optional.of(session.id())), lookup);
     } else {
       lookup.run();
@@ -215,35 +248,35 @@ public final class CacheLeases implements ProposalGate {
   }
 
   /** Runs a request once the shared leases in a tree have ended. */
-  void afterRevocation(FilePath tree, CompletableFuture<?> reply, Runnable request) {
-    WriteSet writes = WriteSet.revoking(tree);
-    checkRoom();
-    pending.add(writes);
-    writes.scopes.forEach(table::revoke);
+  void afterRevocation(FilePath directory, CompletableFuture<?> reply, Runnable request) {
+    WriteSet tree = WriteSet.revoking(directory);
+    if (isFull()) {
+      throw tooManyWaiters();
+    }
+    pending.add(tree);
+    tree.scopes.forEach(table::revoke);
     admit(
         reply,
-        () -> table.blocker(writes.scopes),
+        () -> table.blocker(tree.scopes, _ -> false),
         () -> {
-          pending.remove(writes);
+          pending.remove(tree);
           request.run();
         });
   }
 
   private @Nullable Holder recall(
-      Function<StateView, Optional<Scope>> reach, Optional<SessionId> exempt) {
-    Set<Scope> scopes =
-        context.read(
-            view ->
-                reach
-                    .apply(view)
-                    .map(scope -> WriteSet.recalling(view, scope).reach)
-                    .orElse(Set.of()));
+      Function<StateView, List<Scope>> reach, Optional<SessionId> exempt) {
+    Set<Scope> scopes = context.read(view -> WriteSet.recalling(view, reach.apply(view)).reach);
     return table.recall(scopes, holder -> exempt.equals(Optional.of(holder.session().session())));
   }
 
   private void admit(
       CompletableFuture<?> reply, Supplier<@Nullable Holder> blocker, Runnable request) {
-    checkRoom();
+    if (isFull() && blocker.get() != null) {
+      LeaderCheck.refuse(context, reply, tooManyWaiters());
+      publish();
+      return;
+    }
     Runnable guarded =
         () -> {
           try {
@@ -256,11 +289,13 @@ public final class CacheLeases implements ProposalGate {
   }
 
   /** Operations need no such check, because their proposers bound them. */
-  private void checkRoom() {
-    if (waitingChanges >= context.settings.maxPending()) {
-      throw new LeaseFsException(
-          ErrorCode.BUSY, "too many requests are waiting for leases to end", "try again");
-    }
+  private boolean isFull() {
+    return waitingChanges >= context.settings.maxPending();
+  }
+
+  private static LeaseFsException tooManyWaiters() {
+    return new LeaseFsException(
+        ErrorCode.BUSY, "too many requests are waiting for leases to end", "try again");
   }
 
   private void enter(Waiter waiter) {
@@ -289,6 +324,11 @@ public final class CacheLeases implements ProposalGate {
     }
   }
 
+  /** Whether others may be waiting for this client to send its delayed changes. */
+  public boolean isRecalling(ClientId client) {
+    return table.isRecalling(client);
+  }
+
   public DelegationGrants grants() {
     return grants;
   }
@@ -301,7 +341,7 @@ public final class CacheLeases implements ProposalGate {
   /** Like {@link #hasDelegations}, for one scope. */
   public boolean mayBeDelegated(long currentTerm, StateView view, Scope scope) {
     return term != currentTerm
-        || WriteSet.recalling(view, scope).reach.stream().anyMatch(table::mayBeDelegated);
+        || WriteSet.recalling(view, List.of(scope)).reach.stream().anyMatch(table::mayBeDelegated);
   }
 
   /** Opens a session of shared leases. */
@@ -442,7 +482,7 @@ public final class CacheLeases implements ProposalGate {
   public void closeSession(Caching.Session session) {
     Holder holder = find(session);
     if (holder != null && !holder.isEnding()) {
-      end(List.of(holder));
+      end(List.of(holder), false);
     }
   }
 
@@ -491,7 +531,10 @@ public final class CacheLeases implements ProposalGate {
   }
 
   private void scheduleExpiry() {
-    long due = table.nextExpiry().orElse(Long.MAX_VALUE);
+    scheduleExpiry(table.nextExpiry().orElse(Long.MAX_VALUE));
+  }
+
+  private void scheduleExpiry(long due) {
     if (due < timerNanos) {
       timerNanos = due;
       context.after(
@@ -506,7 +549,9 @@ public final class CacheLeases implements ProposalGate {
 
   private void expire() {
     timerNanos = Long.MAX_VALUE;
-    List<Holder> expired = table.expired(context.clock.nanos());
+    long now = context.clock.nanos();
+    long excused = context.pauses.excusedNanos(now);
+    List<Holder> expired = table.expired(now - excused);
     for (Holder holder : expired) {
       expiredSessions++;
       logger.info(
@@ -515,13 +560,17 @@ public final class CacheLeases implements ProposalGate {
           waiting.getOrDefault(holder, List.of()).size());
     }
     if (!expired.isEmpty()) {
-      end(expired);
+      end(expired, true);
     }
-    scheduleExpiry();
+    if (excused > 0) {
+      scheduleExpiry(now + context.settings.terms().heartbeatNanos() / 2);
+    } else {
+      scheduleExpiry();
+    }
   }
 
   /** Delegations last until their end is logged, because only that fences the holder. */
-  private void end(List<Holder> holders) {
+  private void end(List<Holder> holders, boolean expired) {
     for (Holder holder : holders) {
       if (holder.session().delegates()) {
         table.markEnding(holder);
@@ -533,18 +582,18 @@ public final class CacheLeases implements ProposalGate {
         poll.reply().complete(Caching.Renewal.ENDED);
       }
     }
-    logEnd(holders);
+    logEnd(holders, expired && holders.stream().anyMatch(Holder::isEnding));
     holders.forEach(this::resumeChanges);
     publish();
   }
 
-  private void logEnd(List<Holder> holders) {
+  private void logEnd(List<Holder> holders, boolean expiresOpenings) {
     context.propose(
         new Operation.EndCacheSessions(
-            holders.stream().map(holder -> holder.session().session()).toList()),
+            holders.stream().map(holder -> holder.session().session()).toList(), expiresOpenings),
         (committed, _) -> {
           if (committed == null) {
-            context.after(MAX_TTL_NANOS, () -> logEnd(holders));
+            context.after(MAX_TTL_NANOS, () -> logEnd(holders, expiresOpenings));
             return;
           }
           List<Holder> fenced = holders.stream().filter(Holder::isEnding).toList();

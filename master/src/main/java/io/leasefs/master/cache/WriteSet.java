@@ -51,10 +51,10 @@ final class WriteSet {
     return set;
   }
 
-  /** Recalls the delegations that a path reaches, and ends no shared lease. */
-  static WriteSet recalling(StateView view, Scope scope) {
+  /** Recalls the delegations that these scopes reach, and ends no shared lease. */
+  static WriteSet recalling(StateView view, List<Scope> scopes) {
     WriteSet set = new WriteSet();
-    set.reach.add(new Scope(set.names(view, scope.path()), scope.depth()));
+    scopes.forEach(scope -> set.reach.add(new Scope(set.names(view, scope.path()), scope.depth())));
     return set;
   }
 
@@ -79,11 +79,13 @@ final class WriteSet {
       case Operation.AdoptReplicas o -> mayReopen(view, o.chunk());
       case Operation.DisownReplicas o -> mayReopen(view, o.chunk());
       case Operation.BeginChange o -> mayReopen(view, o.chunk());
-      case Operation.RecoverChange o -> mayReopen(view, o.chunk());
-      case Operation.Activate o -> mayReopen(view, o.chunk());
-      case Operation.SealChunk o -> mayReopen(view, o.chunk());
+      case Operation.RecoverChange o -> continuesChange(view, o.chunk());
+      case Operation.Activate o -> continuesChange(view, o.chunk());
+      case Operation.SealChunk o -> continuesChange(view, o.chunk());
+      case Operation.EmptyTrash o when o.call().isPresent() -> reaches(view, FilePath.ROOT, true);
       // These affect only files that are being written, which are never leased.
       case Operation.EndSessions _,
+          Operation.EndExpiredOpenings _,
           Operation.AbandonChange _,
           Operation.RevokeLease _,
           Operation.EndLeases _,
@@ -162,6 +164,9 @@ final class WriteSet {
   /** Covers the subtree, the parent, and any ancestors that may be created along with it. */
   private void replaces(StateView view, FilePath named) {
     FilePath path = names(view, named);
+    if (path.anchor().isPresent()) {
+      return; // It is in no directory yet, or no longer.
+    }
     scopes.add(new Scope(path, true));
     reach.add(new Scope(path, true));
     FilePath ancestor = path.parent();
@@ -196,6 +201,12 @@ final class WriteSet {
   private void modifies(StateView view, FileId file) {
     files.add(file);
     view.path(file).ifPresent(path -> modifies(view, path));
+  }
+
+  /** No holder caches a file whose chunk is changing, and a holder's flush may need the chunk. */
+  private void continuesChange(StateView view, ChunkHandle handle) {
+    mayReopen(view, handle);
+    reach.clear();
   }
 
   /** An open chunk's file has no leases, so a failover never waits. */

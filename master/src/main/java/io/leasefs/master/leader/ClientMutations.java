@@ -8,8 +8,10 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.security.Identity;
+import io.leasefs.master.cache.CacheLeases;
 import io.leasefs.master.gc.ClientCollector;
 import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.log.Operation;
@@ -44,6 +46,7 @@ final class ClientMutations {
   private final Multiset<Request> pending = HashMultiset.create();
 
   private final LeaderContext context;
+  private final CacheLeases caches;
   private final Reconfigurator changes;
   private final ChunkCloser closer;
   private final FileEdits edits;
@@ -52,12 +55,14 @@ final class ClientMutations {
 
   ClientMutations(
       LeaderContext context,
+      CacheLeases caches,
       Reconfigurator changes,
       ChunkCloser closer,
       FileEdits edits,
       SessionMonitor sessions,
       OrphanCollector orphans) {
     this.context = context;
+    this.caches = caches;
     this.changes = changes;
     this.closer = closer;
     this.edits = edits;
@@ -83,7 +88,7 @@ final class ClientMutations {
       LeaderCheck.answer(context, result, () -> result.complete(known.get()));
       return;
     }
-    if (pending.size() >= context.settings.maxPending()) {
+    if (isOverloaded(id.client())) {
       result.completeExceptionally(
           new LeaseFsException(
               ErrorCode.BUSY,
@@ -142,13 +147,42 @@ final class ClientMutations {
           if (committed.result() instanceof OperationResult.Applied applied) {
             propagate(made, applied.value());
           }
-          seal(committed.toSeal(), () -> result.complete(committed.result()));
+          List<FileId> expired =
+              context.read(
+                  view -> ExpiredOpenings.blocking(made, committed.result(), caller, view));
+          if (expired.isEmpty()) {
+            seal(committed.toSeal(), () -> result.complete(committed.result()));
+          } else {
+            recover(expired, result, () -> mutate(id, caller, operation, result));
+          }
+        });
+  }
+
+  /** The changes that wait for a recall must leave room for those of the holder. */
+  private boolean isOverloaded(ClientId client) {
+    int limit = context.settings.maxPending();
+    return pending.size() >= limit && (pending.size() >= 2L * limit || !caches.isRecalling(client));
+  }
+
+  /** Ends expired openings and seals their chunks, which fences the former writer. */
+  private void recover(List<FileId> files, CompletableFuture<?> result, Runnable retry) {
+    context.propose(
+        new Operation.EndExpiredOpenings(files),
+        result,
+        (committed, failure) -> {
+          if (committed == null) {
+            result.completeExceptionally(failure);
+            return;
+          }
+          List<ChunkHandle> last = context.read(view -> ExpiredOpenings.chunksToSeal(files, view));
+          last.forEach(closer::closeIfUnused);
+          seal(last, () -> LeaderCheck.answer(context, result, retry));
         });
   }
 
   /**
-   * Seals the chunks whose reservations fill a quota. The reply waits briefly for that, so that the
-   * client's next attempt finds their real lengths.
+   * Seals chunks, such as those whose reservations fill a quota. The reply waits briefly for that,
+   * so that the next attempt finds their real lengths.
    */
   private void seal(List<ChunkHandle> chunks, Runnable reply) {
     List<CompletableFuture<Boolean>> seals = new ArrayList<>();

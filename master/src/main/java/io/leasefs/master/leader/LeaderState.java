@@ -75,7 +75,7 @@ public final class LeaderState {
     ReplicaFacts facts = new ReplicaFacts(context);
     ReplicaDeleter deleter = new ReplicaDeleter(context, facts);
     orphans = new OrphanCollector(context, changes, facts, deleter);
-    mutations = new ClientMutations(context, changes, closer, edits, sessions, orphans);
+    mutations = new ClientMutations(context, caches, changes, closer, edits, sessions, orphans);
     trash = new TrashCollector(context, changes, closer, orphans, deleter);
     endedClients = new ClientCollector(context);
     decommissioner = new Decommissioner(context, changes);

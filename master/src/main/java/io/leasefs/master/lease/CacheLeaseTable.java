@@ -4,6 +4,7 @@ import io.leasefs.common.api.Caching;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.CacheSessionEntry;
@@ -104,9 +105,15 @@ public final class CacheLeaseTable {
   private final long maxBytes;
   private final Consumer<Holder> onRevocation;
   private long bytes;
+  private long delegatedBytes;
   private int leases;
 
-  /** {@code onRevocation} must not call back into the table. */
+  /**
+   * Creates an empty table.
+   *
+   * @param maxBytes the memory for shared leases, and as much again for delegations
+   * @param onRevocation must not call back into the table
+   */
   public CacheLeaseTable(LeaseTerms terms, long maxBytes, Consumer<Holder> onRevocation) {
     this.terms = terms;
     this.maxBytes = maxBytes;
@@ -185,6 +192,7 @@ public final class CacheLeaseTable {
     return inherited.isEmpty()
         && onlyOwnWithin
         && foreign <= maxForeignLeases
+        && delegatedBytes + bytesOf(directory) <= maxBytes
         && holder.revoked.size() < holder.maxLeases;
   }
 
@@ -193,13 +201,14 @@ public final class CacheLeaseTable {
    */
   public boolean delegate(Holder holder, FilePath directory) {
     Scope tree = new Scope(directory, true);
-    if (!mayDelegate(holder, directory, 0) || blocker(List.of(tree)) != null) {
+    if (!mayDelegate(holder, directory, 0) || blocker(List.of(tree), _ -> false) != null) {
       return false;
     }
     Set<String> replaced = delegationsAt(tree).keySet();
     delegated.put(directory.text(), holder);
     for (String text : replaced) {
       holder.granted.remove(new FilePath(text));
+      delegatedBytes -= bytesOf(new FilePath(text));
       if (!text.equals(directory.text())) {
         delegated.remove(text);
       }
@@ -208,6 +217,7 @@ public final class CacheLeaseTable {
       revokeOldest(holder);
     }
     holder.granted.add(directory);
+    delegatedBytes += bytesOf(directory);
     return true;
   }
 
@@ -231,6 +241,16 @@ public final class CacheLeaseTable {
             .filter(holder -> holder.session.delegates() && !exempt.test(holder))
             .findFirst()
             .orElse(null);
+  }
+
+  /** Whether a session of this client has delegations to return. */
+  public boolean isRecalling(ClientId client) {
+    return holders.values().stream()
+        .anyMatch(
+            holder ->
+                holder.session.delegates()
+                    && holder.session.isOf(client)
+                    && (!holder.revoked.isEmpty() || isInherited(holder)));
   }
 
   /** Whether any directory may be delegated. Any thread. */
@@ -294,10 +314,16 @@ public final class CacheLeaseTable {
     }
   }
 
-  /** One holder that may still answer from a lease in these scopes; null if there is none. */
-  public @Nullable Holder blocker(Collection<Scope> scopes) {
-    if (!scopes.isEmpty() && !inherited.isEmpty()) {
-      return inherited.getFirst();
+  /**
+   * One holder that may still answer from a lease in these scopes; null if there is none.
+   *
+   * @param exempt the inherited sessions whose delegations do not count
+   */
+  public @Nullable Holder blocker(Collection<Scope> scopes, Predicate<Holder> exempt) {
+    for (Holder holder : scopes.isEmpty() ? Set.<Holder>of() : inherited) {
+      if (!holder.session.delegates() || !exempt.test(holder)) {
+        return holder;
+      }
     }
     for (Scope scope : scopes) {
       for (var range : leasesIn(scope)) {
@@ -410,6 +436,7 @@ public final class CacheLeaseTable {
   private void drop(Holder holder, FilePath path) {
     if (holder.session.delegates()) {
       delegated.remove(path.text());
+      delegatedBytes -= bytesOf(path);
       return;
     }
     byPath.computeIfPresent(

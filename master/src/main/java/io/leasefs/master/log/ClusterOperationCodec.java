@@ -3,6 +3,7 @@ package io.leasefs.master.log;
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.codec.IdentityCodec;
@@ -152,8 +153,18 @@ final class ClusterOperationCodec {
         .build();
   }
 
-  static Operation toModel(OperationProto.EndCacheSessions from) {
+  static Operation toModel(OperationProto.EndCacheSessions from, boolean expiresOpenings) {
     return new Operation.EndCacheSessions(
-        from.getSessionsList().stream().map(SessionId::new).toList());
+        from.getSessionsList().stream().map(SessionId::new).toList(), expiresOpenings);
+  }
+
+  static OperationProto.EndExpiredOpenings toProto(Operation.EndExpiredOpenings o) {
+    return OperationProto.EndExpiredOpenings.newBuilder()
+        .addAllFiles(o.files().stream().map(FileId::value).toList())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.EndExpiredOpenings from) {
+    return new Operation.EndExpiredOpenings(from.getFilesList().stream().map(FileId::new).toList());
   }
 }

@@ -615,8 +615,24 @@ public sealed interface Operation {
     }
   }
 
-  /** Removes cache sessions that were closed or have expired. Unknown ones are skipped. */
-  record EndCacheSessions(List<SessionId> sessions) implements Operation {
+  /** Ends the exclusive openings of these files, if they are still marked as expired. */
+  record EndExpiredOpenings(List<FileId> files) implements Operation {
+    public EndExpiredOpenings {
+      files = List.copyOf(files);
+    }
+  }
+
+  /**
+   * Removes cache sessions that were closed or have expired. Unknown ones are skipped.
+   *
+   * @param expiresOpenings marks the exclusive openings of a client as expired if it loses its last
+   *     delegation session
+   */
+  record EndCacheSessions(List<SessionId> sessions, boolean expiresOpenings) implements Operation {
+    public EndCacheSessions(List<SessionId> sessions) {
+      this(sessions, false);
+    }
+
     public EndCacheSessions {
       sessions = List.copyOf(sessions);
     }

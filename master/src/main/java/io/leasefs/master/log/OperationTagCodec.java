@@ -33,6 +33,10 @@ final class OperationTagCodec {
           ClusterOperationCodec.createdBy(to, o.creator())
               .setOpenCacheSession(ClusterOperationCodec.toProto(o))
               .build();
+      case Operation.EndExpiredOpenings o ->
+          to.setEndExpiredOpenings(ClusterOperationCodec.toProto(o)).build();
+      case Operation.EndCacheSessions o when o.expiresOpenings() ->
+          to.setExpireDelegationSessions(ClusterOperationCodec.toProto(o)).build();
       case Operation.EndCacheSessions o ->
           to.setEndCacheSessions(ClusterOperationCodec.toProto(o)).build();
       case Operation.ReserveChunks o -> to.setReserveChunks(FileOperationCodec.toProto(o)).build();
@@ -85,7 +89,10 @@ final class OperationTagCodec {
               from.getOpenDelegationSession(),
               IdentityCodec.toModel(from.getSessionCreator()),
               true);
-      case END_CACHE_SESSIONS -> ClusterOperationCodec.toModel(from.getEndCacheSessions());
+      case END_CACHE_SESSIONS -> ClusterOperationCodec.toModel(from.getEndCacheSessions(), false);
+      case EXPIRE_DELEGATION_SESSIONS ->
+          ClusterOperationCodec.toModel(from.getExpireDelegationSessions(), true);
+      case END_EXPIRED_OPENINGS -> ClusterOperationCodec.toModel(from.getEndExpiredOpenings());
       case CREATE_FILE -> FileOperationCodec.toModel(from.getCreateFile());
       case OPEN_FOR_WRITE -> FileOperationCodec.toModel(from.getOpenForWrite());
       case REOPEN_FOR_WRITE -> FileOperationCodec.toModel(from.getReopenForWrite());

@@ -14,6 +14,7 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.DrainServer;
 import io.leasefs.master.log.Operation.RemoveServer;
@@ -244,10 +245,18 @@ public final class AdminService implements AdminApi {
   public CompletableFuture<List<Finding>> check(FilePath path, String after, int limit) {
     return loop.later(
         (leader, reply) ->
-            LeaderCheck.answer(
-                leader.context(),
-                reply,
-                new FileSystemCheck(leader, path, after, pageSize(limit), reply)::start));
+            leader
+                .caches()
+                .afterRecall(
+                    _ -> List.of(new Scope(path, false)),
+                    Optional.empty(),
+                    reply,
+                    answer ->
+                        LeaderCheck.answer(
+                            leader.context(),
+                            answer,
+                            new FileSystemCheck(leader, path, after, pageSize(limit), answer)
+                                ::start)));
   }
 
   /** Answers only after a quorum has confirmed that this master still leads. */

@@ -7,6 +7,7 @@ import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.lock.LockManager;
 import io.leasefs.master.term.StateReads;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -35,10 +36,10 @@ final class Recalls {
             leader
                 .caches()
                 .afterRecall(
-                    _ -> Optional.of(scope),
+                    _ -> List.of(scope),
                     Optional.empty(),
                     reply,
-                    () -> Requests.forward(lookup.get(), reply)));
+                    answer -> Requests.forward(lookup.get(), answer)));
   }
 
   /**
@@ -56,9 +57,11 @@ final class Recalls {
             leader
                 .caches()
                 .afterRecall(
-                    view -> file.flatMap(view::path).map(path -> new Scope(path, false)),
+                    view ->
+                        file.flatMap(view::path).map(path -> new Scope(path, false)).stream()
+                            .toList(),
                     holder,
                     reply,
-                    () -> request.accept(leader.locks(), reply)));
+                    answer -> request.accept(leader.locks(), answer)));
   }
 }

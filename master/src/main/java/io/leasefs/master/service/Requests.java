@@ -70,10 +70,14 @@ final class Requests {
   }
 
   private <T> CompletableFuture<T> afterRecall(Scope scope, Supplier<CompletableFuture<T>> lookup) {
-    // A master that does not lead refuses the lookup itself.
-    return staleOk || !(loop.role().leading() && loop.role().ready())
-        ? lookup.get()
-        : recalls.before(scope, lookup);
+    if (staleOk) {
+      return lookup.get();
+    }
+    if (!(loop.role().leading() && loop.role().ready())) {
+      return CompletableFuture.failedFuture(loop.notServing());
+    }
+    // A read-only master accepts no holder's changes, so there is nothing to wait for.
+    return loop.rollback().isPresent() ? lookup.get() : recalls.before(scope, lookup);
   }
 
   /** Checks the current caller's permissions and reads, both in the same state. */

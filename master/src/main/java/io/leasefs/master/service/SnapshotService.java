@@ -87,6 +87,7 @@ final class SnapshotService implements SnapshotApi {
       FilePath directory, boolean recursive, String after, int limit) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUp(
+        new Scope(directory, recursive),
         view ->
             view.snapshots()
                 .list(
@@ -113,14 +114,15 @@ final class SnapshotService implements SnapshotApi {
     return loop.later(
         (leader, reply) -> {
           var request = new TreeCopies.Request(id, caller, kind, source.get(), target.get());
-          // The pause of the source would keep its holders from sending their changes.
+          // The pause of the source could keep a holder of either tree from sending its changes.
           leader
               .caches()
               .afterRecall(
-                  _ -> Optional.of(new Scope(request.source(), true)),
+                  _ ->
+                      List.of(new Scope(request.source(), true), new Scope(request.target(), true)),
                   Optional.empty(),
                   reply,
-                  () -> forward(id, leader.copies().copy(request), reply));
+                  answer -> forward(id, leader.copies().copy(request), answer));
         });
   }
 

@@ -22,6 +22,11 @@ public record CacheSessionEntry(
     return firstId.isPresent();
   }
 
+  /** Whether this is the holder's id or that of one of its writers, which begin alike. */
+  public boolean isOf(ClientId other) {
+    return other.high() == client.high();
+  }
+
   boolean hasId(FileId id) {
     long offset = firstId.map(first -> id.value() - first.value()).orElse(-1L);
     return offset >= 0 && offset < Delegating.IDS;

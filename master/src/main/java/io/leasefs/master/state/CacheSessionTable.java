@@ -1,16 +1,12 @@
 package io.leasefs.master.state;
 
-import io.leasefs.common.api.Delegating;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.log.OperationResult.Done;
-import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
-import io.leasefs.master.state.namespace.Namespace;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,33 +15,13 @@ import java.util.TreeMap;
 /** The logged cache sessions, which tell a new leader whom it must wait for. */
 final class CacheSessionTable {
   private final Map<SessionId, CacheSessionEntry> sessions = new TreeMap<>();
-  private final IdentityTable identities;
 
-  CacheSessionTable(IdentityTable identities) {
-    this.identities = identities;
+  void add(CacheSessionEntry entry) {
+    sessions.put(entry.session(), entry);
   }
 
-  Value open(
-      Operation.OpenCacheSession operation, Namespace namespace, long ordinal, long entryTerm) {
-    SessionChanges.checkTerm(operation.term(), entryTerm);
-    add(
-        new CacheSessionEntry(
-            new SessionId(ordinal),
-            operation.client(),
-            operation.name(),
-            operation.ttlNanos(),
-            operation.delegates()
-                ? Optional.of(new FileId(namespace.reserveIds(Delegating.IDS, ordinal)))
-                : Optional.empty()));
-    identities.addSession(
-        new SessionId(ordinal), IdentityTable.SessionKind.CACHE, operation.creator());
-    return Done.DONE;
-  }
-
-  Value end(Operation.EndCacheSessions operation) {
-    operation.sessions().forEach(sessions::remove);
-    operation.sessions().forEach(identities::removeSession);
-    return Done.DONE;
+  void remove(SessionId session) {
+    sessions.remove(session);
   }
 
   /** Rejects a change from an earlier term: it was not checked against the current leases. */
@@ -87,9 +63,5 @@ final class CacheSessionTable {
                   ? ChunkEntryCodec.readOptional(source, from -> new FileId(from.number()))
                   : Optional.empty()));
     }
-  }
-
-  private void add(CacheSessionEntry entry) {
-    sessions.put(entry.session(), entry);
   }
 }

@@ -64,6 +64,7 @@ public final class MetadataState extends StateView {
   private List<ChunkHandle> freedChunks = List.of();
   private List<ChunkHandle> chunksToSeal = List.of();
   private final SessionChanges sessionChanges;
+  private final CacheSessionChanges cacheSessionChanges;
   private final FileChanges fileChanges;
   private final SmallFileChanges smallFiles;
   private final ChangeApplier changes;
@@ -86,6 +87,7 @@ public final class MetadataState extends StateView {
     super(namespace, chunks, sessions, history);
     sessionChanges =
         new SessionChanges(sessions, history, identities, namespace, chunks, chunkChanges);
+    cacheSessionChanges = new CacheSessionChanges(cacheSessions, history, identities, namespace);
     fileChanges = new FileChanges(namespace, chunks, chunkChanges, sessionChanges);
     restoreChanges = new RestoreChanges(namespace, chunks, sessions);
     snapshotChanges = new SnapshotChanges(namespace, chunks);
@@ -192,8 +194,9 @@ public final class MetadataState extends StateView {
                   restoreChanges.track(
                       o, () -> changes.apply(o, access(o.call().caller()), session, at, term)));
       case ChunkOperation o -> applied(chunkChanges.apply(o, at, term));
-      case Operation.OpenCacheSession o -> applied(cacheSessions.open(o, namespace, at, term));
-      case Operation.EndCacheSessions o -> applied(cacheSessions.end(o));
+      case Operation.OpenCacheSession o -> applied(cacheSessionChanges.open(o, at, term));
+      case Operation.EndCacheSessions o -> applied(cacheSessionChanges.end(o));
+      case Operation.EndExpiredOpenings o -> applied(cacheSessionChanges.end(o));
       case Operation.OpenLockSession o -> applied(locks.open(o, at));
       case Operation.ChangeLocks o -> applied(locks.apply(o, at, term));
       case Operation.SetRevoked o -> applied(identities.apply(o, at));

@@ -56,7 +56,7 @@ public abstract sealed class StateView permits MetadataState {
   final ChunkChanges chunkChanges;
   final IdentityTable identities = new IdentityTable();
   final LockTable locks = new LockTable(identities);
-  final CacheSessionTable cacheSessions = new CacheSessionTable(identities);
+  final CacheSessionTable cacheSessions = new CacheSessionTable();
   String clusterId = "";
   int generation;
   long forgotten;
@@ -134,6 +134,11 @@ public abstract sealed class StateView permits MetadataState {
 
   public Optional<CacheSessionEntry> cacheSession(SessionId session) {
     return cacheSessions.find(session);
+  }
+
+  /** Whether the file's exclusive opening is to end as soon as another writer wants the file. */
+  public boolean hasExpiredOpening(FileId file) {
+    return namespace.writers().isExpired(file);
   }
 
   public Optional<ClientEntry> client(ClientId client) {

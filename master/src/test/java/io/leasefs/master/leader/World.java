@@ -245,6 +245,9 @@ final class World {
     for (int i = 0; i < 1000 && !future.isDone(); i++) {
       pass(10 * MILLIS);
     }
+    if (!future.isDone()) {
+      throw new AssertionError("no reply within 10 s");
+    }
     return future.join();
   }
 

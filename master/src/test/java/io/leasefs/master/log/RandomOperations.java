@@ -170,13 +170,15 @@ public final class RandomOperations {
                     "reader",
                     wall,
                     Optional.of(new Identity("etl", Role.USER, List.of("data"))));
+            case 4 ->
+                wall % 2 == 0
+                    ? new Operation.Barrier()
+                    : new Operation.EndExpiredOpenings(someFiles());
             case 5 -> new Operation.SetRevoked("job" + wall % 3, wall % 2 == 0, wall);
             case 7 ->
                 new Operation.EndCacheSessions(
-                    state.cacheSessions().stream()
-                        .skip(1)
-                        .map(CacheSessionEntry::session)
-                        .toList());
+                    state.cacheSessions().stream().skip(1).map(CacheSessionEntry::session).toList(),
+                    wall % 2 == 0);
             default -> new Operation.Barrier();
           };
     };

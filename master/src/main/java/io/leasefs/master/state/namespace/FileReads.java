@@ -146,31 +146,29 @@ public final class FileReads {
 
   /** Whether a change at this path depends only on what the statuses there show. */
   public boolean isPlain(FilePath path) {
-    return isCacheable(path)
-        && switch (find(path)) {
-          case null -> false;
-          case Inode.Directory directory ->
-              !directory.holdsSnapshots
-                  && directory.quota.equals(Quota.NONE)
-                  && directory.children.size() == namespace.visibleChildren(directory);
-          case Inode.File file -> namespace.writers().fenceFloor(new FileId(file.id)) == 0;
-        };
-  }
-
-  /** Whether this is a plain directory of the caller, outside all quotas and snapshots. */
-  public boolean mayDelegate(FilePath path, FileAccess access) {
-    if (!(find(path) instanceof Inode.Directory directory)
-        || !isPlain(path)
-        || !access.controls(directory)
-        || namespace.snapshots().staged != null) {
+    Inode inode = find(path);
+    if (inode == null || !isCacheable(path)) {
       return false;
     }
-    for (Inode.Directory at = directory; at != null; at = at.parent) {
-      if (at.holdsSnapshots || !at.quota.equals(Quota.NONE)) {
+    for (Inode at = inode; at != null; at = at.parent) {
+      if (at instanceof Inode.Directory above
+          && (above.holdsSnapshots || !above.quota.equals(Quota.NONE))) {
         return false;
       }
     }
-    return true;
+    return switch (inode) {
+      case Inode.Directory directory ->
+          directory.children.size() == namespace.visibleChildren(directory);
+      case Inode.File file -> namespace.writers().fenceFloor(new FileId(file.id)) == 0;
+    };
+  }
+
+  /** Whether this is a plain directory of the caller, and no large copy is being made. */
+  public boolean mayDelegate(FilePath path, FileAccess access) {
+    return find(path) instanceof Inode.Directory directory
+        && isPlain(path)
+        && access.controls(directory)
+        && namespace.snapshots().staged == null;
   }
 
   public long offset(Inode.File file, int index) {

@@ -30,6 +30,9 @@ public final class WriterTable {
   /** Files with an open chunk whose seal must not change the modification time. */
   private final NavigableSet<Long> finalTimes = new TreeSet<>();
 
+  /** Files whose exclusive writer has let its delegation session expire. */
+  private final NavigableSet<Long> expired = new TreeSet<>();
+
   public List<Opening> openings(FileId file) {
     return openings.getOrDefault(file.value(), List.of());
   }
@@ -38,7 +41,26 @@ public final class WriterTable {
     return openings(file).stream().findFirst().filter(Opening::exclusive);
   }
 
+  /** Whether the file's exclusive opening is to end as soon as another writer wants the file. */
+  public boolean isExpired(FileId file) {
+    return expired.contains(file.value());
+  }
+
+  /** Marks or unmarks the exclusive openings of a session. */
+  public void setExpired(SessionId session, boolean isExpired) {
+    for (FileId file : openFiles(session)) {
+      if (isExpired && exclusiveOpening(file).isPresent()) {
+        expired.add(file.value());
+      } else {
+        expired.remove(file.value());
+      }
+    }
+  }
+
   public void checkNoWriter(FilePath path, FileId file) {
+    if (isExpired(file)) {
+      throw LeaseFsException.at(path.text(), ErrorCode.BUSY, "is being recovered from its writer");
+    }
     if (!openings(file).isEmpty()) {
       throw LeaseFsException.at(
           path.text(),
@@ -156,6 +178,7 @@ public final class WriterTable {
       forgetOpening(opening.session(), new FileId(inode.id));
     }
     openings.remove(inode.id);
+    expired.remove(inode.id);
     fenceFloors.remove(inode.id);
     hidden.remove(inode.id);
     truncated.remove(inode.id);
@@ -165,6 +188,7 @@ public final class WriterTable {
   private void putOpenings(FileId file, List<Opening> left) {
     if (left.isEmpty()) {
       openings.remove(file.value());
+      expired.remove(file.value());
     } else {
       openings.put(file.value(), List.copyOf(left));
     }
@@ -209,6 +233,8 @@ public final class WriterTable {
     truncated.forEach(sink::number);
     sink.number(finalTimes.size());
     finalTimes.forEach(sink::number);
+    sink.number(expired.size());
+    expired.forEach(sink::number);
   }
 
   void read(StateSource source) {
@@ -239,6 +265,9 @@ public final class WriterTable {
     for (long left = source.format() >= 6 ? source.number() : 0; left > 0; left--) {
       finalTimes.add(source.number());
     }
+    for (long left = source.format() >= 7 ? source.number() : 0; left > 0; left--) {
+      expired.add(source.number());
+    }
   }
 
   void invariant(InodeTable inodes) {
@@ -254,6 +283,9 @@ public final class WriterTable {
     require(expected.equals(openFiles), "open files by session");
     for (long file : fenceFloors.keySet()) {
       require(inodes.get(file) != null, "fence floor of " + file);
+    }
+    for (long file : expired) {
+      require(exclusiveOpening(new FileId(file)).isPresent(), "expired opening of " + file);
     }
     for (long file : finalTimes) {
       require(inodes.get(file) instanceof Inode.File, "final time of " + file);

@@ -60,6 +60,16 @@ public final class RequestHistory {
     return found;
   }
 
+  /** The sessions of the clients whose ids begin with these 64 bits. */
+  public List<SessionId> sessionsOf(long high) {
+    return clients
+        .subMap(new ClientId(high, 0), true, new ClientId(high, -1), true)
+        .values()
+        .stream()
+        .flatMap(client -> client.session.stream())
+        .toList();
+  }
+
   /** A new session of a new or returning client. */
   public void begin(ClientId id, SessionId session) {
     Client client = clients.get(id);
