@@ -18,10 +18,12 @@ record LeaseCheck(long tenures, long earlyGrants, long overlapNanos, long closes
     long earlyGrants = 0;
     long overlap = 0;
     long closest = Long.MAX_VALUE;
-    for (int i = 1; i < tenures.size(); i++) {
-      Tenure before = tenures.get(i - 1);
-      Tenure after = tenures.get(i);
-      if (before.holder().equals(after.holder())) {
+    Tenure lastHeld = null;
+    for (Tenure after : tenures) {
+      // A grant that never arrived has only a master's record, which a frozen master makes late.
+      Tenure before = lastHeld;
+      lastHeld = after.held() ? after : lastHeld;
+      if (before == null || before.holder().equals(after.holder())) {
         continue;
       }
       long distance = after.grantedNanos() - before.holderEndNanos();

@@ -104,6 +104,12 @@ class TortureVerdictTest {
   }
 
   @Test
+  void grantThatNeverArrivedIsNoTenureHoweverLateItsMasterRecordsIt() {
+    event("master", EventKind.LEASE_GRANTED, "cs3", 7, 20 * SECOND, 0);
+    assertThat(verdict().failures()).isEmpty();
+  }
+
+  @Test
   void acknowledgementAfterTheNextPrimarysFirstFails() {
     event("cs2", EventKind.HOLDER_FIRST_ACKNOWLEDGEMENT, "cs2", 9, 13 * SECOND, 0);
     event("cs1", EventKind.HOLDER_LAST_ACKNOWLEDGEMENT, "cs1", 8, 14 * SECOND, 0);
