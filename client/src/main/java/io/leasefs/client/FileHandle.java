@@ -9,6 +9,7 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -97,7 +98,12 @@ public final class FileHandle implements AutoCloseable {
 
   /** Fills the buffer unless the file ends first. Returns -1 at the end of the file. */
   public int read(long offset, ByteBuffer target) {
-    Waits.join(file.flush());
+    int before = target.position();
+    OptionalLong length = file.readInMemory(offset, target);
+    if (length.isPresent()) {
+      return offset >= length.getAsLong() ? -1 : target.position() - before;
+    }
+    boolean unused = Waits.join(file.beforeRead());
     FileReader current;
     synchronized (this) {
       current = currentReader();
@@ -119,7 +125,11 @@ public final class FileHandle implements AutoCloseable {
 
   /** Returns the exact length. */
   public long length() {
-    Waits.join(file.flush());
+    OptionalLong length = file.readInMemory(0, ByteBuffer.allocate(0));
+    if (length.isPresent()) {
+      return length.getAsLong();
+    }
+    boolean unused = Waits.join(file.beforeRead());
     FileReader current;
     synchronized (this) {
       current = currentReader();

@@ -97,6 +97,14 @@ public final class FileHandles {
     Waits.change(table.shutDown());
   }
 
+  OpenFileTable table() {
+    return table;
+  }
+
+  FileHandle adoptDelegated(FileStatus file) {
+    return handle(table.adoptDelegated(file), file);
+  }
+
   private FileHandle handle(Descriptor descriptor, FileStatus file) {
     return new FileHandle(
         descriptor, file, buffers, () -> client.uncachedReader(file.id(), file.path()));

@@ -10,6 +10,7 @@ import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.data.OpenFiles;
 import io.leasefs.client.data.WriteLimits;
+import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.edge.Network;
@@ -57,6 +58,7 @@ import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.Xattrs;
+import io.leasefs.common.security.Identity;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Iterator;
@@ -100,6 +102,8 @@ public final class LeaseFs implements AutoCloseable {
   private final Callbacks callbacks = new Callbacks();
   private final OpenWriters openWriters = new OpenWriters();
   private final FileHandles handles;
+  private final FileContext files;
+  private final AtomicBoolean delegating = new AtomicBoolean();
   private final AtomicBoolean disconnected = new AtomicBoolean();
 
   private LeaseFs(
@@ -133,7 +137,7 @@ public final class LeaseFs implements AutoCloseable {
     this.masters = new MasterCalls(router, smallFiles, config.clusterId(), config.masters().get(0));
     this.readers = new Readers(edges, masters, metadata, config.readMode(), timeoutNanos);
     this.lookups = new Lookups(masters, readers.lengths(), readers.metadata(config.readMode()));
-    FileContext files =
+    this.files =
         new FileContext(
             openFiles,
             smallFiles,
@@ -436,6 +440,30 @@ public final class LeaseFs implements AutoCloseable {
   /** Returns the leases of the metadata cache; empty without {@link LeaseFsConfig#withCache}. */
   public Optional<CacheLeases> cacheLeases() {
     return Optional.ofNullable(metadata).map(cache -> new CacheLeases(cache, masters));
+  }
+
+  /**
+   * Starts to use delegations, at most once and before any {@link FileHandle} is opened. Closing
+   * the client sends the delayed changes.
+   *
+   * @param name identifies this client to operators; 1 to 128 characters
+   * @param writeBack whether changes may reach the cluster up to a second after they have returned
+   */
+  public Delegations useDelegations(String name, boolean writeBack) {
+    Optional<Identity> identity = join(admin().identities().whoAmI());
+    if (delegating.getAndSet(true)) {
+      throw new IllegalStateException("this client already uses delegations");
+    }
+    var settings = new DelegationClient.Settings(name, identity, writeBack);
+    Delegations delegations =
+        new Delegations(new DelegationClient(settings, files, handles.table()), handles);
+    openWriters.add(delegations, delegations::close);
+    return delegations;
+  }
+
+  /** Opens a file by its id, which recalls no delegation. The path is only for messages. */
+  public FileReader open(FileId file, FilePath path) {
+    return new FileReader(readers.byId(file, path), buffers.reads(), config.readAheadParts());
   }
 
   // names ------------------------------------------------------------------------------------

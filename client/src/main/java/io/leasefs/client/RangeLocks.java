@@ -22,6 +22,10 @@ public final class RangeLocks implements AutoCloseable {
     this.session = session;
   }
 
+  RangeSession session() {
+    return session;
+  }
+
   /**
    * Locks, converts or unlocks a range, and returns empty. If another owner's range excludes it,
    * changes nothing and returns that range.

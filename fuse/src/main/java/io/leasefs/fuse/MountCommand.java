@@ -5,6 +5,7 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.client.CacheOptions;
+import io.leasefs.client.Delegations;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.ErrorCode;
@@ -56,6 +57,11 @@ final class MountCommand extends BaseCommand {
       description = "Let other local users in, subject to the files' modes.")
   private boolean allowOther;
 
+  @Option(
+      names = "--write-back",
+      description = "Let changes in directories that nobody else uses wait for up to a second.")
+  private boolean writeBack;
+
   @Option(names = "--daemon", description = "Return once mounted, and serve in the background.")
   private boolean daemon;
 
@@ -69,7 +75,9 @@ final class MountCommand extends BaseCommand {
     LeaseFs fs = client();
     FileStatus directory = rootDirectory(fs);
     Optional<Identity> identity = await(fs.admin().identities().whoAmI());
-    try (ClusterFileSystem served = new ClusterFileSystem(fs, directory, identity, session)) {
+    Delegations delegations = fs.useDelegations(clientName(), writeBack);
+    try (ClusterFileSystem served =
+        new ClusterFileSystem(fs, delegations, directory, identity, session)) {
       session.mount(target, mountOptions(identity.isPresent()), served);
       try {
         ReadAhead.tryRaise(target);
@@ -126,8 +134,11 @@ final class MountCommand extends BaseCommand {
 
   @Override
   protected LeaseFsConfig clientConfig(LeaseFsConfig defaults) {
-    String name = "mount " + ProcessHandle.current().pid();
-    return defaults.withShortLived(false).withCache(new CacheOptions(name, CACHED_PATHS));
+    return defaults.withShortLived(false).withCache(new CacheOptions(clientName(), CACHED_PATHS));
+  }
+
+  private static String clientName() {
+    return "mount " + ProcessHandle.current().pid();
   }
 
   @Override

@@ -84,12 +84,12 @@ public final class Descriptor {
   }
 
   public CompletableFuture<Void> resize(long length, Resize direction) {
-    return file.resize(length, direction);
+    return file.resize(this, length, direction);
   }
 
   /** Completes when readers see all earlier writes to the file. */
   public CompletableFuture<Void> flush() {
-    return file.flush().thenRun(this::reportLossOnce);
+    return file.publish().thenRun(this::reportLossOnce);
   }
 
   /** Completes when every replica has synced the file. */
@@ -109,7 +109,7 @@ public final class Descriptor {
       count = writes;
       written = writes > writesAtClose;
     }
-    return (written ? file.finishWrites() : file.flush()).thenRun(() -> closed(count));
+    return (written ? file.afterWritersClose() : file.publish()).thenRun(() -> closed(count));
   }
 
   /** Closes it for the last time. Releasing again has no effect. */
@@ -124,7 +124,12 @@ public final class Descriptor {
         writes++;
       }
     }
-    return Steps.andFinally(close(), leave::get);
+    return Steps.andFinally(
+        close(),
+        () -> {
+          file.forget(this);
+          return leave.get();
+        });
   }
 
   /** Called under the file's lock. */

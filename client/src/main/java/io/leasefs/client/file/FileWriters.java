@@ -72,7 +72,7 @@ final class FileWriters {
     this.file = file;
     this.address = address;
     this.users = users;
-    this.opener = new WriterOpener(context, address, () -> endStream(null));
+    this.opener = new WriterOpener(context, file.id(), address, () -> endStream(null));
     this.overwrites =
         new OverwritePipeline(
             (long) context.framesInFlight() * Frame.MAX_PAYLOAD,

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only the failure of an extent is a loss. The buffered extents behind it are dropped, so that
  * the file holds a prefix of a sequential writer's bytes.
+ *
+ * <p>A small file that was created under a delegation is in the memory of {@link DelegatedFiles},
+ * and needs neither buffer nor writers.
  */
 public final class OpenFile {
   private static final long TICK_NANOS = 250_000_000L;
@@ -54,6 +58,7 @@ public final class OpenFile {
   private final FileContext context;
   private final OpenFileTable.Listener listener;
   private final FileWriters writers;
+  private final DelegatedFiles delegated;
   private final StepQueue steps = new StepQueue(this::stepEnded);
   private final AtomicLong generation = new AtomicLong();
   private volatile BooleanSupplier mayWrite = () -> true;
@@ -64,6 +69,13 @@ public final class OpenFile {
   private final DirtyExtents buffer;
   private @Nullable LeaseFsException lastLoss;
   private long losses;
+
+  /** The descriptors that have written to a delegation's memory. */
+  private final Set<Descriptor> memoryWriters = new LinkedHashSet<>();
+
+  /** Incomplete while a delegation keeps the writers open after a close. */
+  private CompletableFuture<Void> keptWriters = Steps.done();
+
   private boolean writing;
   private boolean streaming;
   private boolean ticking;
@@ -77,7 +89,9 @@ public final class OpenFile {
       FileStatus file,
       FilePath address,
       OpenFileTable.Listener listener,
-      Semaphore bufferPermits) {
+      Semaphore bufferPermits,
+      DelegatedFiles delegated) {
+    this.delegated = delegated;
     this.id = file.id();
     this.path = file.path();
     this.context = context;
@@ -142,9 +156,64 @@ public final class OpenFile {
     return after(writers::settle);
   }
 
-  /** Like {@link #flush}, and lets other clients write. */
+  /** Like {@link #flush}, and also sends what a delegation has in memory. */
+  CompletableFuture<Void> publish() {
+    return CompletableFuture.allOf(delegated.commit(id), flush());
+  }
+
+  /** Reads what a delegation has in memory, and returns the file's length; else empty. */
+  public OptionalLong readInMemory(long offset, ByteBuffer target) {
+    return delegated.read(id, offset, target);
+  }
+
+  /** Completes with whether the file is delegated, once readers can find all earlier writes. */
+  public CompletableFuture<Boolean> beforeRead() {
+    return flush().thenCompose(flushed -> delegated.settle(id));
+  }
+
+  /** Sends all earlier writes, and lets other clients write. */
   public CompletableFuture<Void> share() {
-    return withBuffer(writers::share);
+    return CompletableFuture.allOf(delegated.commit(id), withBuffer(writers::share));
+  }
+
+  /** A writer has closed its descriptor. Under a delegation, the writers await the next one. */
+  CompletableFuture<Void> afterWritersClose() {
+    boolean keeps;
+    synchronized (this) {
+      keeps = writing && !streaming && keepers == 0 && delegated.mayKeepWriters(id);
+      if (keeps && keptWriters.isDone()) {
+        keptWriters = new CompletableFuture<>();
+      }
+    }
+    return keeps ? share() : CompletableFuture.allOf(delegated.commit(id), finishWrites());
+  }
+
+  /** Completes when no delegation keeps the writers open. */
+  synchronized CompletableFuture<Void> whileWritersAreKept() {
+    return keptWriters;
+  }
+
+  CompletableFuture<Void> recalled() {
+    return whileWritersAreKept().isDone() ? flush() : finishWrites();
+  }
+
+  synchronized void wroteInMemory(Descriptor writer) {
+    memoryWriters.add(writer);
+    changed();
+  }
+
+  synchronized void forget(Descriptor released) {
+    memoryWriters.remove(released);
+  }
+
+  void lostInMemory(LeaseFsException failure) {
+    synchronized (this) {
+      losses++;
+      lastLoss = failure;
+      memoryWriters.forEach(writer -> writer.lost(failure));
+    }
+    changed();
+    listener.lost(id, failure);
   }
 
   /**
@@ -184,21 +253,53 @@ public final class OpenFile {
     CompletableFuture<Void> room = Steps.done();
     synchronized (this) {
       writer.beforeWrite();
-      int start = source.position();
-      while (source.hasRemaining()) {
-        long at = offset == Descriptor.APPEND ? offset : offset + source.position() - start;
-        Extent extent = buffer.add(at, source);
-        if (extent != null) {
-          extent.writers.add(writer);
-          stampWrite();
-        }
-        if (buffer.mustBeSent()) {
-          room = sendBuffer();
-        }
+      if (!writeInMemory(writer, offset, source, false)) {
+        room = addToBuffer(writer, offset, source);
       }
     }
     steps.run();
     return room;
+  }
+
+  private CompletableFuture<Void> addToBuffer(Descriptor writer, long offset, ByteBuffer source) {
+    CompletableFuture<Void> room = Steps.done();
+    int start = source.position();
+    while (source.hasRemaining()) {
+      long at = offset == Descriptor.APPEND ? offset : offset + source.position() - start;
+      Extent extent = buffer.add(at, source);
+      if (extent != null) {
+        extent.writers.add(writer);
+        stampWrite();
+      }
+      if (buffer.mustBeSent()) {
+        room = sendBuffer();
+      }
+    }
+    return room;
+  }
+
+  /** A new file that outgrows the memory continues as a stream. */
+  private boolean writeInMemory(
+      Descriptor writer, long offset, ByteBuffer source, boolean awaited) {
+    if (!writing && delegated.write(id, offset, source, awaited)) {
+      wroteInMemory(writer);
+      return true;
+    }
+    DelegatedFiles.HandOver handOver = writing ? null : delegated.handOver(id).orElse(null);
+    if (handOver != null) {
+      used();
+      Futures.ignore(
+          steps.add(
+              () ->
+                  delegated
+                      .beforeWriters(id)
+                      .thenCompose(sent -> handOver.creator())
+                      .thenAccept(writers::adopt)));
+      streaming = true;
+      Futures.ignore(addToBuffer(writer, 0, handOver.content()));
+      unacknowledged.forEach(extent -> extent.writers.addAll(memoryWriters));
+    }
+    return false;
   }
 
   /**
@@ -207,15 +308,22 @@ public final class OpenFile {
    * @return completes when every replica has it; cancelling withdraws it unless it has been sent
    */
   CompletableFuture<Void> writeThrough(Descriptor writer, long offset, ByteBuffer source) {
-    Extent extent;
+    Extent extent = null;
+    long before;
     synchronized (this) {
       writer.beforeWrite();
-      Futures.ignore(sendBuffer());
-      extent = newExtent(offset, source.remaining(), false);
-      extent.add(offset, source);
-      stampWrite();
-      extent.writtenMillis = writtenMillis;
-      Futures.ignore(send(List.of(extent)));
+      before = losses;
+      if (!writeInMemory(writer, offset, source, true)) {
+        Futures.ignore(sendBuffer());
+        extent = newExtent(offset, source.remaining(), false);
+        extent.add(offset, source);
+        stampWrite();
+        extent.writtenMillis = writtenMillis;
+        Futures.ignore(send(List.of(extent)));
+      }
+    }
+    if (extent == null) {
+      return delegated.commit(id).thenRun(() -> throwLossAfter(before));
     }
     CompletableFuture<Void> result = new CompletableFuture<>();
     Futures.pass(extent.acknowledged, result);
@@ -224,7 +332,22 @@ public final class OpenFile {
     return result;
   }
 
-  CompletableFuture<Void> resize(long length, Resize direction) {
+  CompletableFuture<Void> resize(Descriptor writer, long length, Resize direction) {
+    boolean inMemory;
+    long before;
+    synchronized (this) {
+      before = losses;
+      inMemory = !writing && delegated.resize(id, length, direction);
+      if (inMemory) {
+        wroteInMemory(writer);
+      }
+    }
+    return inMemory
+        ? delegated.commit(id).thenRun(() -> throwLossAfter(before))
+        : resizeWithWriters(length, direction);
+  }
+
+  private CompletableFuture<Void> resizeWithWriters(long length, Resize direction) {
     return after(
         () -> {
           long nowMillis;
@@ -233,16 +356,19 @@ public final class OpenFile {
             used();
           }
           CompletableFuture<Void> resized =
-              writers
-                  .resize(length, direction, nowMillis)
-                  .whenComplete((done, failure) -> changed());
+              inOrder(() -> writers.resize(length, direction, nowMillis))
+                  .whenComplete(
+                      (done, failure) -> {
+                        delegated.changedByWriters(id);
+                        changed();
+                      });
           return Steps.andFinally(
               resized, () -> keepers > 0 ? writers.share(null) : writers.close(null));
         });
   }
 
   CompletableFuture<Void> sync() {
-    return after(writers::sync);
+    return delegated.sync(id).thenCompose(onDisk -> onDisk ? Steps.done() : after(writers::sync));
   }
 
   /** Keeps a writer open until {@link #letClose}. */
@@ -251,7 +377,7 @@ public final class OpenFile {
       keepers++;
       used();
     }
-    return created ? Steps.done() : after(() -> writers.open(appends));
+    return created ? Steps.done() : after(() -> inOrder(() -> writers.open(appends)));
   }
 
   synchronized void letClose() {
@@ -288,10 +414,15 @@ public final class OpenFile {
       List<Extent> extents = takeBuffer().extents();
       Extent last = extents.isEmpty() ? null : extents.get(extents.size() - 1);
       Futures.ignore(send(extents.subList(0, Math.max(0, extents.size() - 1))));
-      result = steps.add(() -> step.apply(last));
+      result = steps.add(() -> last == null ? step.apply(null) : inOrder(() -> step.apply(last)));
     }
     steps.run();
     return result;
+  }
+
+  /** Uses the writers once the changes that a delegation has delayed are in the cluster. */
+  private CompletableFuture<Void> inOrder(Supplier<CompletableFuture<Void>> step) {
+    return delegated.beforeWriters(id).thenCompose(sent -> step.get());
   }
 
   private Extent newExtent(long offset, int bytes, boolean expectsMore) {
@@ -325,11 +456,16 @@ public final class OpenFile {
   /** Adds a step for each extent, and returns the first. */
   private CompletableFuture<Void> send(List<Extent> extents) {
     List<CompletableFuture<Void>> added = new ArrayList<>();
-    extents.forEach(extent -> added.add(steps.add(() -> writers.send(extent))));
+    extents.forEach(extent -> added.add(steps.add(() -> inOrder(() -> writers.send(extent)))));
     return added.isEmpty() ? Steps.done() : added.get(0);
   }
 
   private void ended(Extent extent, @Nullable LeaseFsException failure) {
+    if (failure == null) {
+      delegated.acknowledged(id, extent.offset, extent.length(), extent.writtenMillis);
+    } else {
+      delegated.changedByWriters(id);
+    }
     changed();
     List<Extent> dropped = new ArrayList<>();
     synchronized (this) {
@@ -380,13 +516,20 @@ public final class OpenFile {
     scheduleTick();
   }
 
-  private synchronized void stepEnded() {
-    streaming = writers.isStreaming();
-    writing = writers.isOpen() || !unacknowledged.isEmpty();
-    if (!writing) {
-      writtenMillis = Long.MIN_VALUE;
+  private void stepEnded() {
+    CompletableFuture<Void> noLongerKept = Steps.done();
+    synchronized (this) {
+      streaming = writers.isStreaming();
+      writing = writers.isOpen() || !unacknowledged.isEmpty();
+      if (!writing) {
+        writtenMillis = Long.MIN_VALUE;
+        delegated.writersClosed(id);
+        noLongerKept = keptWriters;
+        keptWriters = Steps.done();
+      }
+      scheduleTick();
     }
-    scheduleTick();
+    noLongerKept.complete(null);
   }
 
   private void scheduleTick() {
@@ -403,7 +546,9 @@ public final class OpenFile {
       long now = context.now();
       if (!steps.isIdle()) {
         usedNanos = now; // The application may be waiting for a step.
-      } else if (writing && keepers == 0 && now - usedNanos > CLOSE_NANOS) {
+      } else if (writing
+          && keepers == 0
+          && now - usedNanos > (keptWriters.isDone() ? CLOSE_NANOS : FLUSH_NANOS)) {
         due = this::finishWrites;
       } else if (streaming
           && now - usedNanos > FLUSH_NANOS

@@ -1,6 +1,7 @@
 package io.leasefs.client.file;
 
 import io.leasefs.client.data.AsyncAppender;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -36,6 +37,8 @@ public final class OpenFileTable {
   private final Listener listener;
   private final Semaphore bufferPermits = new Semaphore(DirtyExtents.PERMITS_PER_CLIENT);
 
+  private volatile DelegatedFiles delegated = DelegatedFiles.NONE;
+
   // Guarded by this.
   private final Map<FileId, Entry> entries = new LinkedHashMap<>();
 
@@ -61,6 +64,28 @@ public final class OpenFileTable {
     return descriptor;
   }
 
+  /** Applies to the files that are opened from now on. */
+  public void use(DelegatedFiles delegations) {
+    delegated = delegations;
+  }
+
+  /** Returns a descriptor of a file that has just been created under a delegation. */
+  public Descriptor adoptDelegated(FileStatus file) {
+    Descriptor descriptor = descriptor(file, FilePath.ofId(file.id()), true);
+    descriptor.file().wroteInMemory(descriptor);
+    return descriptor;
+  }
+
+  /** Reports that the creation of a file, or writes in memory, have not reached the cluster. */
+  public void lost(FileId file, LeaseFsException cause) {
+    find(file).ifPresent(open -> open.lostInMemory(cause));
+  }
+
+  /** Sends a file's buffered bytes, and closes the writers that its delegation has kept open. */
+  public CompletableFuture<Void> recalled(FileId file) {
+    return find(file).map(OpenFile::recalled).orElseGet(Steps::done);
+  }
+
   public synchronized Optional<OpenFile> find(FileId file) {
     return Optional.ofNullable(entries.get(file)).map(entry -> entry.file);
   }
@@ -81,7 +106,9 @@ public final class OpenFileTable {
       entry =
           entries.computeIfAbsent(
               file.id(),
-              id -> new Entry(new OpenFile(context, file, address, listener, bufferPermits)));
+              id ->
+                  new Entry(
+                      new OpenFile(context, file, address, listener, bufferPermits, delegated)));
       entry.descriptors++;
     }
     entry.file.opened(file);
@@ -98,6 +125,16 @@ public final class OpenFileTable {
         return Steps.done();
       }
     }
+    CompletableFuture<Void> kept = entry.file.whileWritersAreKept();
+    if (!kept.isDone()) {
+      return leaveLater(entry, kept);
+    }
     return entry.file.finishWrites().thenCompose(finished -> leave(entry));
+  }
+
+  /** One reference stays behind for the writers that a delegation keeps open. */
+  private CompletableFuture<Void> leaveLater(Entry entry, CompletableFuture<Void> kept) {
+    Futures.ignore(kept.thenCompose(closed -> leave(entry)));
+    return Steps.done();
   }
 }

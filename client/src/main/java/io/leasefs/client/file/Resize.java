@@ -6,7 +6,8 @@ public enum Resize {
   AT_LEAST,
   AT_MOST;
 
-  boolean changes(long length, long wanted) {
+  /** Whether a file of this length is to get the wanted one. */
+  public boolean changes(long length, long wanted) {
     return switch (this) {
       case EXACTLY -> wanted != length;
       case AT_LEAST -> wanted > length;

@@ -5,6 +5,8 @@ import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.Optional;
@@ -21,6 +23,7 @@ final class WriterOpener {
   private static final int OWNER_WRITE = 0200;
 
   private final FileContext context;
+  private final FileId file;
   private final FilePath address;
   private final Supplier<CompletableFuture<Void>> endOwnStream;
 
@@ -28,8 +31,12 @@ final class WriterOpener {
    * @param endOwnStream runs before each attempt, because the exclusive writer may be this client
    */
   WriterOpener(
-      FileContext context, FilePath address, Supplier<CompletableFuture<Void>> endOwnStream) {
+      FileContext context,
+      FileId file,
+      FilePath address,
+      Supplier<CompletableFuture<Void>> endOwnStream) {
     this.context = context;
+    this.file = file;
     this.address = address;
     this.endOwnStream = endOwnStream;
   }
@@ -46,7 +53,11 @@ final class WriterOpener {
   }
 
   CompletableFuture<FileStatus> status() {
-    return context.router().ask("stat " + address, master -> master.stat(address));
+    // A lookup by path would recall this client's own delegation.
+    return context
+        .router()
+        .ask("stat " + address, master -> master.layout(file, 0, 0))
+        .thenApply(FileLayout::status);
   }
 
   private <T> CompletableFuture<T> open(Supplier<CompletableFuture<T>> opening, boolean checked) {

@@ -3,6 +3,7 @@ package io.leasefs.client.lock;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.RangeRequest;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.LockRange;
@@ -10,6 +11,7 @@ import io.leasefs.common.model.SessionId;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 
 /** A lock session that holds range locks. Thread-safe and non-blocking. */
 public final class RangeSession {
@@ -17,6 +19,7 @@ public final class RangeSession {
   private final LockSession session;
   private final SessionId id;
   private final AtomicLong numbers = new AtomicLong();
+  private volatile boolean abandoned;
 
   RangeSession(LockClient client, LockSession session, SessionId id) {
     this.client = client;
@@ -26,22 +29,36 @@ public final class RangeSession {
 
   /** Whether the session's locks are still held. */
   public boolean isValid() {
-    return session.isValid();
+    return !abandoned && session.isValid();
   }
 
   /** Sets a range, or completes with a conflicting one. One call at a time for each owner. */
   public CompletableFuture<Optional<LockRange>> set(String name, LockRange range) {
+    return set(name, range, MasterApi::setRangeLock);
+  }
+
+  /** Like {@link #set}, without recalling the delegations of this session. */
+  public CompletableFuture<Optional<LockRange>> setDelegated(
+      SessionId delegations, String name, LockRange range) {
+    return set(
+        name, range, (master, request) -> master.setDelegatedRangeLock(delegations, request));
+  }
+
+  private CompletableFuture<Optional<LockRange>> set(
+      String name,
+      LockRange range,
+      BiFunction<MasterApi, RangeRequest, CompletableFuture<Optional<LockRange>>> call) {
     RangeRequest request =
         new RangeRequest(new ClaimId(id, numbers.incrementAndGet()), name, range);
     return client
         .router
-        .ask("lock " + name, master -> master.setRangeLock(request))
+        .ask("lock " + name, master -> call.apply(master, request))
         .thenApply(this::whileValid)
         .exceptionallyCompose(
             thrown -> {
               LeaseFsException failure = Futures.failureOf(thrown);
               if (failure.code() == ErrorCode.STALE_VERSION) {
-                return set(name, range);
+                return set(name, range, call);
               }
               if (LockClient.isTransient(failure) || failure.code() == ErrorCode.UNKNOWN_SESSION) {
                 // Only ending the session makes it certain what is held.
@@ -57,6 +74,19 @@ public final class RangeSession {
     long wait = Math.min(waitNanos, LockClient.WAIT_NANOS);
     return client.router.ask(
         "lock " + name, wait, master -> master.testRangeLock(id, name, range, wait));
+  }
+
+  /** Completes with a conflicting range, without recalling the delegations of this session. */
+  public CompletableFuture<Optional<LockRange>> conflictDelegated(
+      SessionId delegations, String name, LockRange range) {
+    return client.router.ask(
+        "lock " + name, master -> master.testDelegatedRangeLock(delegations, id, name, range));
+  }
+
+  /** Counts all ranges as lost at once, because one of them is. */
+  public void abandon() {
+    abandoned = true;
+    client.executor.execute(() -> session.lose("a delegated lock could not be recorded"));
   }
 
   /** Releases all ranges. */

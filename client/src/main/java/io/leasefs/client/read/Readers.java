@@ -54,6 +54,12 @@ public final class Readers {
     return reader;
   }
 
+  /** Returns a reader that starts with a new layout. */
+  public AsyncReader byId(FileId file, FilePath path) {
+    locations.forget(file);
+    return new AsyncReader(file, path, source(currentMode(), timeoutNanos), currentMode());
+  }
+
   /** Returns a reader that asks the master for the layout in every call. */
   public AsyncReader uncached(FileId file, FilePath path) {
     return new AsyncReader(file, path, uncachedSource(), currentMode());

@@ -6,6 +6,7 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SmallFiles.Chunk;
 import io.leasefs.common.api.SmallFiles.Content;
@@ -19,6 +20,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -171,6 +173,7 @@ final class ChunkUploader {
   private final class Attempt {
     private final HandleRange handles;
     private final List<Chunk> chunks = new ArrayList<>();
+    private final List<Chunk> toSync = new ArrayList<>();
     private final Set<ServerId> awaited = new TreeSet<>();
     private Scheduler.Cancellable timer = () -> {};
     private boolean ended;
@@ -189,6 +192,9 @@ final class ChunkUploader {
           break;
         }
         chunks.add(handles.take(entry.upload));
+        if (entry.upload.synced()) {
+          toSync.add(chunks.get(chunks.size() - 1));
+        }
       }
       // The wait grows with each failure, so that an overloaded cluster still makes progress.
       long wait = Math.min(remainingNanos(), limits.silentNanos() * (2L << Math.min(failures, 2)));
@@ -207,10 +213,21 @@ final class ChunkUploader {
 
     private CompletableFuture<Void> send(Target target) {
       try {
-        return edges.network().chunkServer(target.address()).storeChunks(target.disk(), chunks);
+        ChunkApi server = edges.network().chunkServer(target.address());
+        CompletableFuture<Void> stored = server.storeChunks(target.disk(), chunks);
+        return toSync.isEmpty() ? stored : stored.thenCompose(done -> sync(server));
       } catch (RuntimeException failure) {
         return CompletableFuture.failedFuture(failure);
       }
+    }
+
+    private CompletableFuture<Void> sync(ChunkApi server) {
+      return CompletableFuture.allOf(
+          toSync.stream()
+              .map(
+                  chunk ->
+                      server.sync(chunk.spec().handle(), 1, Optional.of(chunk.summary().seal())))
+              .toArray(CompletableFuture<?>[]::new));
     }
 
     private void acknowledged(ServerId server) {

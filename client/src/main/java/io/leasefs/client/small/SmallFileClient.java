@@ -23,16 +23,15 @@ import io.leasefs.common.api.SmallFiles.Create;
 import io.leasefs.common.api.SmallFiles.Failed;
 import io.leasefs.common.api.SmallFiles.Put;
 import io.leasefs.common.api.SmallFiles.Succeeded;
-import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSpec;
-import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
+import io.leasefs.common.model.SessionId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +56,7 @@ public final class SmallFileClient {
   private final Executor serial = SerialExecutor.direct();
   private final MasterRouter router;
   private final OpenFiles openFiles;
+  private final ClientSession session;
   private final ChangeBatcher batcher;
   private final BatchPacer pacer;
   private final Function<Integer, ChunkUploader> newUploader;
@@ -76,6 +76,7 @@ public final class SmallFileClient {
       WriteLimits limits) {
     this.router = router;
     this.openFiles = openFiles;
+    this.session = session;
     this.pacer = new BatchPacer(serial, edges);
     this.batcher = new ChangeBatcher(serial, edges.scheduler(), router, pacer);
     this.newUploader =
@@ -131,12 +132,13 @@ public final class SmallFileClient {
       Runnable committing) {
     FileStatus file = appender.status();
     Optional<Upload> upload =
-        upload(
+        Upload.of(
             Optional.of(file.id()),
             file.replication(),
             file.chunkBytes(),
             file.durability(),
-            content);
+            content,
+            false);
     Function<Optional<Content>, Change> change =
         stored -> {
           committing.run();
@@ -216,7 +218,13 @@ public final class SmallFileClient {
           "chunk size " + file.chunkBytes() + ": must be 1 MiB to 1 GiB");
     }
     Optional<Upload> upload =
-        upload(Optional.empty(), file.replication(), file.chunkBytes(), file.durability(), content);
+        Upload.of(
+            Optional.empty(),
+            file.replication(),
+            file.chunkBytes(),
+            file.durability(),
+            content,
+            false);
     Write write =
         new Write(
             file.path(),
@@ -263,18 +271,25 @@ public final class SmallFileClient {
         .toList();
   }
 
-  private static Optional<Upload> upload(
-      Optional<FileId> file,
-      int replication,
-      long chunkBytes,
-      Durability durability,
-      ByteBuffer content) {
-    if (!content.hasRemaining()) {
-      return Optional.empty();
-    }
-    ByteBuffer copy = ByteBuffer.allocate(content.remaining()).put(content.duplicate()).flip();
-    return Optional.of(
-        new Upload(file, replication, chunkBytes, durability, copy, Crc32c.of(copy)));
+  /**
+   * Commits a holder's steps in order, and stops at the first that fails. The caller sends one list
+   * at a time, which must fit into a batch.
+   */
+  public CompletableFuture<Void> commitInOrder(SessionId delegations, List<Draft> drafts) {
+    OrderedCommit commit =
+        new OrderedCommit(serial, router, session, this::store, delegations, drafts);
+    serial.execute(commit::attempt);
+    return commit.result;
+  }
+
+  private CompletableFuture<Stored> store(Upload upload) {
+    return uploaders.computeIfAbsent(upload.replication(), newUploader).store(upload);
+  }
+
+  /** Whether a change that was rejected like this may succeed with newly stored content. */
+  static boolean mayCommitAgain(Failed failed, int attempts) {
+    return (failed.code() == ErrorCode.STALE_VERSION || failed.code() == ErrorCode.BUSY)
+        && attempts < MAX_COMMIT_ATTEMPTS;
   }
 
   /**
@@ -316,10 +331,7 @@ public final class SmallFileClient {
         commit(Optional.empty());
         return;
       }
-      Futures.onDone(
-          uploaders.computeIfAbsent(upload.get().replication(), newUploader).store(upload.get()),
-          stored -> commit(Optional.of(stored)),
-          this::fail);
+      Futures.onDone(store(upload.get()), stored -> commit(Optional.of(stored)), this::fail);
     }
 
     private void commit(Optional<Stored> stored) {
@@ -339,9 +351,7 @@ public final class SmallFileClient {
 
     private void answered(Optional<Stored> stored, Answer answer) {
       stored.ifPresent(chunk -> chunk.range().done(1));
-      if (answer.outcome() instanceof Failed failed
-          && (failed.code() == ErrorCode.STALE_VERSION || failed.code() == ErrorCode.BUSY)
-          && attempts < MAX_COMMIT_ATTEMPTS) {
+      if (answer.outcome() instanceof Failed failed && mayCommitAgain(failed, attempts)) {
         stored.ifPresent(chunk -> chunk.range().retire());
         attempt();
       } else {

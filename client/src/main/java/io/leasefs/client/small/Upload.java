@@ -1,5 +1,6 @@
 package io.leasefs.client.small;
 
+import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import java.nio.ByteBuffer;
@@ -9,6 +10,7 @@ import java.util.Optional;
  * The whole content of a small file.
  *
  * @param file empty if the commit creates the file
+ * @param synced whether the replicas must be on disk, whatever the durability
  */
 record Upload(
     Optional<FileId> file,
@@ -16,4 +18,22 @@ record Upload(
     long chunkBytes,
     Durability durability,
     ByteBuffer content,
-    int checksum) {}
+    int checksum,
+    boolean synced) {
+
+  /** Copies the content. An empty file needs no upload. */
+  static Optional<Upload> of(
+      Optional<FileId> file,
+      int replication,
+      long chunkBytes,
+      Durability durability,
+      ByteBuffer content,
+      boolean synced) {
+    if (!content.hasRemaining()) {
+      return Optional.empty();
+    }
+    ByteBuffer copy = ByteBuffer.allocate(content.remaining()).put(content.duplicate()).flip();
+    return Optional.of(
+        new Upload(file, replication, chunkBytes, durability, copy, Crc32c.of(copy), synced));
+  }
+}

@@ -37,11 +37,21 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
   private final LeaseFs client;
 
   KernelStandIn(InProcessCluster cluster) {
+    this(cluster, false);
+  }
+
+  KernelStandIn(InProcessCluster cluster, boolean writeBack) {
     client =
         LeaseFs.connect(
             LeaseFsConfig.of(List.of(cluster.masterAddress()))
                 .withCache(CacheOptions.named("mount")));
-    fs = new ClusterFileSystem(client, client.stat("/"), Optional.empty(), this);
+    fs =
+        new ClusterFileSystem(
+            client,
+            client.useDelegations("mount", writeBack),
+            client.stat("/"),
+            Optional.empty(),
+            this);
   }
 
   @Override

@@ -1,11 +1,14 @@
 package io.leasefs.fuse.fs;
 
 import io.leasefs.client.CacheLeases;
+import io.leasefs.client.Delegations;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.KernelCache;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -17,15 +20,21 @@ final class AttributeLeases {
   private static final Duration MARGIN = Duration.ofMillis(200);
 
   private final CacheLeases leases;
+  private final Delegations delegations;
   private final KernelCache kernel;
 
   /** A subset of the client's cached paths. Guarded by this. */
   private final Map<FilePath, Long> inodeByPath = new HashMap<>();
 
-  AttributeLeases(CacheLeases leases, KernelCache kernel) {
+  /** A subset of the inodes that the kernel knows. Guarded by this. */
+  private final Map<FileId, Long> delegatedInodes = new HashMap<>();
+
+  AttributeLeases(CacheLeases leases, Delegations delegations, KernelCache kernel) {
+    this.delegations = delegations;
     this.leases = leases;
     this.kernel = kernel;
     leases.whenDropped(this::invalidate);
+    delegations.whenDropped(this::invalidateDelegated);
   }
 
   /** Whether this status is still current. */
@@ -35,12 +44,31 @@ final class AttributeLeases {
 
   /** Returns how long the kernel may cache this status of an inode. */
   synchronized Duration grant(Inode inode, FileStatus status) {
+    Duration delegated = delegations.remaining(status).minus(MARGIN);
+    if (inode.confirmed && delegated.isPositive()) {
+      delegatedInodes.put(inode.id, inode.number);
+      return delegated;
+    }
     Duration valid = leases.remaining(status.path().text(), status).minus(MARGIN);
     if (!inode.confirmed || !valid.isPositive()) {
       return Duration.ZERO;
     }
     inodeByPath.put(status.path(), inode.number);
     return valid;
+  }
+
+  /** The kernel no longer knows the inode. */
+  synchronized void forget(Inode inode) {
+    delegatedInodes.remove(inode.id);
+  }
+
+  private synchronized void invalidateDelegated(List<FileId> ids) {
+    for (FileId id : ids) {
+      Long number = delegatedInodes.remove(id);
+      if (number != null) {
+        kernel.invalidateAttributes(number);
+      }
+    }
   }
 
   private synchronized void invalidate(FilePath path) {

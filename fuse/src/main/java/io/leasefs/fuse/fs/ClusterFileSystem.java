@@ -1,6 +1,9 @@
 package io.leasefs.fuse.fs;
 
+import io.leasefs.cli.output.Printable;
+import io.leasefs.client.Delegations;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Caller;
@@ -17,16 +20,20 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Serves a directory of a cluster to the kernel, by routing each request to its component. */
 public final class ClusterFileSystem implements Operations, AutoCloseable {
   /** An unlisted attribute of every file: how many lookups the mount has sent to the master. */
   public static final String LOOKUPS_XATTR = "user.leasefs.lookups";
 
+  private static final Logger log = LoggerFactory.getLogger(ClusterFileSystem.class);
   private static final int LIST_PAGE_ENTRIES = 1000;
   private static final int KEPT_LIST_PAGES = 16;
 
   private final LeaseFs fs;
+  private final Delegations delegations;
   private final boolean secure;
   private final InodeTable inodes;
   private final Lookups lookups;
@@ -45,20 +52,36 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
    * @param identity the client's identity in secure mode
    */
   public ClusterFileSystem(
-      LeaseFs fs, FileStatus root, Optional<Identity> identity, KernelCache kernel) {
-    AttributeLeases leases = new AttributeLeases(fs.cacheLeases().orElseThrow(), kernel);
+      LeaseFs fs,
+      Delegations delegations,
+      FileStatus root,
+      Optional<Identity> identity,
+      KernelCache kernel) {
+    AttributeLeases leases =
+        new AttributeLeases(fs.cacheLeases().orElseThrow(), delegations, kernel);
+    delegations.whenLost(ClusterFileSystem::logLoss);
+    this.delegations = delegations;
     Owners owners = new Owners(fs, identity);
     this.fs = fs;
     this.secure = identity.isPresent();
-    this.inodes = new InodeTable(root);
-    this.lookups = new Lookups(fs, leases);
+    this.inodes = new InodeTable(root, leases::forget);
+    this.lookups = new Lookups(fs, delegations, leases);
     this.pages = new PageInvalidator(kernel);
-    this.openFiles = new OpenFileTable(fs, lookups, pages);
-    this.attributes = new InodeAttributes(fs, lookups, leases, openFiles, owners);
-    this.entries = new DirectoryEntries(fs, inodes, lookups, attributes, openFiles, owners);
-    this.xattrs = new ExtendedAttributes(fs, lookups);
-    this.locks = new FileLocks(fs, pages);
-    this.clones = new FileClones(fs, lookups);
+    this.openFiles = new OpenFileTable(fs, delegations, lookups, pages);
+    this.attributes = new InodeAttributes(fs, delegations, lookups, leases, openFiles, owners);
+    this.entries =
+        new DirectoryEntries(fs, delegations, inodes, lookups, attributes, openFiles, owners);
+    this.xattrs = new ExtendedAttributes(fs, delegations, lookups);
+    this.locks = new FileLocks(fs, delegations, pages);
+    this.clones = new FileClones(fs, delegations, lookups);
+  }
+
+  private static void logLoss(LeaseFsException cause, int changes) {
+    log.warn(
+        "delayed changes failed count={} code={}: {}",
+        changes,
+        cause.code(),
+        Printable.of(String.valueOf(cause.getMessage())));
   }
 
   @Override
@@ -89,7 +112,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   @Override
   public void checkAccess(long inode, int access) {
     if (secure && access != 0) {
-      fs.checkAccess(inodes.get(inode).address(), access);
+      lookups.checkAccess(inodes.get(inode), access);
     }
   }
 
@@ -134,7 +157,11 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   public Opened open(long number, OpenFlags flags) {
     checkAccess(number, DirectoryEntries.accessOf(flags));
     Inode inode = inodes.get(number);
-    return openFiles.open(inode, fs.handles().open(lookups.status(inode)), flags);
+    FileStatus status = lookups.status(inode);
+    if (flags.write() && !inode.isUnlinked()) {
+      delegations.willWrite(status);
+    }
+    return openFiles.open(inode, fs.handles().open(status), flags);
   }
 
   @Override
@@ -206,6 +233,11 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
+  public void syncDirectory(long inode) {
+    delegations.syncDirectory(inodes.get(inode).id);
+  }
+
+  @Override
   public void releaseDirectory(long handle) {
     directories.remove(handle);
   }
@@ -250,11 +282,13 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     locks.await(openFiles.get(handle), lock, waiter);
   }
 
-  /** Flushes the files that are still open. Fails if bytes were lost. */
+  /** Flushes the open files and the delayed changes. Fails if any were lost. */
   @Override
   public void close() {
     try (pages) {
       fs.handles().flushAll();
+    } finally {
+      delegations.close();
     }
   }
 }

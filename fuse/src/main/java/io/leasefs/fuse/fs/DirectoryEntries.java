@@ -2,6 +2,7 @@ package io.leasefs.fuse.fs;
 
 import io.leasefs.client.AtomicPut;
 import io.leasefs.client.CreateOptions;
+import io.leasefs.client.Delegations;
 import io.leasefs.client.FileHandle;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
@@ -19,6 +20,7 @@ import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -29,6 +31,7 @@ final class DirectoryEntries {
   private static final PublishOptions EXPENDABLE = PublishOptions.NONE.withExpendable(true);
 
   private final LeaseFs fs;
+  private final Delegations delegations;
   private final InodeTable inodes;
   private final Lookups lookups;
   private final InodeAttributes attributes;
@@ -37,12 +40,14 @@ final class DirectoryEntries {
 
   DirectoryEntries(
       LeaseFs fs,
+      Delegations delegations,
       InodeTable inodes,
       Lookups lookups,
       InodeAttributes attributes,
       OpenFileTable openFiles,
       Owners owners) {
     this.fs = fs;
+    this.delegations = delegations;
     this.inodes = inodes;
     this.lookups = lookups;
     this.attributes = attributes;
@@ -67,7 +72,10 @@ final class DirectoryEntries {
   }
 
   List<DirectoryHandle.Entry> list(Inode directory, String after, int limit) {
-    return orNoEntry(() -> lookups.names(directory, after, limit)).stream()
+    return delegations
+        .list(directory.id, directory.path, after, limit)
+        .orElseGet(() -> orNoEntry(() -> lookups.names(directory, after, limit)))
+        .stream()
         .map(
             file ->
                 new DirectoryHandle.Entry(
@@ -82,6 +90,8 @@ final class DirectoryEntries {
         directory,
         name,
         new PathChange.Mkdir(false, mode | inherited),
+        (parent, as) ->
+            delegations.createDirectory(parent, name, mode | inherited, as.owner(), as.group()),
         address -> fs.mkdir(address, false, mode | inherited));
   }
 
@@ -91,12 +101,24 @@ final class DirectoryEntries {
         directory,
         name,
         new PathChange.CreateSymlink(target),
+        (parent, as) -> delegations.createSymlink(parent, name, target, as.owner(), as.group()),
         address -> fs.createSymlink(address, target));
   }
 
   Stat makeNode(Operations.Caller caller, Inode directory, String name, int mode, long device) {
     CreateOptions options = CreateOptions.DEFAULT.withMode(mode & Stat.PERMISSION_MASK);
     Xattrs type = FileTypes.xattrsFor(mode & Stat.TYPE_MASK, device);
+    Optional<FileStatus> delegated =
+        tryDelegated(
+            caller,
+            directory,
+            name,
+            (parent, as) ->
+                delegations.createEmptyFile(
+                    parent, name, options.mode(), as.owner(), as.group(), type));
+    if (delegated.isPresent()) {
+      return attributes.created(reference(directory, delegated.get()), delegated.get());
+    }
     boolean setgid = isSetgid(directory);
     FileStatus created;
     try (AtomicPut put = fs.put(directory.addressOf(name), options, false)) {
@@ -148,7 +170,15 @@ final class DirectoryEntries {
       Operations.OpenFlags flags) {
     boolean setgid = isSetgid(directory);
     FileHandle data =
-        fs.handles().create(directory.addressOf(name), CreateOptions.DEFAULT.withMode(mode));
+        tryDelegated(
+                caller,
+                directory,
+                name,
+                (parent, as) -> delegations.createFile(parent, name, mode, as.owner(), as.group()))
+            .orElseGet(
+                () ->
+                    fs.handles()
+                        .create(directory.addressOf(name), CreateOptions.DEFAULT.withMode(mode)));
     FileStatus status;
     try {
       status = owners.assign(data.status(), caller, setgid);
@@ -177,9 +207,9 @@ final class DirectoryEntries {
 
   private Operations.Created openExisting(
       Inode directory, FileStatus file, Operations.OpenFlags flags) {
-    fs.checkAccess(FilePath.ofId(file.id()).text(), accessOf(flags));
     Inode inode = reference(directory, file);
     try {
+      lookups.checkAccess(inode, accessOf(flags));
       if (flags.truncate()) {
         openFiles.withHandle(inode, file, handle -> handle.data.truncate(0));
       }
@@ -214,7 +244,9 @@ final class DirectoryEntries {
         () ->
             orNoEntry(
                 () -> {
-                  fs.delete(directory.addressOf(name), false, true);
+                  if (delegations.remove(lookups.status(directory), name).isEmpty()) {
+                    fs.delete(directory.addressOf(name), false, true);
+                  }
                   return removed;
                 }));
   }
@@ -227,12 +259,22 @@ final class DirectoryEntries {
     String source = from.addressOf(name);
     String target = to.addressOf(newName);
     Optional<FileStatus> replaced = replace ? find(to, newName) : Optional.empty();
+    Supplier<FileStatus> atMaster =
+        () ->
+            replaced.isEmpty()
+                ? fs.rename(source, target, replace)
+                : replaced.get().isDirectory()
+                    ? fs.rename(source, target, RenameMode.OVERWRITE)
+                    : fs.rename(source, target, true, EXPENDABLE);
+    Supplier<FileStatus> rename =
+        () ->
+            delegations
+                .rename(lookups.status(from), name, lookups.status(to), newName, replace)
+                .orElseGet(atMaster);
     if (replaced.isEmpty()) {
-      move(to, () -> fs.rename(source, target, replace));
-    } else if (replaced.get().isDirectory()) {
-      unlink(replaced.get(), () -> move(to, () -> fs.rename(source, target, RenameMode.OVERWRITE)));
+      move(to, rename);
     } else {
-      unlink(replaced.get(), () -> move(to, () -> fs.rename(source, target, true, EXPENDABLE)));
+      unlink(replaced.get(), () -> move(to, rename));
     }
   }
 
@@ -256,16 +298,30 @@ final class DirectoryEntries {
       Inode directory,
       String name,
       PathChange creation,
+      BiFunction<FileStatus, Owners.Names, Optional<FileStatus>> createDelegated,
       Function<String, FileStatus> create) {
     FileStatus parent = lookups.status(directory);
     boolean setgid = (parent.mode() & SETGID) != 0;
     String address = directory.addressOf(name);
     FileStatus created =
-        owners
-            .tryCreateOwned(creation.at(FilePath.parse(address)), parent, caller, setgid)
+        tryDelegated(caller, directory, name, createDelegated)
+            .or(
+                () ->
+                    owners.tryCreateOwned(
+                        creation.at(FilePath.parse(address)), parent, caller, setgid))
             .orElseGet(() -> create.apply(address));
     FileStatus status = owners.assign(created, caller, setgid);
     return attributes.created(reference(directory, status), status);
+  }
+
+  private <T> Optional<T> tryDelegated(
+      Operations.Caller caller,
+      Inode directory,
+      String name,
+      BiFunction<FileStatus, Owners.Names, Optional<T>> create) {
+    var _ = directory.addressOf(name); // Checks the name.
+    FileStatus parent = lookups.status(directory);
+    return create.apply(parent, owners.ofNewEntry(parent, caller, (parent.mode() & SETGID) != 0));
   }
 
   private boolean isSetgid(Inode directory) {

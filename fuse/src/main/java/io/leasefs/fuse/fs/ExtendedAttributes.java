@@ -2,7 +2,9 @@ package io.leasefs.fuse.fs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.client.Delegations;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
@@ -16,10 +18,12 @@ final class ExtendedAttributes {
   private static final String PREFIX = "user.";
 
   private final LeaseFs fs;
+  private final Delegations delegations;
   private final Lookups lookups;
 
-  ExtendedAttributes(LeaseFs fs, Lookups lookups) {
+  ExtendedAttributes(LeaseFs fs, Delegations delegations, Lookups lookups) {
     this.fs = fs;
+    this.delegations = delegations;
     this.lookups = lookups;
   }
 
@@ -37,17 +41,21 @@ final class ExtendedAttributes {
 
   void set(Inode inode, String name, byte[] value, Operations.XattrMode mode) {
     check(name);
-    fs.setXattr(
-        inode.address(),
-        name,
-        value,
-        mode != Operations.XattrMode.REPLACE,
-        mode != Operations.XattrMode.CREATE);
+    boolean mayCreate = mode != Operations.XattrMode.REPLACE;
+    boolean mayReplace = mode != Operations.XattrMode.CREATE;
+    var change = new PathChange.SetXattr(Xattrs.NONE.with(name, value), mayCreate, mayReplace);
+    if (delegations.change(inode.id, inode.path, List.of(change)).isEmpty()) {
+      fs.setXattr(inode.address(), name, value, mayCreate, mayReplace);
+    }
   }
 
   void remove(Inode inode, String name) {
     check(name);
-    fs.removeXattr(inode.address(), name);
+    if (delegations
+        .change(inode.id, inode.path, List.of(new PathChange.RemoveXattr(name)))
+        .isEmpty()) {
+      fs.removeXattr(inode.address(), name);
+    }
   }
 
   private Xattrs of(Inode inode) {

@@ -1,5 +1,6 @@
 package io.leasefs.fuse.fs;
 
+import io.leasefs.client.Delegations;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LockOptions;
 import io.leasefs.client.RangeLocks;
@@ -16,9 +17,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps {@code fcntl} and {@code flock} locks at the master. Mapped and buffered bytes are flushed
- * before a lock changes, and cached bytes are discarded after one is granted, so a holder sees all
- * that earlier holders wrote.
+ * Keeps {@code fcntl} and {@code flock} locks at the master, or under a delegation. Mapped and
+ * buffered bytes are flushed before a lock changes, and cached bytes are discarded after one is
+ * granted, so a holder sees all that earlier holders wrote.
  */
 final class FileLocks {
   /** How often a waiter checks whether it has been interrupted. */
@@ -28,11 +29,13 @@ final class FileLocks {
   private static final Duration RELEASE_DELAY = Duration.ofMillis(100);
 
   private final LeaseFs fs;
+  private final Delegations delegations;
   private final PageInvalidator pages;
   private @Nullable RangeLocks session;
 
-  FileLocks(LeaseFs fs, PageInvalidator pages) {
+  FileLocks(LeaseFs fs, Delegations delegations, PageInvalidator pages) {
     this.fs = fs;
+    this.delegations = delegations;
     this.pages = pages;
   }
 
@@ -120,7 +123,12 @@ final class FileLocks {
       HeldLocks.Holding held = file.locks.byOwner.get(owner);
       RangeLocks locks = held == null ? session() : held.session();
       LockRange range = rangeOf(lock);
-      if (call(locks, unlocks, () -> locks.trySet(nameOf(handle, lock), range)).isPresent()) {
+      Inode inode = file.inode;
+      if (call(
+              locks,
+              unlocks,
+              () -> delegations.trySetLock(locks, inode.id, inode.path, familyOf(lock), range))
+          .isPresent()) {
         return false;
       }
       List<LockRange> ranges = range.applyTo(held == null ? List.of() : held.ranges());
@@ -137,7 +145,12 @@ final class FileLocks {
 
   private Optional<LockRange> conflict(OpenHandle handle, FileLock lock, Duration wait) {
     RangeLocks locks = session();
-    return call(locks, false, () -> locks.conflict(nameOf(handle, lock), rangeOf(lock), wait));
+    return call(
+        locks,
+        false,
+        () ->
+            delegations.lockConflict(
+                locks, handle.file.inode.id, familyOf(lock), rangeOf(lock), wait));
   }
 
   /** Unlocking needs no request once the session has ended. */
@@ -159,8 +172,8 @@ final class FileLocks {
     return session;
   }
 
-  private static String nameOf(OpenHandle handle, FileLock lock) {
-    return lock.family().name().toLowerCase(Locale.ROOT) + ":" + handle.file.inode.id;
+  private static String familyOf(FileLock lock) {
+    return lock.family().name().toLowerCase(Locale.ROOT);
   }
 
   private static LockRange rangeOf(FileLock lock) {

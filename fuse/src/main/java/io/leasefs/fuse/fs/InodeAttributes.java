@@ -2,6 +2,7 @@ package io.leasefs.fuse.fs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.client.Delegations;
 import io.leasefs.client.FileHandles.PendingWrites;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi;
@@ -13,6 +14,7 @@ import io.leasefs.fuse.kernel.ErrnoException;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -20,14 +22,21 @@ import java.util.OptionalLong;
 /** Reads and changes what {@code stat} shows. */
 final class InodeAttributes {
   private final LeaseFs fs;
+  private final Delegations delegations;
   private final Lookups lookups;
   private final AttributeLeases leases;
   private final OpenFileTable openFiles;
   private final Owners owners;
 
   InodeAttributes(
-      LeaseFs fs, Lookups lookups, AttributeLeases leases, OpenFileTable openFiles, Owners owners) {
+      LeaseFs fs,
+      Delegations delegations,
+      Lookups lookups,
+      AttributeLeases leases,
+      OpenFileTable openFiles,
+      Owners owners) {
     this.fs = fs;
+    this.delegations = delegations;
     this.lookups = lookups;
     this.leases = leases;
     this.openFiles = openFiles;
@@ -116,12 +125,31 @@ final class InodeAttributes {
       // Programs that unpack files set the mode with which they have just created them.
       mode = mode.filter(wanted -> wanted != lookups.status(inode).mode());
     }
-    if (mode.isPresent() || modified.isPresent()) {
-      applied = setWithOwner(inode, owner, mode, modified.stream().boxed().findFirst());
-    } else if (owner.isPresent()) {
-      applied = owners.apply(inode.id, owner.get());
+    if (mode.isPresent() || modified.isPresent() || owner.isPresent()) {
+      applied = change(inode, owner, mode, modified.stream().boxed().findFirst());
     }
     return applied == null ? get(inode) : afterChange(inode, applied);
+  }
+
+  private FileStatus change(
+      Inode inode,
+      Optional<PathChange.SetOwner> owner,
+      Optional<Integer> mode,
+      Optional<Long> modified) {
+    boolean others = mode.isPresent() || modified.isPresent();
+    // The mode goes first, so that the new owner's file never has the setuid bit.
+    List<PathChange> changes = new ArrayList<>();
+    if (others) {
+      changes.add(new PathChange.SetAttributes(Optional.empty(), mode, modified));
+    }
+    owner.ifPresent(changes::add);
+    return delegations
+        .change(inode.id, inode.path, changes)
+        .orElseGet(
+            () ->
+                others
+                    ? setWithOwner(inode, owner, mode, modified)
+                    : owners.apply(inode.id, owner.orElseThrow()));
   }
 
   /** A {@code chown} clears the setuid bit, which the new owner's file must never have. */

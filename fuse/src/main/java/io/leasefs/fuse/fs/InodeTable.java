@@ -7,13 +7,16 @@ import io.leasefs.fuse.kernel.Operations;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /** The inodes to which the kernel holds references. The kernel bounds their number. */
 final class InodeTable {
   private final Map<Long, Inode> inodes = new ConcurrentHashMap<>();
   private final FileId root;
+  private final Consumer<Inode> onForgotten;
 
-  InodeTable(FileStatus root) {
+  InodeTable(FileStatus root, Consumer<Inode> onForgotten) {
+    this.onForgotten = onForgotten;
     this.root = root.id();
     reference(root);
   }
@@ -48,6 +51,7 @@ final class InodeTable {
       inode.references -= references;
       if (inode.references <= 0) {
         inodes.remove(number);
+        onForgotten.accept(inode);
       }
     }
   }

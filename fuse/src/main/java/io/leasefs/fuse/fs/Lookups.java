@@ -1,6 +1,7 @@
 package io.leasefs.fuse.fs;
 
 import io.leasefs.client.CacheLeases;
+import io.leasefs.client.Delegations;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
@@ -18,13 +19,20 @@ import java.util.function.Supplier;
 final class Lookups {
   private final LeaseFs fs;
   private final AttributeLeases leases;
+  private final Delegations delegations;
 
-  Lookups(LeaseFs fs, AttributeLeases leases) {
+  Lookups(LeaseFs fs, Delegations delegations, AttributeLeases leases) {
+    this.delegations = delegations;
     this.fs = fs;
     this.leases = leases;
   }
 
   FileStatus status(Inode inode) {
+    Optional<FileStatus> delegated = delegatedStatus(inode);
+    if (delegated.isPresent()) {
+      inode.path = delegated.get().path();
+      return delegated.get();
+    }
     Optional<FileStatus> atPath = inode.isUnlinked() ? Optional.empty() : atPath(inode);
     if (atPath.isPresent()) {
       return atPath.get();
@@ -46,6 +54,10 @@ final class Lookups {
   Optional<FileStatus> entry(Inode directory, String name) {
     String address = directory.addressOf(name);
     FileStatus parent = status(directory);
+    Optional<Optional<FileStatus>> delegated = delegations.entry(parent, name);
+    if (delegated.isPresent()) {
+      return delegated.get();
+    }
     if (leases.isLeased(parent)) {
       Optional<FileStatus> found = fs.find(parent.path().child(name).text());
       if (leases.isLeased(parent)) {
@@ -65,8 +77,22 @@ final class Lookups {
         .orElseGet(() -> fs.list(directory.address(), after, limit));
   }
 
+  /** Fails unless the mount's identity has these permissions. */
+  void checkAccess(Inode inode, int access) {
+    Optional<Boolean> permitted =
+        inode.isUnlinked() ? Optional.empty() : delegations.permits(inode.id, inode.path, access);
+    if (permitted.isEmpty()) {
+      fs.checkAccess(inode.address(), access);
+    } else if (!permitted.get()) {
+      throw Errno.EACCES.exception();
+    }
+  }
+
   /** Opens a reader, without a request to the master if the file is leased. */
   FileReader reader(Inode inode) {
+    if (delegatedStatus(inode).isPresent()) {
+      return fs.open(inode.id, inode.path);
+    }
     FileStatus status = status(inode);
     if (leases.isLeased(status)) {
       Optional<FileReader> reader = ifPresent(() -> fs.open(status.path().text()));
@@ -80,7 +106,11 @@ final class Lookups {
 
   /** Whether no change of this file can have completed since the status was read. */
   boolean isCurrent(FileStatus status) {
-    return leases.isLeased(status);
+    return leases.isLeased(status) || delegations.remaining(status).isPositive();
+  }
+
+  private Optional<FileStatus> delegatedStatus(Inode inode) {
+    return inode.isUnlinked() ? Optional.empty() : delegations.status(inode.id, inode.path);
   }
 
   private Optional<FileStatus> atPath(Inode inode) {

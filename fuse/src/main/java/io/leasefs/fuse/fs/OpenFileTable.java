@@ -1,6 +1,7 @@
 package io.leasefs.fuse.fs;
 
 import io.leasefs.cli.output.Printable;
+import io.leasefs.client.Delegations;
 import io.leasefs.client.FileHandle;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
@@ -22,14 +23,16 @@ final class OpenFileTable {
   private static final Logger log = LoggerFactory.getLogger(OpenFileTable.class);
 
   private final LeaseFs fs;
+  private final Delegations delegations;
   private final Lookups lookups;
   private final PageInvalidator pages;
   private final Map<FileId, OpenInode> files = new ConcurrentHashMap<>();
   private final Map<Long, OpenHandle> handles = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
 
-  OpenFileTable(LeaseFs fs, Lookups lookups, PageInvalidator pages) {
+  OpenFileTable(LeaseFs fs, Delegations delegations, Lookups lookups, PageInvalidator pages) {
     this.fs = fs;
+    this.delegations = delegations;
     this.lookups = lookups;
     this.pages = pages;
     fs.handles().whenLost(this::lost);
@@ -62,7 +65,7 @@ final class OpenFileTable {
   private OpenHandle add(Inode inode, FileHandle data, boolean direct) {
     OpenInode file;
     synchronized (this) {
-      file = files.computeIfAbsent(inode.id, _ -> new OpenInode(inode));
+      file = files.computeIfAbsent(inode.id, _ -> new OpenInode(inode, delegations::confirmLocks));
       file.handles++;
     }
     data.readWith(() -> lookups.reader(inode));
@@ -114,7 +117,9 @@ final class OpenFileTable {
   private void hold(OpenInode file) {
     file.held = true;
     // If another client has just removed the file, the removal decides the result.
-    Tolerated.run(() -> fs.hold(file.inode.id), ErrorCode.NOT_FOUND);
+    if (!delegations.hold(file.inode.id, file.inode.path)) {
+      Tolerated.run(() -> fs.hold(file.inode.id), ErrorCode.NOT_FOUND);
+    }
   }
 
   /** Never fails, because the change that it follows has been applied. */
@@ -127,6 +132,7 @@ final class OpenFileTable {
     }
     try {
       if (file.held) {
+        var _ = delegations.settle(file.inode.id);
         fs.release(file.inode.id);
       }
     } catch (LeaseFsException failure) {

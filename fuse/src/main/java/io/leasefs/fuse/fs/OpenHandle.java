@@ -123,7 +123,7 @@ final class OpenHandle {
 
   /** Fails while a process believes that it holds a lock that the mount has lost. */
   void checkLocks() {
-    if (file.locks.areLost()) {
+    if (file.hasLostLocks()) {
       throw Errno.EIO.exception();
     }
   }

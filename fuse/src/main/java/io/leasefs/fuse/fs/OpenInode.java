@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 final class OpenInode {
   final Inode inode;
   final HeldLocks locks = new HeldLocks();
+  private final Runnable confirmLocks;
 
   /** The number of handles. Guarded by {@link OpenFileTable}. */
   int handles;
@@ -19,8 +20,19 @@ final class OpenInode {
   // Guarded by this.
   private long writes;
 
-  OpenInode(Inode inode) {
+  OpenInode(Inode inode, Runnable confirmLocks) {
     this.inode = inode;
+    this.confirmLocks = confirmLocks;
+  }
+
+  /**
+   * Whether a lock has been lost. May wait until the master has those granted under a delegation.
+   */
+  boolean hasLostLocks() {
+    if (!locks.byOwner.isEmpty()) {
+      confirmLocks.run();
+    }
+    return locks.areLost();
   }
 
   synchronized long writes() {

@@ -63,6 +63,16 @@ final class Owners {
         FilePath.ofId(file).text(), change.owner().orElse(null), change.group().orElse(null));
   }
 
+  /** The owner and group of a new entry. */
+  record Names(String owner, String group) {}
+
+  Names ofNewEntry(FileStatus directory, Operations.Caller caller, boolean setgid) {
+    Optional<PathChange.SetOwner> change = assignment(ownName, directory.group(), caller, setgid);
+    return new Names(
+        change.flatMap(PathChange.SetOwner::owner).orElse(ownName),
+        change.flatMap(PathChange.SetOwner::group).orElse(directory.group()));
+  }
+
   /**
    * Creates an entry and gives it to its creator in one step. Returns empty, having changed
    * nothing, if the entry needs no other owner or the masters are too old.

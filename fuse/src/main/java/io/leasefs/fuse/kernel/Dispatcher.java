@@ -97,8 +97,7 @@ final class Dispatcher {
     add(Slot.OPENDIR, this::openDirectory);
     add(Slot.READDIR, this::readDirectory);
     addAction(Slot.RELEASEDIR, r -> fs.releaseDirectory(r.handleAt(2)));
-    // The master has synced every change of a directory before it replies.
-    add(Slot.FSYNCDIR, Request::succeed);
+    addAction(Slot.FSYNCDIR, r -> fs.syncDirectory(r.inode()));
   }
 
   private void addAttributes() {

@@ -131,6 +131,8 @@ public interface Operations {
   /** Adds entries, from an offset that is 0 or that an earlier entry gave. */
   void readDirectory(long handle, long offset, Entries entries);
 
+  void syncDirectory(long inode);
+
   void releaseDirectory(long handle);
 
   Space space();

@@ -20,6 +20,15 @@ import java.util.stream.Stream;
 record TokenPolicy(StateView view, Identity caller) {
   /** Returns the chunks that the token covers, or throws. */
   Range grant(Request request) {
+    boolean uncommitted =
+        request.access() == ChunkTokens.Access.STATUS
+            && view.chunk(request.chunk()).isEmpty()
+            && view.activeReservation(request.chunk())
+                .filter(one -> owns(one.session()))
+                .isPresent();
+    if (uncommitted) {
+      return new Range(request.chunk(), 1); // Its writer may have it synced before the commit.
+    }
     if (request.access() == ChunkTokens.Access.STORE) {
       // BUSY makes the client reserve again without blaming a chunkserver.
       Reserved reserved =

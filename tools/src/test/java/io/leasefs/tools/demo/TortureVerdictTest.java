@@ -105,7 +105,7 @@ class TortureVerdictTest {
 
   @Test
   void grantThatNeverArrivedIsNoTenureHoweverLateItsMasterRecordsIt() {
-    event("master", EventKind.LEASE_GRANTED, "cs3", 7, 20 * SECOND, 0);
+    event("m2", EventKind.LEASE_GRANTED, "cs3", 7, 20 * SECOND, 0);
     assertThat(verdict().failures()).isEmpty();
   }
 

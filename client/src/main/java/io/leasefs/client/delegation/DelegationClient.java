@@ -1,0 +1,430 @@
+package io.leasefs.client.delegation;
+
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.file.FileContext;
+import io.leasefs.client.file.OpenFileTable;
+import io.leasefs.client.lock.RangeSession;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.LockRange;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
+
+/**
+ * Answers lookups, makes changes and grants locks under delegations, which it obtains by itself. An
+ * empty result means that the caller must ask the master in the ordinary way; by then the master
+ * has everything that such a request depends on. Thread-safe; never blocks.
+ */
+public final class DelegationClient {
+  /** Each attempt fetches one directory or status, and a path has at most this many names. */
+  private static final int MAX_ATTEMPTS = FilePath.MAX_PATH_BYTES / 2;
+
+  private static final LockRange WHOLE_FILE =
+      new LockRange(Long.MIN_VALUE, 0, LockRange.Mode.EXCLUSIVE, 0, Long.MAX_VALUE);
+
+  /**
+   * How a client uses delegations.
+   *
+   * @param name shown to operators
+   * @param identity the client's identity in secure mode
+   * @param writeBack whether a change may return before it is in the cluster
+   */
+  public record Settings(String name, Optional<Identity> identity, boolean writeBack) {}
+
+  private final Holder holder;
+  private final Monitor monitor;
+  private final Sessions sessions;
+  private final DelegatedContent content;
+
+  /** Takes over the small files of the table, which must have no open file yet. */
+  public DelegationClient(Settings settings, FileContext files, OpenFileTable openFiles) {
+    this.holder =
+        new Holder(settings, files.edges(), files.router(), files.smallFiles(), openFiles);
+    this.monitor = holder.monitor;
+    this.sessions = new Sessions(holder);
+    this.content = new DelegatedContent(holder, sessions, files.openings());
+    openFiles.use(content);
+  }
+
+  /** The listener learns of inodes that are no longer delegated, before anyone can change them. */
+  public void whenDropped(Consumer<List<FileId>> listener) {
+    holder.dropListeners.add(listener);
+  }
+
+  /** The listener learns why, and how many, changes that programs have seen were lost. */
+  public void whenLost(ObjIntConsumer<LeaseFsException> listener) {
+    holder.lossListeners.add(listener);
+  }
+
+  /** How long this status stays right unless it is dropped or this client changes it; 0 if not. */
+  public long remainingNanos(FileStatus status) {
+    return monitor.callUnderLock(
+        () -> {
+          DelegationSession session = sessions.latest();
+          Node node = session == null ? null : session.trees.known(status.id());
+          return session != null
+                  && node != null
+                  && node.current
+                  && !holder.writing.contains(node.id)
+                  && node.status().equals(status)
+              ? session.remainingNanos()
+              : 0;
+        });
+  }
+
+  /** The status of an inode. The path is where it was last seen. */
+  public CompletableFuture<Optional<FileStatus>> status(FileId id, FilePath lastPath) {
+    return lookUp(in -> in.trees.status(in.trees.require(id, lastPath)));
+  }
+
+  /** An entry of a directory, which is empty if there is none. */
+  public CompletableFuture<Optional<Optional<FileStatus>>> entry(
+      FileStatus directory, String name) {
+    return lookUp(in -> in.trees.entry(directory, name).map(in.trees::status));
+  }
+
+  /** The entries that follow a name. Only their names, ids and types are certain. */
+  public CompletableFuture<Optional<List<FileStatus>>> list(
+      FileId id, FilePath lastPath, String after, int limit) {
+    return lookUp(
+        in ->
+            in
+                .trees
+                .entries(in.trees.require(id, lastPath), FileMode.READ)
+                .tailMap(after, false)
+                .values()
+                .stream()
+                .limit(limit)
+                .map(Node::status)
+                .toList());
+  }
+
+  /** Whether the client's identity has these permissions. */
+  public CompletableFuture<Optional<Boolean>> permits(FileId id, FilePath lastPath, int bits) {
+    return lookUp(
+        in -> {
+          Node node = in.trees.require(id, lastPath);
+          FileStatus unused = in.trees.status(node);
+          return in.trees.permits(node, bits);
+        });
+  }
+
+  public CompletableFuture<Optional<FileStatus>> create(
+      FileStatus directory, String name, NewEntry entry) {
+    return change(
+        directory.path(),
+        in -> {
+          FileStatus created =
+              in.changes.create(node(in, directory), name, entry, holder.wallMillis());
+          in.commitSoon();
+          return created;
+        });
+  }
+
+  /** Deletes a file or an empty directory permanently, and returns its last status. */
+  public CompletableFuture<Optional<FileStatus>> remove(FileStatus directory, String name) {
+    return change(
+        directory.path(), in -> in.changes.remove(node(in, directory), name, holder.wallMillis()));
+  }
+
+  /** A file that is replaced goes to the trash as an expendable version. */
+  public CompletableFuture<Optional<FileStatus>> rename(
+      FileStatus from, String name, FileStatus to, String newName, boolean replace) {
+    FilePath common = from.path();
+    while (!to.path().isWithin(common)) {
+      common = common.parent();
+    }
+    return change(
+        common,
+        in ->
+            in.changes.rename(
+                node(in, from), name, node(in, to), newName, replace, holder.wallMillis()));
+  }
+
+  /** Changes the owner, the mode, the modification time or extended attributes. */
+  public CompletableFuture<Optional<FileStatus>> change(
+      FileId id, FilePath lastPath, List<PathChange> changes) {
+    return change(
+        lastPath.parent(),
+        in ->
+            in.changes
+                .change(in.trees.require(id, lastPath), changes, holder.wallMillis())
+                .status());
+  }
+
+  /** Holds a file for the removal that follows. Completes with false if the caller must do it. */
+  public CompletableFuture<Boolean> hold(FileId id, FilePath lastPath) {
+    return lookUp(in -> in.changes.hold(in.trees.require(id, lastPath), holder.wallMillis()))
+        .thenApply(Optional::isPresent);
+  }
+
+  /** Counts the opening of a file for writing as a change in its directory. */
+  public CompletableFuture<Boolean> willWrite(FileStatus file) {
+    return new Call<>(Optional.of(file.path().parent()), false, in -> node(in, file))
+        .attempt()
+        .thenApply(Optional::isPresent);
+  }
+
+  /** Returns the delegation of an inode, before a request that only the master can serve. */
+  public CompletableFuture<Void> giveUp(FileId id) {
+    return monitor.call(
+        () -> {
+          DelegationSession session = sessions.current();
+          Node node = session == null ? null : session.trees.known(id);
+          if (session != null && node != null) {
+            session.giveUp(node.root());
+          }
+          return content.allSent();
+        });
+  }
+
+  /** Completes with whether the inode is delegated, once the master has what is known of it. */
+  public CompletableFuture<Boolean> settle(FileId id) {
+    return content.settle(id);
+  }
+
+  /** Completes once locks that this client has granted are still delegated, recorded or lost. */
+  public CompletableFuture<Void> confirmLocks() {
+    return monitor.call(
+        () -> {
+          DelegationSession unused = sessions.current();
+          return holder.returning.copy();
+        });
+  }
+
+  /** Sends all changes. Fails, once, if a delayed change in or below this directory was lost. */
+  public CompletableFuture<Void> syncDirectory(FileId id) {
+    return monitor
+        .call(
+            () -> {
+              DelegationSession session = sessions.current();
+              if (session != null) {
+                session.contents.dirtyFiles().stream()
+                    .filter(session.contents::isUnsent)
+                    .filter(file -> Objects.requireNonNull(file.parent).id.equals(id))
+                    .forEach(file -> session.contents.commit(file, false));
+              }
+              return content.allSent();
+            })
+        .thenRun(() -> monitor.run(() -> holder.lateErrors.report(id)));
+  }
+
+  /** Like {@link RangeSession#set}, for a name that stands for this file. One call at a time. */
+  public CompletableFuture<Optional<LockRange>> setLock(
+      RangeSession locks, FileId file, FilePath lastPath, String name, LockRange range) {
+    LocalLocks.Held wanted = new LocalLocks.Held(locks, name, range);
+    Function<DelegationSession, CompletableFuture<Optional<LockRange>>> set =
+        in -> {
+          Node node = in.trees.require(file, lastPath);
+          if (!in.locks.decides(node, name)) {
+            CompletableFuture<Optional<LockRange>> result = new CompletableFuture<>();
+            monitor.later(() -> Futures.pass(setAfterProbe(in, node, lastPath, wanted), result));
+            return result;
+          }
+          Optional<LockRange> conflict = in.locks.set(node, wanted);
+          in.lockChanged();
+          return CompletableFuture.completedFuture(conflict);
+        };
+    return new Call<>(Optional.of(lastPath.parent()), false, set)
+        .attempt()
+        .thenCompose(local -> local.orElseGet(() -> locks.set(name, range)));
+  }
+
+  /** While the master has locks of the name, which may be this client's, it goes on deciding. */
+  private CompletableFuture<Optional<LockRange>> setAfterProbe(
+      DelegationSession session, Node node, FilePath lastPath, LocalLocks.Held wanted) {
+    RangeSession locks = wanted.session();
+    SessionId id = session.id.id();
+    return locks
+        .conflictDelegated(id, wanted.name(), WHOLE_FILE)
+        .thenCompose(
+            other -> {
+              if (other.isPresent()) {
+                return locks.setDelegated(id, wanted.name(), wanted.range());
+              }
+              monitor.run(
+                  () -> {
+                    if (session.trees.contains(node)) {
+                      session.locks.foundFree(node, wanted.name());
+                    }
+                  });
+              return setLock(locks, node.id, lastPath, wanted.name(), wanted.range());
+            })
+        .exceptionallyCompose(
+            failure ->
+                Futures.failureOf(failure).code() == ErrorCode.FENCED
+                    ? locks.set(wanted.name(), wanted.range())
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  /** Like {@link RangeSession#conflict}, but it may return before the wait is over. */
+  public CompletableFuture<Optional<LockRange>> lockConflict(
+      RangeSession locks, FileId file, String name, LockRange range, long waitNanos) {
+    Function<DelegationSession, CompletableFuture<Optional<LockRange>>> test =
+        in -> {
+          Node node = in.trees.known(file);
+          if (node == null || !in.locks.decides(node, name)) {
+            throw Miss.OUTSIDE;
+          }
+          Optional<LockRange> conflict =
+              in.locks.conflict(node, new LocalLocks.Held(locks, name, range));
+          if (conflict.isEmpty() || waitNanos <= 0) {
+            return CompletableFuture.completedFuture(conflict);
+          }
+          CompletableFuture<Void> changed = in.nextLockChange();
+          monitor.after(waitNanos, in::lockChanged);
+          return changed.thenCompose(woken -> lockConflict(locks, file, name, range, 0));
+        };
+    return lookUp(test)
+        .thenCompose(local -> local.orElseGet(() -> locks.conflict(name, range, waitNanos)));
+  }
+
+  /** Sends all changes and returns all delegations. Fails if changes are lost meanwhile. */
+  public CompletableFuture<Void> close() {
+    return monitor
+        .call(
+            () -> {
+              holder.lastLoss = null;
+              CompletableFuture<Void> told = sessions.close();
+              return holder.returning.thenCompose(sent -> briefly(told));
+            })
+        .thenRun(
+            () ->
+                monitor.run(
+                    () -> {
+                      if (holder.lastLoss != null) {
+                        throw holder.lastLoss;
+                      }
+                    }));
+  }
+
+  /** If the master cannot be told, the session expires. */
+  private CompletableFuture<Void> briefly(CompletableFuture<Void> told) {
+    CompletableFuture<Void> over = told.copy();
+    if (!over.isDone()) {
+      holder.edges.scheduler().after(TimeUnit.SECONDS.toNanos(2), () -> over.complete(null));
+    }
+    return over;
+  }
+
+  private static Node node(DelegationSession in, FileStatus status) {
+    return in.trees.require(status.id(), status.path());
+  }
+
+  private <T> CompletableFuture<Optional<T>> lookUp(Function<DelegationSession, T> operation) {
+    return new Call<>(Optional.empty(), false, operation).attempt();
+  }
+
+  private <T> CompletableFuture<Optional<T>> change(
+      FilePath directory, Function<DelegationSession, T> operation) {
+    return new Call<>(Optional.of(directory), true, operation).attempt();
+  }
+
+  /** One operation, which starts again whenever it has had to wait for something. */
+  private final class Call<T> {
+    private final boolean changes;
+    private final Function<DelegationSession, T> operation;
+    private final Set<Node> fetched = new HashSet<>();
+
+    /** The directory whose delegation would help, until that has been asked for. */
+    private Optional<FilePath> wanted;
+
+    private int attempts;
+
+    Call(Optional<FilePath> wanted, boolean changes, Function<DelegationSession, T> operation) {
+      this.wanted = wanted;
+      this.changes = changes;
+      this.operation = operation;
+    }
+
+    CompletableFuture<Optional<T>> attempt() {
+      try {
+        return monitor.call(this::start).get();
+      } catch (LeaseFsException refused) {
+        return CompletableFuture.failedFuture(refused);
+      }
+    }
+
+    /** Returns how to go on once the lock is free. */
+    private Supplier<CompletableFuture<Optional<T>>> start() {
+      DelegationSession session = sessions.current();
+      if (session == null) {
+        return outside();
+      }
+      if (changes && session.journal.isFull()) {
+        return retryAfter(session.flushed());
+      }
+      long before = session.journal.last();
+      session.trees.beginOperation(fetched);
+      T value;
+      try {
+        value = operation.apply(session);
+      } catch (Miss miss) {
+        return handle(session, miss);
+      }
+      long last = session.journal.last();
+      boolean waits =
+          changes
+              && last > before
+              && (!holder.settings.writeBack() || session.changes.awaited() > before);
+      CompletableFuture<Void> sent = session.journal.flush(waits ? last : 0);
+      return () -> sent.thenApply(done -> Optional.of(value));
+    }
+
+    private Supplier<CompletableFuture<Optional<T>>> handle(DelegationSession session, Miss miss) {
+      if (miss.need == Miss.Need.DELEGATION) {
+        return outside();
+      }
+      Node node = miss.node();
+      if (miss.need == Miss.Need.MASTER || ++attempts > MAX_ATTEMPTS) {
+        session.giveUp(node.root());
+        return leaveToCaller();
+      }
+      TreeLoader loader = new TreeLoader(holder, session);
+      if (miss.need == Miss.Need.LISTING) {
+        return retryAfter(loader.list(node));
+      }
+      CompletableFuture<Boolean> refreshed = loader.refresh(node);
+      return () ->
+          refreshed.thenCompose(
+              usable -> {
+                if (usable) {
+                  fetched.add(node);
+                }
+                return attempt();
+              });
+    }
+
+    private Supplier<CompletableFuture<Optional<T>>> outside() {
+      Optional<CompletableFuture<Void>> asked = wanted.flatMap(sessions::noteChange);
+      wanted = Optional.empty();
+      return asked.isPresent() ? retryAfter(asked.get()) : leaveToCaller();
+    }
+
+    /** An ordinary change must not overtake the delayed ones. */
+    private Supplier<CompletableFuture<Optional<T>>> leaveToCaller() {
+      CompletableFuture<Void> ready = changes ? content.allSent() : holder.returning;
+      return () -> ready.thenApply(done -> Optional.empty());
+    }
+
+    private Supplier<CompletableFuture<Optional<T>>> retryAfter(CompletableFuture<?> awaited) {
+      return () -> awaited.thenCompose(done -> attempt());
+    }
+  }
+}

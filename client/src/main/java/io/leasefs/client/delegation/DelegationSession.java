@@ -1,0 +1,285 @@
+package io.leasefs.client.delegation;
+
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * One session and its delegations. It renews them, and returns one by sending its changes and locks
+ * before it acknowledges the recall. Guarded by the monitor.
+ */
+final class DelegationSession {
+  private static final long IDLE_NANOS = 10_000_000_000L;
+
+  /** How long a recall waits for the writers of files, which can also go on without delegation. */
+  private static final long WRITERS_NANOS = 500_000_000L;
+
+  /** A reading of both clocks. The wall clock shows a suspension, and never extends a lease. */
+  record Time(long nanos, long wallMillis) {}
+
+  final Caching.Session id;
+  final DelegatedTrees trees;
+  final Journal journal;
+  final FileContents contents;
+  final LocalLocks locks = new LocalLocks();
+  final TreeChanges changes;
+
+  /** Completes when the session has ended, and the master has been told if it can be. */
+  final CompletableFuture<Void> closed = new CompletableFuture<>();
+
+  private final Holder holder;
+  private final Monitor monitor;
+  private Time renewed;
+  private long revocations;
+  private long usedNanos;
+  private boolean ended;
+  private boolean commitScheduled;
+  private CompletableFuture<Void> writersDone = CompletableFuture.completedFuture(null);
+  private CompletableFuture<Void> locksChanged = new CompletableFuture<>();
+
+  DelegationSession(
+      Holder holder, Delegating.Session session, MasterApi.Greeting defaults, Time requested) {
+    this.holder = holder;
+    this.monitor = holder.monitor;
+    this.id = session.leases();
+    this.renewed = requested;
+    this.usedNanos = requested.nanos();
+    this.trees = new DelegatedTrees(holder.settings.identity());
+    this.journal =
+        new Journal(
+            monitor, drafts -> holder.smallFiles.commitInOrder(id.id(), drafts), this::lost);
+    this.contents = new FileContents(journal);
+    this.changes = new TreeChanges(trees, contents, locks, journal, defaults, session.firstId());
+  }
+
+  /** Whether its delegations may be used now. A session that is found late is ended. */
+  boolean use() {
+    if (remainingNanos() == 0) {
+      end();
+    }
+    usedNanos = holder.now();
+    return !ended;
+  }
+
+  /** Like the holder of a lock, it stops a tenth of the TTL early. */
+  long remainingNanos() {
+    long elapsed =
+        Math.max(
+            holder.now() - renewed.nanos(),
+            TimeUnit.MILLISECONDS.toNanos(Math.abs(holder.wallMillis() - renewed.wallMillis())));
+    return ended ? 0 : Math.max(0, id.ttlNanos() / 10 * 9 - elapsed);
+  }
+
+  /** Takes a grant, unless its recall may have arrived first. */
+  boolean accept(Caching.Lookup grant) {
+    boolean usable = grant.leased() && !ended && revocations <= grant.revocations();
+    if (usable) {
+      trees.addRoot(grant.found().orElseThrow().status());
+    }
+    return usable;
+  }
+
+  void renew() {
+    if (holder.writing.isEmpty() && holder.now() - usedNanos > IDLE_NANOS) {
+      end();
+    }
+    if (ended) {
+      return;
+    }
+    long acknowledged = revocations;
+    monitor.send(
+        () ->
+            timed(
+                holder,
+                "renewal of delegations",
+                id.pollNanos(),
+                master -> master.renewCacheSession(id, acknowledged)),
+        reply -> renewed(reply.getKey(), reply.getValue()),
+        failure -> end());
+  }
+
+  /** Pairs a reply with the time at which the successful attempt was sent. */
+  static <T> CompletableFuture<Map.Entry<T, Time>> timed(
+      Holder holder,
+      String what,
+      long waitNanos,
+      Function<MasterApi, CompletableFuture<T>> request) {
+    return holder.router.ask(
+        what,
+        waitNanos,
+        master -> {
+          Time sent = new Time(holder.now(), holder.wallMillis());
+          return request.apply(master).thenApply(reply -> Map.entry(reply, sent));
+        });
+  }
+
+  private void renewed(Caching.Renewal reply, Time requested) {
+    if (reply.ended() || ended) {
+      end();
+      return;
+    }
+    if (reply.renewed()) {
+      renewed = requested;
+    }
+    if (reply.revoked().isEmpty()) {
+      renew();
+      return;
+    }
+    revocations += reply.revoked().size();
+    reply.revoked().forEach(path -> trees.rootsWithin(path).forEach(this::giveUp));
+    whenReturned(this::renew);
+  }
+
+  /** Returns a delegation that is contended, or under which the master must decide something. */
+  void giveUp(Node root) {
+    holder.policy.contended(root.path(), holder.now());
+    drop(root);
+  }
+
+  /** Stops using a delegation, and starts to send what only this client knows of it. */
+  void drop(Node root) {
+    List<Node> nodes = trees.below(root);
+    contents.dirtyFiles().stream()
+        .filter(file -> file.isWithin(root))
+        .forEach(file -> contents.commit(file, false));
+    List<LocalLocks.Held> held = new ArrayList<>();
+    for (Node node : nodes) {
+      contents.discard(node);
+      held.addAll(locks.forget(node));
+    }
+    trees.forget(root);
+    List<FileId> ids = nodes.stream().map(node -> node.id).toList();
+    List<FileId> written = ids.stream().filter(holder.writing::contains).toList();
+    monitor.later(() -> holder.dropListeners.forEach(listener -> listener.accept(ids)));
+    lockChanged();
+
+    CompletableFuture<Void> before = CompletableFuture.allOf(holder.returning, flushed());
+    CompletableFuture<Void> earlierWriters = writersDone;
+    CompletableFuture<Void> returned = new CompletableFuture<>();
+    CompletableFuture<Void> finished = new CompletableFuture<>();
+    holder.returning = returned;
+    writersDone = finished;
+    monitor.later(
+        () -> {
+          Futures.pass(before.thenCompose(sent -> upload(held, 0)), returned);
+          Futures.pass(
+              returned
+                  .thenCompose(sent -> finishWriters(written))
+                  .thenCompose(done -> earlierWriters),
+              finished);
+        });
+  }
+
+  /** Completes when the whole journal has been sent, or lost. */
+  CompletableFuture<Void> flushed() {
+    return journal.flush(journal.last()).exceptionally(reported -> null);
+  }
+
+  /** A lock that cannot be recorded is lost, and with it the others of its session. */
+  private CompletableFuture<Void> upload(List<LocalLocks.Held> held, int index) {
+    if (index == held.size()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    LocalLocks.Held lock = held.get(index);
+    CompletableFuture<Boolean> recorded =
+        lock.session().isValid()
+            ? lock.session()
+                .setDelegated(id.id(), lock.name(), lock.range())
+                .handle((conflict, failure) -> failure == null && conflict.isEmpty())
+            : CompletableFuture.completedFuture(false);
+    return recorded.thenCompose(
+        kept -> {
+          if (!kept) {
+            lock.session().abandon();
+          }
+          return upload(held, index + 1);
+        });
+  }
+
+  private CompletableFuture<Void> finishWriters(List<FileId> files) {
+    CompletableFuture<Void> finished =
+        CompletableFuture.allOf(
+                files.stream().map(holder.openFiles::recalled).toArray(CompletableFuture<?>[]::new))
+            .exceptionally(reported -> null);
+    if (!finished.isDone()) {
+      holder.edges.scheduler().after(WRITERS_NANOS, () -> finished.complete(null));
+    }
+    return finished;
+  }
+
+  private void whenReturned(Runnable next) {
+    CompletableFuture<Void> returned = CompletableFuture.allOf(holder.returning, writersDone);
+    monitor.send(() -> returned, done -> next.run(), failure -> next.run());
+  }
+
+  /** Returns all delegations, and then closes the session. */
+  void end() {
+    if (ended) {
+      return;
+    }
+    ended = true;
+    trees.rootsWithin(FilePath.ROOT).forEach(this::drop);
+    whenReturned(
+        () ->
+            monitor.later(
+                () ->
+                    Futures.onDone(
+                        holder.router.ask(
+                            "release of delegations", master -> master.closeCacheSession(id)),
+                        closed::complete,
+                        expires -> closed.complete(null))));
+  }
+
+  /** The trees show changes that the cluster lacks, so nothing in them can be used or sent. */
+  private void lost(List<Journal.Entry> entries, LeaseFsException cause) {
+    List<FileId> affected = new ArrayList<>();
+    List<FileId> written = new ArrayList<>();
+    for (Journal.Entry entry : entries) {
+      affected.addAll(entry.affected());
+      entry.written().ifPresent(written::add);
+    }
+    List<Node> dirty = contents.dirtyFiles();
+    for (Node file : dirty) {
+      affected.addAll(TreeChanges.withAncestors(file));
+      written.add(file.id);
+      contents.discard(file);
+    }
+    holder.lost(entries.size() + dirty.size(), affected, written, cause);
+    trees.rootsWithin(FilePath.ROOT).forEach(this::giveUp);
+    end();
+  }
+
+  /** Makes sure that the files that are dirty now join the journal within a second. */
+  void commitSoon() {
+    if (!commitScheduled) {
+      commitScheduled = true;
+      monitor.after(
+          TimeUnit.SECONDS.toNanos(1),
+          () -> {
+            commitScheduled = false;
+            contents.dirtyFiles().forEach(file -> contents.commit(file, false));
+          });
+    }
+  }
+
+  /** Completes at the next change of a local lock, or return of a delegation. */
+  CompletableFuture<Void> nextLockChange() {
+    return locksChanged;
+  }
+
+  void lockChanged() {
+    CompletableFuture<Void> changed = locksChanged;
+    locksChanged = new CompletableFuture<>();
+    monitor.later(() -> changed.complete(null));
+  }
+}

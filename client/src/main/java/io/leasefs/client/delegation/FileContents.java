@@ -1,0 +1,247 @@
+package io.leasefs.client.delegation;
+
+import io.leasefs.client.small.Draft;
+import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The content of the small files that a session has created. A new file joins the journal with its
+ * content and attributes, as one change. Later writes replace the whole content while that is
+ * cheap. A file that has left this class never returns. No I/O and no clock.
+ */
+final class FileContents {
+  private static final long MAX_TOTAL_BYTES = 32L << 20;
+  private static final int MAX_DIRTY_FILES = 1_024;
+  private static final int MAX_REWRITE_BYTES = 64 << 10;
+
+  /** A file that has been stored this much continues with ordinary writes. */
+  private static final long MAX_STORED_BYTES = 2L << 20;
+
+  private static final class Content {
+    final Node node;
+    byte[] bytes = new byte[0];
+
+    /** Whether the journal has the file's creation. */
+    boolean created;
+
+    /** Whether the journal's last version of it is stored synced. */
+    boolean synced;
+
+    /** The bytes of all versions in the journal, which is what the cluster has had to store. */
+    long storedBytes;
+
+    /** The journal entry of the last version, and the state before it. */
+    long sequence;
+
+    boolean createdBefore;
+    long storedBefore;
+
+    Content(Node node) {
+      this.node = node;
+    }
+
+    ByteBuffer buffer() {
+      return ByteBuffer.wrap(bytes, 0, (int) node.length);
+    }
+  }
+
+  private final Journal journal;
+
+  /** Least recently used first. */
+  private final Map<Node, Content> contents = new LinkedHashMap<>(16, 0.75f, true);
+
+  /** The files that differ from the journal's last version, oldest first. */
+  private final Map<Node, Content> dirty = new LinkedHashMap<>();
+
+  private long totalBytes;
+
+  FileContents(Journal journal) {
+    this.journal = journal;
+  }
+
+  void create(Node file) {
+    if (dirty.size() >= MAX_DIRTY_FILES) {
+      commit(dirty.keySet().iterator().next(), false);
+    }
+    Content content = new Content(file);
+    contents.put(file, content);
+    dirty.put(file, content);
+  }
+
+  boolean has(Node file) {
+    return contents.containsKey(file);
+  }
+
+  /** Whether the file's creation has yet to join the journal. */
+  boolean isUnsent(Node file) {
+    Content content = dirty.get(file);
+    return content != null && !content.created;
+  }
+
+  /** Whether the content will be on disk once the journal has been sent. */
+  boolean isSynced(Node file) {
+    Content content = contents.get(file);
+    return content != null && content.synced && !dirty.containsKey(file);
+  }
+
+  List<Node> dirtyFiles() {
+    return List.copyOf(dirty.keySet());
+  }
+
+  /** The whole content, which is valid until the next change. */
+  Optional<ByteBuffer> content(Node file) {
+    return Optional.ofNullable(contents.get(file)).map(Content::buffer);
+  }
+
+  /** Returns false, having changed nothing, if the result cannot be kept here. */
+  boolean write(Node file, long offset, ByteBuffer source, long nowMillis) {
+    if (!resize(file, Math.max(file.length, offset + source.remaining()), nowMillis)) {
+      return false;
+    }
+    source.get(Objects.requireNonNull(contents.get(file)).bytes, (int) offset, source.remaining());
+    return true;
+  }
+
+  /** Like {@link #write}, for a new length. */
+  boolean resize(Node file, long length, long nowMillis) {
+    Content content = contents.get(file);
+    if (content == null || length > limit(content) || !reserve(content, (int) length)) {
+      return false;
+    }
+    if (length < file.length) {
+      Arrays.fill(content.bytes, (int) length, (int) file.length, (byte) 0);
+    }
+    file.length = length;
+    file.parts = length == 0 ? 0 : 1;
+    file.modified(nowMillis);
+    file.contentVersion++;
+    dirty.put(file, content);
+    return true;
+  }
+
+  private static int limit(Content content) {
+    if (content.storedBytes == 0) {
+      return SmallFiles.MAX_FILE_BYTES;
+    }
+    return content.storedBytes < MAX_STORED_BYTES ? MAX_REWRITE_BYTES : -1;
+  }
+
+  private boolean reserve(Content content, int length) {
+    int capacity = content.bytes.length;
+    if (length <= capacity) {
+      return true;
+    }
+    int larger = Math.max(length, Math.min(SmallFiles.MAX_FILE_BYTES, 2 * capacity));
+    Iterator<Content> oldest = contents.values().iterator();
+    while (totalBytes + larger - capacity > MAX_TOTAL_BYTES) {
+      if (!oldest.hasNext()) {
+        return false;
+      }
+      Content other = oldest.next();
+      if (!other.equals(content) && !dirty.containsKey(other.node)) {
+        totalBytes -= other.bytes.length;
+        oldest.remove();
+      }
+    }
+    content.bytes = Arrays.copyOf(content.bytes, larger);
+    totalBytes += larger - capacity;
+    return true;
+  }
+
+  /** Adds the file's current version to the journal, unless it is there. */
+  void commit(Node file, boolean sync) {
+    Content content = dirty.remove(file);
+    if (content == null) {
+      return;
+    }
+    boolean wasSynced = content.synced;
+    boolean replaced = content.sequence > 0 && journal.withdraw(content.sequence);
+    if (!replaced) {
+      content.createdBefore = content.created;
+      content.storedBefore = content.storedBytes;
+    }
+    // A power failure must not take the old version's bytes along with the new ones.
+    content.synced = sync || content.storedBefore > 0 || (replaced && wasSynced);
+    content.storedBytes = content.storedBefore + file.length;
+    content.created = true;
+    Draft draft =
+        new Draft(
+            file.status(),
+            content.buffer(),
+            content.synced,
+            content.createdBefore ? rewriting(file) : putting(file));
+    content.sequence = add(file, draft);
+  }
+
+  /** Commits the file, and leaves its content to the cluster. */
+  void release(Node file) {
+    commit(file, false);
+    discard(file);
+  }
+
+  /** Creates an unsent file empty and open. The caller must write the content that it had. */
+  Draft handOver(Node file) {
+    discard(file);
+    Draft draft = new Draft(creation(file).apply(request(file).asExclusive(false)));
+    long unused = add(file, draft);
+    return draft;
+  }
+
+  void discard(Node file) {
+    dirty.remove(file);
+    Content content = contents.remove(file);
+    totalBytes -= content == null ? 0 : content.bytes.length;
+  }
+
+  private long add(Node file, Draft draft) {
+    file.sequence =
+        journal.add(
+            new Journal.Entry(draft, TreeChanges.withAncestors(file), Optional.of(file.id)));
+    return file.sequence;
+  }
+
+  private static Function<Optional<SmallFiles.Content>, Delegating.Step> putting(Node file) {
+    SmallFiles.Create request = request(file);
+    Optional<Long> modified = Optional.of(file.modifiedMillis);
+    PublishOptions options = PublishOptions.NONE.withXattrs(file.xattrs);
+    Function<SmallFiles.Change, Delegating.Step> creation = creation(file);
+    return stored -> creation.apply(new SmallFiles.Put(request, stored, false, modified, options));
+  }
+
+  private static Function<Optional<SmallFiles.Content>, Delegating.Step> rewriting(Node file) {
+    long modified = file.modifiedMillis;
+    long changed = file.changedMillis;
+    return stored ->
+        new Delegating.Step(
+            new Delegating.Rewrite(file.id, stored, modified), changed, Optional.empty());
+  }
+
+  /** The step has the directory's time, which the file's creation has already moved. */
+  private static Function<SmallFiles.Change, Delegating.Step> creation(Node file) {
+    long millis = Objects.requireNonNull(file.parent).modifiedMillis;
+    Optional<Delegating.NewInode> inode = Optional.of(TreeChanges.newInode(file));
+    return change -> new Delegating.Step(change, millis, inode);
+  }
+
+  private static SmallFiles.Create request(Node file) {
+    FileStatus status = file.status();
+    return new SmallFiles.Create(
+        Objects.requireNonNull(file.parent).addressOf(file.name),
+        false,
+        status.replication(),
+        status.chunkBytes(),
+        status.durability(),
+        file.mode);
+  }
+}

@@ -1,0 +1,81 @@
+package io.leasefs.client.delegation;
+
+import com.google.common.collect.Sets;
+import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.file.OpenFileTable;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What all of a client's delegation sessions share: the way to the cluster, the listeners, and the
+ * state that outlives a session. The state is guarded by the monitor.
+ */
+final class Holder {
+  final DelegationClient.Settings settings;
+  final ClientEdges edges;
+  final MasterRouter router;
+  final SmallFileClient smallFiles;
+  final OpenFileTable openFiles;
+  final Monitor monitor;
+  final RequestPolicy policy = new RequestPolicy();
+  final LateErrors lateErrors = new LateErrors();
+  final List<Consumer<List<FileId>>> dropListeners = new CopyOnWriteArrayList<>();
+  final List<ObjIntConsumer<LeaseFsException>> lossListeners = new CopyOnWriteArrayList<>();
+
+  /** The files for which this client's writers are open, or about to be. */
+  final Set<FileId> writing = new HashSet<>();
+
+  /** For each lookup in flight, the files whose writers have closed since it began. */
+  final Set<Set<FileId>> closedDuringLookups = Sets.newIdentityHashSet();
+
+  /** Completes when the changes and locks of all dropped trees are at the master, or lost. */
+  CompletableFuture<Void> returning = CompletableFuture.completedFuture(null);
+
+  /** The latest loss. */
+  @Nullable LeaseFsException lastLoss;
+
+  Holder(
+      DelegationClient.Settings settings,
+      ClientEdges edges,
+      MasterRouter router,
+      SmallFileClient smallFiles,
+      OpenFileTable openFiles) {
+    this.settings = settings;
+    this.edges = edges;
+    this.router = router;
+    this.smallFiles = smallFiles;
+    this.openFiles = openFiles;
+    this.monitor = new Monitor(edges.scheduler());
+  }
+
+  long now() {
+    return edges.clock().nanos();
+  }
+
+  long wallMillis() {
+    return edges.clock().wallMillis();
+  }
+
+  /** Reports changes that programs have seen and the cluster may not have. */
+  void lost(int changes, List<FileId> affected, List<FileId> written, LeaseFsException cause) {
+    lastLoss = cause;
+    if (settings.writeBack()) {
+      affected.forEach(inode -> lateErrors.add(inode, cause));
+    }
+    monitor.later(
+        () -> {
+          lossListeners.forEach(listener -> listener.accept(cause, changes));
+          written.stream().distinct().forEach(file -> openFiles.lost(file, cause));
+        });
+  }
+}

@@ -1,0 +1,146 @@
+package io.leasefs.client.delegation;
+
+import io.leasefs.common.model.FileDetails;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Xattrs;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** A file or directory in a delegated tree, with the holder's changes applied. */
+final class Node {
+  /** The order of the master's listings, which is that of the UTF-8 bytes. */
+  private static final Comparator<String> NAME_ORDER =
+      (a, b) -> {
+        int shorter = Math.min(a.length(), b.length());
+        for (int i = 0; i < shorter; i++) {
+          if (a.charAt(i) != b.charAt(i)) {
+            return Integer.compare(a.codePointAt(i), b.codePointAt(i));
+          }
+        }
+        return Integer.compare(a.length(), b.length());
+      };
+
+  final FileId id;
+
+  /** Null for the root of a delegation. */
+  @Nullable Node parent;
+
+  String name;
+
+  /** Null for a file, and for a directory that has not been listed. */
+  @Nullable NavigableMap<String, Node> children;
+
+  /** Whether the outcome of a change is known without the master. It stays so. */
+  boolean plain;
+
+  /** Whether the attributes below are right. Otherwise each use fetches them. */
+  boolean current;
+
+  /** Whether the master keeps the file for this client when it is removed. */
+  boolean held;
+
+  /** The last journal entry that concerns it. */
+  long sequence;
+
+  int mode;
+  String owner = "";
+  String group = "";
+  long length;
+  int parts;
+  long modifiedMillis;
+  long changedMillis;
+  long contentVersion;
+  Xattrs xattrs = Xattrs.NONE;
+
+  private FileStatus fetched;
+
+  Node(FileStatus status, boolean plain) {
+    this.id = status.id();
+    this.name = status.path().name();
+    this.plain = plain;
+    this.current = plain;
+    this.fetched = status;
+    set(status);
+  }
+
+  static NavigableMap<String, Node> noChildren() {
+    return new TreeMap<>(NAME_ORDER);
+  }
+
+  void set(FileStatus status) {
+    fetched = status;
+    mode = status.mode();
+    owner = status.owner();
+    group = status.group();
+    length = status.lengthBytes();
+    parts = status.chunkCount();
+    modifiedMillis = status.modifiedMillis();
+    changedMillis = status.details().changedMillis();
+    contentVersion = status.details().contentVersion();
+    xattrs = status.details().xattrs();
+  }
+
+  boolean isDirectory() {
+    return fetched.folder();
+  }
+
+  Node root() {
+    Node top = this;
+    while (top.parent != null) {
+      top = top.parent;
+    }
+    return top;
+  }
+
+  boolean isWithin(Node ancestor) {
+    return equals(ancestor) || (parent != null && parent.isWithin(ancestor));
+  }
+
+  /** A root cannot move, because that would recall it. */
+  FilePath path() {
+    if (parent == null) {
+      return fetched.path();
+    }
+    ArrayDeque<String> names = new ArrayDeque<>();
+    Node top = this;
+    for (; top.parent != null; top = top.parent) {
+      names.addFirst(top.name);
+    }
+    return top.path().child(String.join("/", names));
+  }
+
+  /** The path by which the journal names an entry of this directory. */
+  FilePath addressOf(String entry) {
+    return FilePath.ofId(id).child(entry);
+  }
+
+  void modified(long millis) {
+    modifiedMillis = millis;
+    changedMillis = millis;
+  }
+
+  FileStatus status() {
+    return new FileStatus(
+        path(),
+        id,
+        fetched.folder(),
+        length,
+        fetched.replication(),
+        fetched.chunkBytes(),
+        fetched.durability(),
+        mode,
+        modifiedMillis,
+        fetched.createdMillis(),
+        fetched.openWriters(),
+        parts,
+        owner,
+        group,
+        fetched.lengthIncomplete(),
+        new FileDetails(changedMillis, contentVersion, fetched.details().linkTarget(), xattrs));
+  }
+}

@@ -1,0 +1,317 @@
+package io.leasefs.client.delegation;
+
+import com.google.common.base.Utf8;
+import io.leasefs.client.small.Draft;
+import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDetails;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
+import io.leasefs.common.model.RenameMode;
+import io.leasefs.common.model.Xattrs;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Applies changes of names and attributes to the delegated trees as the master will, and adds them
+ * to the journal. Each validates first, and throws a {@link Miss} unless the master's answer is
+ * certain. No I/O and no clock.
+ */
+final class TreeChanges {
+  private static final int CHANGE = FileMode.READ | FileMode.WRITE;
+  private static final int LINK_MODE = 0777;
+  private static final PublishOptions EXPENDABLE = PublishOptions.NONE.withExpendable(true);
+
+  /** The master's versions are never negative, so these cannot be taken for one. */
+  private static final long FIRST_VERSION = Long.MIN_VALUE;
+
+  private final DelegatedTrees trees;
+  private final FileContents contents;
+  private final LocalLocks locks;
+  private final Journal journal;
+  private final MasterApi.Greeting defaults;
+  private final long endId;
+  private long nextId;
+
+  /** The last entry that its caller must wait for, even in write-back mode. */
+  private long awaited;
+
+  TreeChanges(
+      DelegatedTrees trees,
+      FileContents contents,
+      LocalLocks locks,
+      Journal journal,
+      MasterApi.Greeting defaults,
+      FileId firstId) {
+    this.trees = trees;
+    this.contents = contents;
+    this.locks = locks;
+    this.journal = journal;
+    this.defaults = defaults;
+    this.nextId = firstId.value();
+    this.endId = nextId + Delegating.IDS;
+  }
+
+  boolean hasIds() {
+    return nextId < endId;
+  }
+
+  long awaited() {
+    return awaited;
+  }
+
+  FileStatus create(Node directory, String name, NewEntry entry, long now) {
+    if (trees.entries(directory, CHANGE).containsKey(name)) {
+      throw LeaseFsException.at(
+          directory.path().child(name).text(), ErrorCode.ALREADY_EXISTS, "exists already");
+    }
+    Node node = new Node(newStatus(checkedPath(directory, name), entry, now), true);
+    nextId++;
+    attach(directory, node, now);
+    locks.created(node);
+    if (node.isDirectory()) {
+      node.children = Node.noChildren();
+    }
+    if (entry.creation().isPresent()) {
+      PathChange.At change = entry.creation().get().at(directory.addressOf(name));
+      add(node, new Delegating.Step(change, now, Optional.of(newInode(node))), List.of());
+    } else {
+      contents.create(node);
+      if (!entry.open()) {
+        contents.commit(node, false);
+      }
+    }
+    return node.status();
+  }
+
+  private FileStatus newStatus(FilePath path, NewEntry entry, long now) {
+    boolean directory = entry.creation().filter(PathChange.Mkdir.class::isInstance).isPresent();
+    Optional<String> link =
+        entry
+            .creation()
+            .filter(PathChange.CreateSymlink.class::isInstance)
+            .map(creation -> ((PathChange.CreateSymlink) creation).target());
+    boolean file = entry.creation().isEmpty();
+    return new FileStatus(
+        path,
+        new FileId(nextId),
+        directory,
+        0,
+        file ? defaults.replication() : directory ? 0 : 1,
+        file ? defaults.chunkBytes() : directory ? 0 : ChunkSpec.MIN_CAPACITY,
+        Durability.REPLICATED,
+        link.isPresent() ? LINK_MODE : entry.mode(),
+        now,
+        now,
+        0,
+        0,
+        entry.owner(),
+        entry.group(),
+        false,
+        new FileDetails(now, file ? FIRST_VERSION : 0, link, entry.xattrs()));
+  }
+
+  /** Deletes a file or an empty directory permanently. */
+  FileStatus remove(Node directory, String name, long now) {
+    Node node = existing(directory, name);
+    checkRemovable(node);
+    FileStatus status = node.status();
+    contents.release(node);
+    add(
+        node,
+        new PathChange.Delete(false, true, false).at(directory.addressOf(name)),
+        now,
+        List.of());
+    delete(node, now);
+    return status;
+  }
+
+  /** A file that is replaced goes to the trash as an expendable version. */
+  FileStatus rename(Node from, String name, Node to, String newName, boolean replace, long now) {
+    Node moved = existing(from, name);
+    Node replaced = trees.entries(to, CHANGE).get(newName);
+    if (moved.equals(replaced)) {
+      return moved.status();
+    }
+    FilePath target = checkedPath(to, newName);
+    if (replaced != null && !replace) {
+      throw LeaseFsException.at(target.text(), ErrorCode.ALREADY_EXISTS, "exists already");
+    }
+    if (to.isWithin(moved) || (replaced != null && replaced.isDirectory() != moved.isDirectory())) {
+      throw new Miss(Miss.Need.MASTER, moved);
+    }
+    PathChange change = new PathChange.Rename(to.addressOf(newName), false);
+    if (replaced != null) {
+      checkRemovable(replaced);
+      contents.release(replaced);
+      change =
+          moved.isDirectory()
+              ? new PathChange.Rename(to.addressOf(newName), RenameMode.OVERWRITE)
+              : new PathChange.Publish(to.addressOf(newName), true, EXPENDABLE);
+    }
+    contents.commit(moved, false);
+    add(moved, change.at(from.addressOf(name)), now, withAncestors(to));
+    if (moved.isDirectory()
+        && Utf8.encodedLength(target.text()) > Utf8.encodedLength(moved.path().text())) {
+      awaited = journal.last(); // A path below it may become too long.
+    }
+    if (replaced != null) {
+      delete(replaced, now);
+    }
+    detach(moved, now);
+    moved.name = newName;
+    moved.changedMillis = now;
+    attach(to, moved, now);
+    return moved.status();
+  }
+
+  /** Applies changes of the owner, attributes and extended attributes, in order. */
+  Node change(Node node, List<PathChange> changes, long now) {
+    trees.requireChangeable(node);
+    Xattrs xattrs = node.xattrs;
+    for (PathChange change : changes) {
+      xattrs = validate(node, change, xattrs);
+    }
+    if (node.isDirectory()) {
+      // Their creation would undo the new time, or lack the old permissions.
+      contents.dirtyFiles().forEach(file -> contents.commit(file, false));
+    }
+    // An empty file cannot be handed to a writer with extended attributes.
+    boolean merges = contents.isUnsent(node) && xattrs.equals(node.xattrs);
+    if (!merges) {
+      contents.commit(node, false);
+      changes.forEach(change -> add(node, change.at(FilePath.ofId(node.id)), now, List.of()));
+    }
+    node.xattrs = xattrs;
+    node.changedMillis = now;
+    changes.forEach(change -> apply(node, change));
+    return node;
+  }
+
+  /** Returns the extended attributes after the change. */
+  private Xattrs validate(Node node, PathChange change, Xattrs xattrs) {
+    // The master has not sent the extended attributes of a file that the user cannot read.
+    boolean complete = trees.permits(node, FileMode.READ) || contents.has(node);
+    if (complete && change instanceof PathChange.SetXattr set) {
+      boolean exists = xattrs.names().contains(set.xattr().names().first());
+      if (exists ? set.mayReplace() : set.mayCreate()) {
+        return xattrs.withAll(set.xattr());
+      }
+      throw exists
+          ? LeaseFsException.at(
+              node.path().text(), ErrorCode.ALREADY_EXISTS, "the extended attribute exists already")
+          : ErrorReason.NO_SUCH_XATTR.at(node.path().text());
+    }
+    if (complete && change instanceof PathChange.RemoveXattr remove) {
+      if (!xattrs.names().contains(remove.name())) {
+        throw ErrorReason.NO_SUCH_XATTR.at(node.path().text());
+      }
+      return xattrs.without(remove.name());
+    }
+    if ((complete && change instanceof PathChange.SetAttributes set && set.replication().isEmpty())
+        || (change instanceof PathChange.SetOwner && !trees.isRestricted())) {
+      return xattrs;
+    }
+    throw new Miss(Miss.Need.MASTER, node);
+  }
+
+  private static void apply(Node node, PathChange change) {
+    if (change instanceof PathChange.SetAttributes set) {
+      node.mode = set.mode().orElse(node.mode);
+      node.modifiedMillis = set.modifiedMillis().orElse(node.modifiedMillis);
+    } else if (change instanceof PathChange.SetOwner set) {
+      node.owner = set.owner().orElse(node.owner);
+      node.group = set.group().orElse(node.group);
+    }
+  }
+
+  /** Keeps a file that is about to be removed usable by its id. */
+  Node hold(Node file, long now) {
+    if (!trees.permits(file, FileMode.READ)) {
+      trees.requireChangeable(file);
+    }
+    contents.release(file);
+    add(file, new PathChange.Hold(true).at(FilePath.ofId(file.id)), now, List.of());
+    file.held = true;
+    return file;
+  }
+
+  private Node existing(Node directory, String name) {
+    Node node = trees.entries(directory, CHANGE).get(name);
+    if (node == null) {
+      throw ErrorReason.NO_SUCH_PATH.at(directory.path().child(name).text());
+    }
+    return node;
+  }
+
+  private void checkRemovable(Node node) {
+    if (!trees.isPlain(node) || locks.isLocked(node)) {
+      throw new Miss(Miss.Need.MASTER, node);
+    }
+    if (node.isDirectory() && node.parts > 0) {
+      throw LeaseFsException.at(node.path().text(), ErrorCode.NOT_EMPTY, "directory is not empty");
+    }
+  }
+
+  private static FilePath checkedPath(Node directory, String name) {
+    if (name.startsWith(FilePath.HIDDEN_PREFIX) || name.indexOf('/') >= 0) {
+      throw new Miss(Miss.Need.MASTER, directory);
+    }
+    return directory.path().child(name);
+  }
+
+  /** The users of a held file go on at the master, which must not find it in the tree. */
+  private void delete(Node node, long now) {
+    if (node.held) {
+      awaited = journal.last();
+    }
+    locks.forget(node);
+    detach(node, now);
+  }
+
+  private void attach(Node directory, Node node, long now) {
+    trees.link(directory, node);
+    directory.parts++;
+    directory.modified(now);
+  }
+
+  private void detach(Node node, long now) {
+    Node directory = Objects.requireNonNull(node.parent);
+    trees.unlink(node);
+    directory.parts--;
+    directory.modified(now);
+  }
+
+  private void add(Node node, PathChange.At change, long now, List<FileId> others) {
+    add(node, new Delegating.Step(change, now, Optional.empty()), others);
+  }
+
+  private void add(Node node, Delegating.Step step, List<FileId> others) {
+    List<FileId> affected = withAncestors(node);
+    affected.addAll(others);
+    node.sequence = journal.add(new Journal.Entry(new Draft(step), affected, Optional.empty()));
+  }
+
+  static List<FileId> withAncestors(Node node) {
+    List<FileId> ids = new ArrayList<>();
+    for (Node at = node; at != null; at = at.parent) {
+      ids.add(at.id);
+    }
+    return ids;
+  }
+
+  static Delegating.NewInode newInode(Node node) {
+    return new Delegating.NewInode(node.id, node.owner, node.group, node.changedMillis);
+  }
+}
