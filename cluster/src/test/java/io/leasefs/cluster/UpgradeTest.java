@@ -282,7 +282,9 @@ class UpgradeTest {
             Optional.empty(),
             "",
             Duration.ofDays(36_500),
-            false);
+            false,
+            false,
+            Duration.ofDays(1));
     try (S3Gateway gateway = S3Gateway.start(config)) {
       SigningClient s3 = new SigningClient(gateway.endpoint(), key);
       HttpResponse<String> object = s3.get(bucket + "/a/object", Map.of());

@@ -8,6 +8,7 @@ import io.leasefs.s3.store.Buckets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Decides whether the host of a request names a bucket. */
@@ -37,7 +38,7 @@ final class BucketHosts {
   }
 
   /** Refuses an unknown host that begins with a bucket, since the path may then be only a key. */
-  void checkUnambiguous(String host, Buckets buckets) {
+  void checkUnambiguous(String host, Predicate<Bucket> exists) {
     String name = normalize(host);
     if (domainOf(name).isPresent() || InetAddresses.isUriInetAddress(name)) {
       return;
@@ -46,7 +47,7 @@ final class BucketHosts {
         dot > 0;
         dot = name.lastIndexOf('.', dot - 1)) {
       String bucket = name.substring(0, dot);
-      if (Buckets.isHostName(bucket) && buckets.exists(new Bucket(bucket))) {
+      if (Buckets.isHostName(bucket) && exists.test(new Bucket(bucket))) {
         throw S3Error.INVALID_REQUEST.exception(
             "The host %s may name the bucket '%s'. Start the gateway with --domain %s if it does, or with --domain %s if it does not."
                 .formatted(name, bucket, name.substring(dot + 1), name));

@@ -14,6 +14,8 @@ import java.util.Optional;
  * @param domain requests for BUCKET.DOMAIN name their bucket by host; empty for none
  * @param uploadExpiry how long a multipart upload may go without a new part
  * @param skipTrash whether replaced and deleted objects are deleted permanently
+ * @param allowAnonymous whether a bucket's policy can allow unsigned requests
+ * @param lifecycleDay how long a day of a lifecycle rule lasts
  */
 public record GatewayConfig(
     LeaseFsConfig cluster,
@@ -23,16 +25,42 @@ public record GatewayConfig(
     Optional<HttpsCertificate> https,
     String domain,
     Duration uploadExpiry,
-    boolean skipTrash) {
+    boolean skipTrash,
+    boolean allowAnonymous,
+    Duration lifecycleDay) {
 
   /** The default settings, with plain HTTP on free loopback ports. */
   public static GatewayConfig onLoopback(LeaseFsConfig cluster, AccessKey key) {
     ServerAddress free = new ServerAddress("127.0.0.1", 0);
     return new GatewayConfig(
-        cluster, List.of(key), free, free, Optional.empty(), "", Duration.ofDays(1), false);
+        cluster,
+        List.of(key),
+        free,
+        free,
+        Optional.empty(),
+        "",
+        Duration.ofDays(1),
+        false,
+        false,
+        Duration.ofDays(1));
   }
 
   public GatewayConfig withSkipTrash() {
-    return new GatewayConfig(cluster, keys, listen, admin, https, domain, uploadExpiry, true);
+    return new GatewayConfig(
+        cluster,
+        keys,
+        listen,
+        admin,
+        https,
+        domain,
+        uploadExpiry,
+        true,
+        allowAnonymous,
+        lifecycleDay);
+  }
+
+  public GatewayConfig withAnonymous() {
+    return new GatewayConfig(
+        cluster, keys, listen, admin, https, domain, uploadExpiry, skipTrash, true, lifecycleDay);
   }
 }

@@ -1,10 +1,12 @@
 package io.leasefs.s3;
 
+import com.google.common.base.Splitter;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -12,17 +14,21 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.RetainableByteBuffer;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.thread.Scheduler;
 
 /** Converts between Jetty's request and response and the gateway's. Calls block. */
 final class HttpExchange {
   static final int BUFFER_BYTES = 256 << 10;
   private static final Duration DISCARD_TIME = Duration.ofSeconds(2);
+
+  private static final Duration UNAUTHENTICATED_TIME = Duration.ofSeconds(10);
 
   private final Request request;
   private final Response response;
@@ -51,6 +57,33 @@ final class HttpExchange {
   /** The scheme, host and port as the client sent them. */
   String origin() {
     return (request.isSecure() ? "https://" : "http://") + request.getHttpURI().getAuthority();
+  }
+
+  boolean isSecure() {
+    return request.isSecure();
+  }
+
+  /** The address of the connection's peer, without a scope. Headers of proxies are not trusted. */
+  String clientAddress() {
+    InetSocketAddress peer =
+        (InetSocketAddress) request.getConnectionMetaData().getRemoteSocketAddress();
+    return Splitter.on('%').splitToList(peer.getAddress().getHostAddress()).getFirst();
+  }
+
+  /** Limits the time that a reader takes, so that a client without a key cannot hold a thread. */
+  <T> T readUnauthenticated(Function<InputStream, T> reader) {
+    Scheduler.Task deadline =
+        request
+            .getComponents()
+            .getScheduler()
+            .schedule(
+                request.getConnectionMetaData().getConnection().getEndPoint()::close,
+                UNAUTHENTICATED_TIME);
+    try {
+      return reader.apply(body);
+    } finally {
+      deadline.cancel();
+    }
   }
 
   /** Takes the bucket that the host names, or the empty string. */

@@ -1,16 +1,11 @@
 package io.leasefs.s3;
 
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.s3.api.Operation;
-import io.leasefs.s3.api.S3Call;
 import io.leasefs.s3.auth.Authenticator;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
-import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
-import io.leasefs.s3.store.ObjectStore;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.stream.Collectors;
 import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.Handler;
@@ -20,51 +15,45 @@ import org.eclipse.jetty.util.Callback;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Authenticates and runs each request on its own thread, and turns failures into S3 errors. */
+/** Runs each request on its own thread, and turns failures into S3 errors. */
 final class RequestHandler extends Handler.Abstract {
   private static final Logger LOG = LoggerFactory.getLogger(RequestHandler.class);
 
-  private final Authenticator authenticator;
-  private final Accounts accounts;
+  private final RequestRouter.Services services;
   private final GatewayMetrics metrics;
-  private final BucketHosts hosts;
 
-  RequestHandler(GatewayConfig config, Accounts accounts, GatewayMetrics metrics) {
-    this.authenticator =
+  RequestHandler(
+      GatewayConfig config, Accounts accounts, GatewayMetrics metrics, Runnable onLifecycleChange) {
+    Authenticator authenticator =
         new Authenticator(
             config.keys().stream().collect(Collectors.toMap(AccessKey::id, AccessKey::secret)));
-    this.accounts = accounts;
+    this.services =
+        new RequestRouter.Services(
+            authenticator,
+            accounts,
+            new BucketHosts(config),
+            config.allowAnonymous(),
+            onLifecycleChange);
     this.metrics = metrics;
-    this.hosts = new BucketHosts(config);
   }
 
   @Override
   public boolean handle(Request request, Response response, Callback callback) {
     metrics.started();
     HttpExchange exchange = new HttpExchange(request, response);
-    String label = "Unknown";
+    RequestRouter router = new RequestRouter(services, exchange);
     IOException broken = null;
     try {
-      try {
-        S3Request signed = exchange.parse(hosts.bucketOf(exchange.host()));
-        Authenticator.Result caller = authenticator.authenticate(signed, Instant.now());
-        ObjectStore store = accounts.store(caller.accessKey());
-        hosts.checkUnambiguous(exchange.host(), store.buckets());
-        S3Call call =
-            new S3Call(signed.withQueryHeaders(), caller.payload(), store, exchange.origin());
-        Operation operation = Operation.of(call.request());
-        label = operation.label();
-        try (S3Response answer = call.execute(operation)) {
-          exchange.send(answer);
-        }
+      try (S3Response answer = router.run()) {
+        exchange.send(router.withCors(answer));
       } catch (RuntimeException failure) {
-        sendError(exchange, label, failure, response.isCommitted());
+        sendError(exchange, router, failure, response.isCommitted());
       }
     } catch (IOException e) {
       broken = e;
     } finally {
       metrics.finished(
-          label,
+          router.label(),
           response.getStatus(),
           System.nanoTime() - request.getHeadersNanoTime(),
           Request.getContentBytesRead(request),
@@ -79,8 +68,9 @@ final class RequestHandler extends Handler.Abstract {
   }
 
   private static void sendError(
-      HttpExchange exchange, String operation, RuntimeException failure, boolean committed)
+      HttpExchange exchange, RequestRouter router, RuntimeException failure, boolean committed)
       throws IOException {
+    String operation = router.label();
     S3Exception error =
         switch (failure) {
           case S3Exception known -> known;
@@ -100,6 +90,6 @@ final class RequestHandler extends Handler.Abstract {
     if (committed) {
       throw new IOException(error);
     }
-    exchange.send(S3Response.of(error, exchange.path(), exchange.id()));
+    exchange.send(router.withCors(S3Response.of(error, exchange.path(), exchange.id())));
   }
 }

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
 
         Buckets are top-level directories and objects are ordinary files. The key comes from
         LEASEFS_S3_ACCESS_KEY and LEASEFS_S3_SECRET_KEY, or several keys from --keys. There is no
-        default key, and unsigned requests are refused.
+        default key, and unsigned requests are refused unless --allow-anonymous is given.
 
         Examples:
           leasefs s3
@@ -81,6 +81,17 @@ public final class S3Command extends BaseCommand {
   @Option(names = "--skip-trash", description = "Delete replaced and deleted objects permanently.")
   private boolean skipTrash;
 
+  @Option(
+      names = "--allow-anonymous",
+      description = "Serve the unsigned requests that a bucket's policy allows.")
+  private boolean allowAnonymous;
+
+  @Option(
+      names = "--lifecycle-day",
+      paramLabel = "DURATION",
+      description = "For tests: expire objects as if a day were this long. Default: 24h.")
+  private String lifecycleDay = "24h";
+
   @Override
   protected boolean handlesSignals() {
     return true;
@@ -118,11 +129,8 @@ public final class S3Command extends BaseCommand {
   }
 
   private GatewayConfig config() throws IOException {
-    Duration expiry = Duration.ofNanos(Quantities.parseDuration(uploadExpiry));
-    if (expiry.toSeconds() < 1) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "--upload-expiry must be at least 1s, not " + uploadExpiry);
-    }
+    Duration expiry = atLeastASecond("--upload-expiry", uploadExpiry);
+    Duration day = atLeastASecond("--lifecycle-day", lifecycleDay);
     LeaseFsConfig cluster = settings().clientConfig().withReadAheadParts(READ_AHEAD_MEBIBYTES);
     if (timeoutNanos() > 0) {
       cluster = cluster.withTimeout(Duration.ofNanos(timeoutNanos()));
@@ -135,7 +143,18 @@ public final class S3Command extends BaseCommand {
         https(),
         domain.toLowerCase(Locale.ROOT),
         expiry,
-        skipTrash);
+        skipTrash,
+        allowAnonymous,
+        day);
+  }
+
+  private static Duration atLeastASecond(String option, String text) {
+    Duration duration = Duration.ofNanos(Quantities.parseDuration(text));
+    if (duration.toSeconds() < 1) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, option + " must be at least 1s, not " + text);
+    }
+    return duration;
   }
 
   private List<AccessKey> keys(boolean secure) throws IOException {

@@ -2,6 +2,7 @@ package io.leasefs.s3;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.s3.lifecycle.LifecycleLoop;
 import io.leasefs.s3.store.UploadExpiry;
 import io.leasefs.server.admin.AdminServer;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -24,12 +25,18 @@ public final class S3Gateway implements AutoCloseable {
   private final HttpListener listener;
   private final AdminServer admin;
   private final Thread expiry;
+  private final LifecycleLoop lifecycle;
 
   private S3Gateway(
-      Accounts accounts, HttpListener listener, AdminServer admin, Duration uploadExpiry) {
+      Accounts accounts,
+      HttpListener listener,
+      AdminServer admin,
+      LifecycleLoop lifecycle,
+      Duration uploadExpiry) {
     this.accounts = accounts;
     this.listener = listener;
     this.admin = admin;
+    this.lifecycle = lifecycle;
     this.expiry =
         Thread.ofPlatform()
             .daemon()
@@ -42,15 +49,19 @@ public final class S3Gateway implements AutoCloseable {
     PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     new JvmMemoryMetrics().bindTo(metrics);
     Accounts accounts = new Accounts(config);
+    LifecycleLoop lifecycle =
+        new LifecycleLoop(accounts.settings(), config.lifecycleDay(), metrics);
     HttpListener listener = null;
     try {
       listener =
           new HttpListener(
-              config, new RequestHandler(config, accounts, new GatewayMetrics(metrics)));
+              config,
+              new RequestHandler(config, accounts, new GatewayMetrics(metrics), lifecycle::wakeUp));
       AdminServer admin =
           AdminServer.start(
               config.admin(), new ClusterProbe(accounts.clients().getFirst())::health, metrics);
-      return new S3Gateway(accounts, listener, admin, config.uploadExpiry());
+      lifecycle.start();
+      return new S3Gateway(accounts, listener, admin, lifecycle, config.uploadExpiry());
     } catch (RuntimeException e) {
       if (listener != null) {
         listener.close();
@@ -94,6 +105,7 @@ public final class S3Gateway implements AutoCloseable {
   @Override
   public void close() {
     expiry.interrupt();
+    lifecycle.close();
     listener.close();
     admin.close();
     accounts.close();

@@ -130,7 +130,7 @@ class AnswersTest {
     "metrics, 200, <ListMetricsConfigurationsResult",
     "notification, 200, <NotificationConfiguration",
     "object-lock, 404, ObjectLockConfigurationNotFoundError",
-    "ownershipControls, 404, OwnershipControlsNotFoundError",
+    "ownershipControls, 200, BucketOwnerEnforced",
     "policy, 404, NoSuchBucketPolicy",
     "policyStatus, 404, NoSuchBucketPolicy",
     "publicAccessBlock, 404, NoSuchPublicAccessBlockConfiguration",

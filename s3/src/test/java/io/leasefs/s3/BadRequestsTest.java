@@ -164,7 +164,7 @@ class BadRequestsTest {
             authenticator
                 .authenticate(request, Instant.now().plus(Duration.ofMinutes(30)))
                 .accessKey())
-        .isEqualTo(KEY.id());
+        .contains(KEY.id());
     assertThatThrownBy(
             () -> authenticator.authenticate(request, Instant.now().plus(Duration.ofHours(1))))
         .hasMessageContaining("expired");

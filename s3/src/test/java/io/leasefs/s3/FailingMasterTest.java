@@ -24,6 +24,10 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.s3.access.Account;
+import io.leasefs.s3.access.Authorizer;
+import io.leasefs.s3.access.SettingsReader;
+import io.leasefs.s3.access.User;
 import io.leasefs.s3.api.Operation;
 import io.leasefs.s3.api.S3Call;
 import io.leasefs.s3.auth.Payload;
@@ -31,6 +35,7 @@ import io.leasefs.s3.protocol.EntityTags;
 import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.store.Bucket;
+import io.leasefs.s3.store.DeleteCondition;
 import io.leasefs.s3.store.ObjectKey;
 import io.leasefs.s3.store.ObjectListing;
 import io.leasefs.s3.store.ObjectStore;
@@ -104,7 +109,7 @@ class FailingMasterTest {
   void aDeleteThatStopsAtAnyStepShowsNoDirectory() {
     stopAtEachStep(
         name -> fs.touch("/" + name + "/" + KEY, CreateOptions.DEFAULT.withParents(true), 0),
-        name -> store.delete(new ObjectKey(new Bucket(name), KEY)));
+        name -> store.delete(new ObjectKey(new Bucket(name), KEY), DeleteCondition.NONE));
   }
 
   /** Whatever a stopped gateway leaves must neither be listed nor get in the way. */
@@ -142,7 +147,7 @@ class FailingMasterTest {
     put(bucket, "jobs/task", new byte[1]);
     beforeFirstRemoval(() -> !fs.exists("/" + bucket + "/jobs/task"));
 
-    store.delete(new ObjectKey(new Bucket(bucket), "jobs/task"));
+    store.delete(new ObjectKey(new Bucket(bucket), "jobs/task"), DeleteCondition.NONE);
 
     assertThat(keys(bucket, "")).containsExactly("jobs/");
   }
@@ -158,6 +163,23 @@ class FailingMasterTest {
         .hasMessageContaining("is a directory");
 
     assertThat(keys(bucket, "")).containsExactly("jobs/");
+  }
+
+  @Test
+  void aConditionalDeleteKeepsAnObjectThatArrivesAfterItsCheck() {
+    String etag = put(bucket, "lock", bytes(1, 1));
+    AtomicBoolean done = new AtomicBoolean();
+    fails =
+        method -> {
+          if (CHANGES.contains(method) && !done.getAndSet(true)) {
+            put(bucket, "lock", bytes(2, 1));
+          }
+          return false;
+        };
+    assertThatThrownBy(
+            () -> execute("DELETE", "/" + bucket + "/lock", Map.of("if-match", etag), new byte[0]))
+        .hasMessageContaining("does not hold");
+    assertThat(get(bucket, "lock")).hasSize(2);
   }
 
   /** Has another gateway put {@code jobs/} just before the first change once it is due. */
@@ -179,7 +201,7 @@ class FailingMasterTest {
 
     execute("PUT", "/" + bucket + "/jobs/day/", Map.of(), new byte[0]);
     assertThat(keys(bucket, "")).containsExactly("jobs/day/");
-    store.delete(new ObjectKey(new Bucket(bucket), "jobs/day/"));
+    store.delete(new ObjectKey(new Bucket(bucket), "jobs/day/"), DeleteCondition.NONE);
 
     assertThat(entries(bucket)).isZero();
   }
@@ -273,8 +295,14 @@ class FailingMasterTest {
             new ByteArrayInputStream(body));
     Payload payload =
         new Payload(request.body(), OptionalLong.of(body.length), Optional.empty(), Map.of());
+    User user = new User(Optional.empty(), client);
+    Authorizer access =
+        new Authorizer(
+            new SettingsReader(List.of(user), Map.of()),
+            Optional.of(new Account("key", "secret", user, store)),
+            Map.of());
     try (S3Response response =
-        new S3Call(request, payload, store, "").execute(Operation.of(request))) {
+        S3Call.execute(Operation.of(request, false), request, payload, access, "")) {
       ByteBuffer text = ByteBuffer.allocate((int) response.length());
       response.body().fill(text);
       return UTF_8.decode(text.flip()).toString();

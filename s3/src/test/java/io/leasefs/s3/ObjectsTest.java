@@ -293,10 +293,20 @@ class ObjectsTest {
   void unsupportedFeaturesAreRefused() {
     put(bucket, "key", new byte[1]);
     assertFails(
-        "NotImplemented", () -> s3.putBucketPolicy(request -> request.bucket(bucket).policy("{}")));
-    assertFails(
         "NotImplemented",
-        () -> s3.deleteObjectTagging(request -> request.bucket(bucket).key("key")));
+        () ->
+            s3.putBucketVersioning(
+                request ->
+                    request.bucket(bucket).versioningConfiguration(it -> it.status("Enabled"))));
+    assertFails(
+        "AccessControlListNotSupported",
+        () -> s3.putBucketAcl(request -> request.bucket(bucket).acl("private")));
+    assertFails(
+        "AccessControlListNotSupported",
+        () ->
+            s3.putObject(
+                request -> request.bucket(bucket).key("key").acl("public-read"),
+                RequestBody.empty()));
     assertFails(
         "NotImplemented",
         () -> s3.deleteObject(request -> request.bucket(bucket).key("key").versionId("7")));

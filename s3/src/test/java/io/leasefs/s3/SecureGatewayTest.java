@@ -62,7 +62,9 @@ class SecureGatewayTest {
                       Optional.empty(),
                       "",
                       Duration.ofDays(1),
-                      true));
+                      true,
+                      false,
+                      Duration.ofDays(1)));
           S3Client alice = TestGateways.client(gateway, keys.get(0)).build();
           S3Client bob = TestGateways.client(gateway, keys.get(1)).build()) {
         for (int size : new int[] {1, 300_000}) {

@@ -1,9 +1,12 @@
 package io.leasefs.s3;
 
 import static io.leasefs.s3.TestGateways.assertFails;
+import static io.leasefs.s3.TestGateways.setPolicy;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.security.Identity;
@@ -32,6 +35,9 @@ import software.amazon.awssdk.services.s3.model.CompletedPart;
 /** Alice and Bob are in the group "data" of a secure cluster. */
 @Tag("slow")
 class SharedBucketsTest {
+  private static final String PUBLIC =
+      "{'Effect': 'Allow', 'Principal': '*', 'Action': 's3:GetObject', 'Resource': 'ARN/*'}";
+
   private static MiniCluster cluster;
   private static LeaseFs admin;
   private static S3Gateway gateway;
@@ -81,7 +87,9 @@ class SharedBucketsTest {
                 Optional.empty(),
                 "",
                 Duration.ofDays(1),
-                false));
+                false,
+                true,
+                Duration.ofDays(1)));
     alice = TestGateways.client(gateway, accessKeys.get(0)).build();
     bob = TestGateways.client(gateway, accessKeys.get(1)).build();
     directory("/public", "alice", "", 0755);
@@ -185,6 +193,94 @@ class SharedBucketsTest {
       UploadExpiry.run(client, Instant.now().plusSeconds(3600));
     }
     assertThat(admin.entries("/uploads/users/alice")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aPolicyLendsItsSettersPermissionsForOnePrefix(Method method) {
+    String bucket = "lent-" + method;
+    directory("/" + bucket, "alice", "", 0700);
+    setPolicy(
+        alice,
+        bucket,
+        "{'Effect': 'Allow', 'Principal': {'AWS': 'B'}, 'Action': 's3:*', 'Resource': 'ARN/in/*'}");
+
+    store(bob, method, bucket, "in/a");
+    assertThat(admin.stat("/" + bucket + "/in/a").owner()).isEqualTo("alice");
+    assertFails("AccessDenied", () -> store(bob, method, bucket, "out/a"));
+    assertFails("AccessDenied", () -> bob.listObjectsV2(request -> request.bucket(bucket)));
+    assertFails("AccessDenied", () -> bob.deleteBucketPolicy(request -> request.bucket(bucket)));
+    assertThat(TestGateways.unsignedGet(gateway, "/" + bucket + "/in/a")).isEqualTo(403);
+
+    directory("/" + bucket + "-copy", "bob", "", 0700);
+    bob.copyObject(
+        request ->
+            request
+                .sourceBucket(bucket)
+                .sourceKey("in/a")
+                .destinationBucket(bucket + "-copy")
+                .destinationKey("a"));
+    assertThat(admin.checksum("/" + bucket + "-copy/a"))
+        .isEqualTo(admin.checksum("/" + bucket + "/in/a"));
+    bob.deleteObject(request -> request.bucket(bucket).key("in/a"));
+    assertThat(admin.entries("/" + bucket)).isEmpty();
+  }
+
+  @Test
+  void aPolicyNeitherExceedsItsSetterNorReducesItsCaller() {
+    directory("/mixed", "alice", "data", 0775);
+    store(alice, Method.SMALL, "mixed", "open");
+    store(bob, Method.SMALL, "mixed", "private");
+    admin.setMode("/mixed/private", 0600);
+    assertFails("AccessDenied", () -> setPolicy(bob, "mixed", PUBLIC));
+    setPolicy(alice, "mixed", PUBLIC);
+
+    assertThat(TestGateways.unsignedGet(gateway, "/mixed/open")).isEqualTo(200);
+    assertThat(TestGateways.unsigned(gateway, "GET", "/mixed/private", new byte[0]).body())
+        .contains("AccessDenied")
+        .doesNotContain("bob");
+    assertThat(
+            bob.getObjectAsBytes(request -> request.bucket("mixed").key("private")).asByteArray())
+        .hasSize(1);
+  }
+
+  @Test
+  void aSettingThatNamesAnotherKeyGainsNothing() {
+    directory("/forged", "bob", "", 0755);
+    admin.touch("/forged/secret", CreateOptions.DEFAULT.withMode(0600), 0);
+    admin.setOwner("/forged/secret", "alice", null);
+    setPolicy(bob, "forged", PUBLIC);
+    byte[] stored = admin.stat("/forged").details().xattrs().get("s3.bucket.policy").orElseThrow();
+    String forged = new String(stored, ISO_8859_1).replace("key=B", "key=A");
+    admin.setXattr("/forged", "s3.bucket.policy", forged.getBytes(ISO_8859_1));
+
+    assertThat(forged).contains("key=A");
+    assertThat(TestGateways.unsignedGet(gateway, "/forged/secret")).isEqualTo(403);
+  }
+
+  @Test
+  void aDenialBindsAKeyThatCannotReadTheBucket() {
+    directory("/blind", "alice", "data", 0730);
+    setPolicy(
+        alice,
+        "blind",
+        "{'Effect': 'Deny', 'Principal': {'AWS': 'B'}, 'Action': 's3:PutObject', 'Resource': 'ARN/no/*'}");
+    store(bob, Method.SMALL, "blind", "yes/a");
+    assertFails("AccessDenied", () -> store(bob, Method.SMALL, "blind", "no/a"));
+  }
+
+  @Test
+  void lifecycleRulesSkipWhatTheirSetterMayNotDelete() throws InterruptedException {
+    directory("/expiring", "alice", "", 0755);
+    directory("/expiring/closed", "bob", "", 0700);
+    directory("/expiring/open", "bob", "", 0755);
+    store(bob, Method.SMALL, "expiring", "closed/a");
+    store(bob, Method.SMALL, "expiring", "open/a");
+    store(alice, Method.SMALL, "expiring", "z");
+    LifecycleTest.expireAtOnce(alice, "expiring", "");
+
+    LifecycleTest.awaitDeletion(admin, "/expiring/z");
+    assertThat(List.of("/expiring/closed/a", "/expiring/open/a")).allMatch(admin::exists);
   }
 
   private static void directory(String path, String owner, String group, int mode) {

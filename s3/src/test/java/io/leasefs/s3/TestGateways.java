@@ -8,6 +8,10 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,14 +35,24 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 final class TestGateways implements BeforeAllCallback {
   static final AccessKey KEY = AccessKey.random();
 
+  /** A second key of the first gateway, which also allows unsigned requests. */
+  static final AccessKey GUEST = AccessKey.random();
+
   static MiniCluster cluster;
   static LeaseFs fs;
   static S3Gateway gateway;
+  static S3Gateway second;
   static S3Client s3;
+  static S3Client guest;
 
   /** A client of the second gateway. */
   static S3Client other;
 
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder()
+          .version(HttpClient.Version.HTTP_1_1)
+          .proxy(HttpClient.Builder.NO_PROXY)
+          .build();
   private static final AtomicInteger BUCKETS = new AtomicInteger();
 
   static {
@@ -60,19 +74,22 @@ final class TestGateways implements BeforeAllCallback {
         S3Gateway.start(
             new GatewayConfig(
                 cluster.clientConfig(),
-                List.of(KEY),
+                List.of(KEY, GUEST),
                 free,
                 free,
                 Optional.empty(),
                 "s3.test",
                 Duration.ofDays(1),
-                false));
-    S3Gateway second = S3Gateway.start(GatewayConfig.onLoopback(cluster.clientConfig(), KEY));
+                false,
+                true,
+                Duration.ofDays(1)));
+    second = S3Gateway.start(GatewayConfig.onLoopback(cluster.clientConfig(), KEY));
+    guest = client(gateway, GUEST).build();
     s3 = client(gateway, KEY).build();
     other = client(second, KEY).build();
     // JUnit closes these in reverse order after the last test.
     ExtensionContext.Store store = context.getRoot().getStore(ExtensionContext.Namespace.GLOBAL);
-    List.of(cluster, fs, gateway, second, s3, other)
+    List.of(cluster, fs, gateway, second, s3, other, guest)
         .forEach(resource -> store.put(resource, resource));
   }
 
@@ -108,6 +125,28 @@ final class TestGateways implements BeforeAllCallback {
 
   static byte[] get(String bucket, String key) {
     return other.getObjectAsBytes(request -> request.bucket(bucket).key(key)).asByteArray();
+  }
+
+  /** Sends a request without a signature. The headers are names and values in turn. */
+  static HttpResponse<String> unsigned(
+      S3Gateway target, String method, String path, byte[] body, String... headers) {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create(target.endpoint() + path))
+            .method(method, HttpRequest.BodyPublishers.ofByteArray(body));
+    for (int i = 0; i < headers.length; i += 2) {
+      request.header(headers[i], headers[i + 1]);
+    }
+    return HTTP.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).join();
+  }
+
+  static int unsignedGet(S3Gateway target, String path) {
+    return unsigned(target, "GET", path, new byte[0]).statusCode();
+  }
+
+  /** Takes statements in which ' stands for " and ARN for the bucket's. */
+  static void setPolicy(S3Client client, String bucket, String statements) {
+    String policy = "{'Statement': [" + statements.replace("ARN", "arn:aws:s3:::" + bucket) + "]}";
+    client.putBucketPolicy(request -> request.bucket(bucket).policy(policy.replace('\'', '"')));
   }
 
   static byte[] bytes(int length, long seed) {

@@ -4,6 +4,7 @@ import io.leasefs.s3.checksum.ChecksumAlgorithm;
 import io.leasefs.s3.protocol.ByteRange;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.protocol.Tags;
 import io.leasefs.s3.store.Content;
 import io.leasefs.s3.store.ObjectMetadata;
 import io.leasefs.s3.store.OpenObject;
@@ -18,13 +19,15 @@ final class CopiedContent implements Content {
   private final long length;
   private final ContentDigests digests;
   private final SortedMap<String, String> headers;
+  private final Tags tags;
   private long copied;
 
   CopiedContent(
       OpenObject object,
       ByteRange range,
       Optional<ChecksumAlgorithm> algorithm,
-      SortedMap<String, String> headers) {
+      SortedMap<String, String> headers,
+      Tags tags) {
     if (range.length() > RequestContent.MAX_OBJECT_BYTES) {
       throw S3Error.ENTITY_TOO_LARGE.exception(
           "A copy that has to read its source has at most 5 GiB.");
@@ -33,6 +36,7 @@ final class CopiedContent implements Content {
     this.length = range.length();
     this.digests = new ContentDigests(algorithm);
     this.headers = headers;
+    this.tags = tags;
   }
 
   @Override
@@ -51,6 +55,6 @@ final class CopiedContent implements Content {
 
   @Override
   public ObjectMetadata verify() {
-    return digests.finish(headers);
+    return digests.finish(headers).withTags(tags);
   }
 }

@@ -3,11 +3,14 @@ package io.leasefs.s3.api;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.s3.policy.Action;
 import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
+import io.leasefs.s3.protocol.Tags;
 import io.leasefs.s3.store.Bucket;
 import io.leasefs.s3.store.ObjectKey;
+import io.leasefs.s3.store.OpenObject;
 import io.leasefs.s3.store.StoredObject;
 
 /** Resolves the x-amz-copy-source headers. */
@@ -34,7 +37,35 @@ final class CopySource {
     return new ObjectKey(new Bucket(path.substring(0, slash)), path.substring(slash + 1));
   }
 
-  static void checkConditions(S3Request request, StoredObject source) {
+  /** Opens the source, under its own bucket's policy, and checks the conditions on it. */
+  static OpenObject open(S3Call call) {
+    S3Request request = call.request();
+    ObjectKey key = key(request);
+    request
+        .header("x-amz-source-expected-bucket-owner")
+        .ifPresent(owner -> call.access().checkOwner(key.bucket(), owner));
+    boolean versioned = request.header(HEADER).orElseThrow().contains("?versionId=");
+    OpenObject source =
+        call.access()
+            .onObject(versioned ? Action.GET_OBJECT_VERSION : Action.GET_OBJECT, key)
+            .attempt(store -> store.open(key));
+    // A reader holds nothing until its first read.
+    checkConditions(request, source.object());
+    return source;
+  }
+
+  /** The tags of the source, if the caller may read them. */
+  static Tags tags(S3Call call, StoredObject source) {
+    if (source.metadata().tags().isEmpty()) {
+      return Tags.NONE;
+    }
+    ObjectKey key = key(call.request());
+    var _ =
+        call.access().onObject(Action.GET_OBJECT_TAGGING, key).attempt(store -> store.stat(key));
+    return source.metadata().tags();
+  }
+
+  private static void checkConditions(S3Request request, StoredObject source) {
     ReadConditions conditions = new ReadConditions(request, HEADER + "-", source);
     if (conditions.fail() || conditions.isNotModified()) {
       throw ReadConditions.failure();

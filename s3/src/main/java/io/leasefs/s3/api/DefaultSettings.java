@@ -43,10 +43,9 @@ final class DefaultSettings {
         .with("BucketName", call.bucket().name());
   }
 
-  /** Clients ask for an object's tags when they copy in parts. */
-  static S3Response tags(S3Call call) {
-    call.store().stat(call.key());
-    return S3Response.of(new XmlWriter("Tagging").begin("TagSet"));
+  static S3Exception noAcls(S3Call call) {
+    call.store().buckets().require(call.bucket());
+    return UnsupportedHeaders.noAcls(S3Error.ACCESS_CONTROL_LIST_NOT_SUPPORTED);
   }
 
   static S3Exception noObjectLock(S3Call call) {

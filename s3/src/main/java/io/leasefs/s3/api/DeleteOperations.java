@@ -1,15 +1,19 @@
 package io.leasefs.s3.api;
 
+import com.google.common.primitives.Longs;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.s3.policy.Action;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
+import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.protocol.Timestamps;
 import io.leasefs.s3.protocol.XmlElement;
 import io.leasefs.s3.protocol.XmlWriter;
+import io.leasefs.s3.store.DeleteCondition;
 import io.leasefs.s3.store.ObjectKey;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** DeleteObject and DeleteObjects. */
 final class DeleteOperations {
@@ -18,10 +22,14 @@ final class DeleteOperations {
   private DeleteOperations() {}
 
   static S3Response one(S3Call call) {
-    if (call.request().header("if-match").isPresent()) {
-      throw conditional();
-    }
-    call.store().delete(call.key());
+    S3Request request = call.request();
+    call.store()
+        .delete(
+            call.key(),
+            condition(
+                request.header("if-match"),
+                request.header("x-amz-if-match-size"),
+                request.header("x-amz-if-match-last-modified-time")));
     return S3Response.noContent();
   }
 
@@ -60,11 +68,18 @@ final class DeleteOperations {
   private static Optional<S3Exception> delete(S3Call call, XmlElement object) {
     try {
       object.find("VersionId").ifPresent(UnsupportedHeaders::checkVersion);
-      if (Stream.of("ETag", "LastModifiedTime", "Size")
-          .anyMatch(name -> object.find(name).isPresent())) {
-        throw conditional();
-      }
-      call.store().delete(new ObjectKey(call.bucket(), object.require("Key")));
+      DeleteCondition condition =
+          condition(object.find("ETag"), object.find("Size"), object.find("LastModifiedTime"));
+      ObjectKey key = new ObjectKey(call.bucket(), object.require("Key"));
+      boolean versioned = object.find("VersionId").isPresent();
+      var _ =
+          call.access()
+              .onObject(versioned ? Action.DELETE_OBJECT_VERSION : Action.DELETE_OBJECT, key)
+              .attempt(
+                  store -> {
+                    store.delete(key, condition);
+                    return key;
+                  });
       return Optional.empty();
     } catch (S3Exception failure) {
       return Optional.of(failure);
@@ -73,7 +88,18 @@ final class DeleteOperations {
     }
   }
 
-  private static S3Exception conditional() {
-    return S3Error.NOT_IMPLEMENTED.exception("Conditional deletes are not implemented.");
+  private static DeleteCondition condition(
+      Optional<String> etag, Optional<String> size, Optional<String> modified) {
+    DeleteCondition condition =
+        new DeleteCondition(
+            etag,
+            size.map(Longs::tryParse),
+            modified.flatMap(
+                text -> Timestamps.parseHttp(text).or(() -> Timestamps.parseXml(text))));
+    if (condition.size().isPresent() != size.isPresent()
+        || condition.modified().isPresent() != modified.isPresent()) {
+      throw S3Error.INVALID_ARGUMENT.exception("The size or time of the condition is not valid.");
+    }
+    return condition;
   }
 }

@@ -9,6 +9,7 @@ import io.leasefs.s3.protocol.EntityTags;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.protocol.Tags;
 import io.leasefs.s3.protocol.Timestamps;
 import io.leasefs.s3.protocol.XmlElement;
 import io.leasefs.s3.protocol.XmlWriter;
@@ -37,7 +38,11 @@ final class MultipartOperations {
         call.store()
             .uploads()
             .create(
-                call.key(), ObjectHeaders.of(request), algorithm, isFullObject(request, algorithm));
+                call.key(),
+                ObjectHeaders.of(request),
+                TagOperations.sent(call),
+                algorithm,
+                isFullObject(request, algorithm));
     S3Response response =
         S3Response.of(begin("InitiateMultipartUploadResult", call).add("UploadId", upload.id()));
     algorithm.ifPresent(
@@ -81,8 +86,7 @@ final class MultipartOperations {
   static S3Response copyPart(S3Call call) {
     int number = partNumber(call.request());
     Upload upload = upload(call);
-    try (OpenObject source = call.store().open(CopySource.key(call.request()))) {
-      CopySource.checkConditions(call.request(), source.object());
+    try (OpenObject source = CopySource.open(call)) {
       long size = source.object().size();
       ByteRange range =
           call.request()
@@ -90,7 +94,8 @@ final class MultipartOperations {
               .map(header -> ByteRange.ofCopySource(header, size))
               .orElse(new ByteRange(0, size));
       CopiedContent content =
-          new CopiedContent(source, range, upload.algorithm(), Collections.emptySortedMap());
+          new CopiedContent(
+              source, range, upload.algorithm(), Collections.emptySortedMap(), Tags.NONE);
       StoredObject part = call.store().uploads().putPart(upload, number, content);
       return S3Response.of(
           ChecksumHeaders.add(WriteOperations.copied("CopyPartResult", part), part));
@@ -144,7 +149,7 @@ final class MultipartOperations {
         begin("CompleteMultipartUploadResult", call)
             .add("Location", call.origin() + request.rawPath())
             .add("ETag", object.quotedEtag());
-    return S3Response.of(ChecksumHeaders.addWithType(xml, object));
+    return call.withExpiry(S3Response.of(ChecksumHeaders.addWithType(xml, object)), object);
   }
 
   /** A client that has sent a part again may list it twice in a row. The later entry counts. */

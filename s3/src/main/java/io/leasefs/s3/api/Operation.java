@@ -13,8 +13,20 @@ import java.util.Locale;
  */
 public enum Operation {
   LIST_BUCKETS("GET", Target.SERVICE, "", "prefix max-buckets continuation-token bucket-region"),
+  PUT_BUCKET_ACL("PUT", Target.BUCKET, "acl", ""),
+  PUT_BUCKET_CORS("PUT", Target.BUCKET, "cors", ""),
+  PUT_BUCKET_LIFECYCLE_CONFIGURATION("PUT", Target.BUCKET, "lifecycle", ""),
+  PUT_BUCKET_OWNERSHIP_CONTROLS("PUT", Target.BUCKET, "ownershipControls", ""),
+  PUT_BUCKET_POLICY("PUT", Target.BUCKET, "policy", ""),
+  PUT_BUCKET_TAGGING("PUT", Target.BUCKET, "tagging", ""),
+  PUT_PUBLIC_ACCESS_BLOCK("PUT", Target.BUCKET, "publicAccessBlock", ""),
   CREATE_BUCKET("PUT", Target.BUCKET, "", ""),
   HEAD_BUCKET("HEAD", Target.BUCKET, "", ""),
+  DELETE_BUCKET_CORS("DELETE", Target.BUCKET, "cors", ""),
+  DELETE_BUCKET_LIFECYCLE("DELETE", Target.BUCKET, "lifecycle", ""),
+  DELETE_BUCKET_POLICY("DELETE", Target.BUCKET, "policy", ""),
+  DELETE_BUCKET_TAGGING("DELETE", Target.BUCKET, "tagging", ""),
+  DELETE_PUBLIC_ACCESS_BLOCK("DELETE", Target.BUCKET, "publicAccessBlock", ""),
   DELETE_BUCKET("DELETE", Target.BUCKET, "", ""),
   GET_BUCKET_LOCATION("GET", Target.BUCKET, "location", ""),
   GET_BUCKET_VERSIONING("GET", Target.BUCKET, "versioning", ""),
@@ -61,14 +73,18 @@ public enum Operation {
   LIST_PARTS("GET", Target.OBJECT, "uploadId", "max-parts part-number-marker"),
   UPLOAD_PART("PUT", Target.OBJECT, "uploadId", "partNumber"),
   UPLOAD_PART_COPY("PUT", Target.COPY, "uploadId", "partNumber"),
+  PUT_OBJECT_ACL("PUT", Target.OBJECT, "acl", "versionId"),
+  PUT_OBJECT_TAGGING("PUT", Target.OBJECT, "tagging", "versionId"),
   PUT_OBJECT("PUT", Target.OBJECT, "", ""),
   COPY_OBJECT("PUT", Target.COPY, "", ""),
+  GET_OBJECT_ATTRIBUTES("GET", Target.OBJECT, "attributes", "versionId"),
   GET_OBJECT_TAGGING("GET", Target.OBJECT, "tagging", "versionId"),
   GET_OBJECT_ACL("GET", Target.OBJECT, "acl", "versionId"),
   GET_OBJECT_LEGAL_HOLD("GET", Target.OBJECT, "legal-hold", "versionId"),
   GET_OBJECT_RETENTION("GET", Target.OBJECT, "retention", "versionId"),
   GET_OBJECT("GET", Target.OBJECT, "", "versionId partNumber response-"),
   HEAD_OBJECT("HEAD", Target.OBJECT, "", "versionId partNumber response-"),
+  DELETE_OBJECT_TAGGING("DELETE", Target.OBJECT, "tagging", "versionId"),
   DELETE_OBJECT("DELETE", Target.OBJECT, "", "versionId");
 
   private enum Target {
@@ -96,14 +112,20 @@ public enum Operation {
     this.optional = ImmutableSet.copyOf(Splitter.on(' ').omitEmptyStrings().split(optional));
   }
 
-  /** Fails with NotImplemented if the request is no supported operation. */
-  public static Operation of(S3Request request) {
+  /**
+   * Fails with NotImplemented if the request is no supported operation.
+   *
+   * @param unsigned such a download may have unknown parameters, which pages add to defeat caches
+   */
+  public static Operation of(S3Request request, boolean unsigned) {
     Target target = targetOf(request);
     for (Operation operation : values()) {
       if (operation.method.equals(request.method())
           && operation.target == target
           && (operation.required.isEmpty() || request.query().containsKey(operation.required))) {
-        request.query().keySet().forEach(operation::checkParameter);
+        if (!unsigned || (operation != GET_OBJECT && operation != HEAD_OBJECT)) {
+          request.query().keySet().forEach(operation::checkParameter);
+        }
         return operation;
       }
     }

@@ -1,9 +1,11 @@
 package io.leasefs.s3.api;
 
+import io.leasefs.s3.policy.Action;
 import io.leasefs.s3.protocol.ByteRange;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.protocol.Tags;
 import io.leasefs.s3.protocol.Timestamps;
 import io.leasefs.s3.store.OpenObject;
 import io.leasefs.s3.store.StoredObject;
@@ -18,15 +20,21 @@ final class ReadOperations {
   static S3Response get(S3Call call) {
     OpenObject open = call.store().open(call.key());
     // A reader holds nothing until its first read, so only the body has to close it.
-    return respond(call.request(), open.object(), open::body);
+    return respond(call, open.object(), open::body);
   }
 
   static S3Response head(S3Call call) {
-    return respond(call.request(), call.store().stat(call.key()), _ -> _ -> {});
+    return respond(call, call.store().stat(call.key()), _ -> _ -> {});
   }
 
   private static S3Response respond(
-      S3Request request, StoredObject object, Function<ByteRange, S3Response.Body> content) {
+      S3Call call, StoredObject object, Function<ByteRange, S3Response.Body> content) {
+    S3Request request = call.request();
+    // Anyone could otherwise have a public object served as a web page.
+    if (call.access().isAnonymous()
+        && request.query().keySet().stream().anyMatch(name -> name.startsWith("response-"))) {
+      throw S3Error.INVALID_REQUEST.exception("The response- parameters need a signed request.");
+    }
     ReadConditions conditions = new ReadConditions(request, "", object);
     if (conditions.fail()) {
       throw ReadConditions.failure();
@@ -53,8 +61,13 @@ final class ReadOperations {
         && request.header(ChecksumHeaders.MODE).filter("ENABLED"::equalsIgnoreCase).isPresent()) {
       ChecksumHeaders.add(response, object);
     }
+    Tags tags = object.metadata().tags();
+    if (!tags.isEmpty()
+        && call.access().allows(Action.GET_OBJECT_TAGGING, call.key(), call.store())) {
+      response.header("x-amz-tagging-count", tags.values().size());
+    }
     ByteRange sent = range.orElse(new ByteRange(0, object.size()));
-    return response.body(sent.length(), content.apply(sent));
+    return call.withExpiry(response, object).body(sent.length(), content.apply(sent));
   }
 
   /** An object that was not uploaded in parts is its own first part. */

@@ -5,6 +5,7 @@ import io.leasefs.s3.checksum.Checksum;
 import io.leasefs.s3.checksum.ChecksumAlgorithm;
 import io.leasefs.s3.checksum.Digests;
 import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.Tags;
 import io.leasefs.s3.protocol.XmlElement;
 import io.leasefs.s3.store.Content;
 import io.leasefs.s3.store.ObjectMetadata;
@@ -32,6 +33,7 @@ final class RequestContent implements Content {
   private final ContentDigests digests;
   private final Optional<MessageDigest> sha256;
   private final SortedMap<String, String> headers;
+  private Tags tags = Tags.NONE;
   private long received;
 
   private RequestContent(
@@ -62,7 +64,9 @@ final class RequestContent implements Content {
   }
 
   static RequestContent ofObject(S3Call call) {
-    return ofBytes(call, Optional.empty(), ObjectHeaders.of(call.request()));
+    RequestContent content = ofBytes(call, Optional.empty(), ObjectHeaders.of(call.request()));
+    content.tags = TagOperations.sent(call);
+    return content;
   }
 
   static RequestContent ofPart(S3Call call, Upload upload) {
@@ -140,7 +144,7 @@ final class RequestContent implements Content {
     if (!sha256.map(digest -> Digests.hex(digest.digest())).equals(payload.sha256())) {
       throw S3Error.SHA256_MISMATCH.exception("The body does not match x-amz-content-sha256.");
     }
-    ObjectMetadata metadata = digests.finish(headers);
+    ObjectMetadata metadata = digests.finish(headers).withTags(tags);
     if (expectedMd5.filter(md5 -> !Digests.hex(md5).equals(metadata.etag())).isPresent()) {
       throw S3Error.BAD_DIGEST.exception("The body does not match Content-MD5.");
     }

@@ -1,20 +1,54 @@
 package io.leasefs.s3.api;
 
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.s3.access.Authorizer;
+import io.leasefs.s3.access.BucketSettings;
 import io.leasefs.s3.auth.Payload;
+import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.protocol.Timestamps;
 import io.leasefs.s3.store.Bucket;
 import io.leasefs.s3.store.ObjectKey;
 import io.leasefs.s3.store.ObjectStore;
+import io.leasefs.s3.store.Setting;
+import io.leasefs.s3.store.StoredObject;
 
 /**
- * An authenticated request and the store of its caller.
+ * An authorized request.
  *
+ * @param store has the file permissions with which the request runs
  * @param origin the scheme, host and port of the request
  */
-public record S3Call(S3Request request, Payload payload, ObjectStore store, String origin) {
-  public S3Response execute(Operation operation) {
+public record S3Call(
+    S3Request request, Payload payload, ObjectStore store, Authorizer access, String origin) {
+  static final String EXPECTED_OWNER = "x-amz-expected-bucket-owner";
+
+  /** Authorizes and runs an authenticated request. */
+  public static S3Response execute(
+      Operation operation, S3Request request, Payload payload, Authorizer access, String origin) {
+    if (!request.bucket().isEmpty()) {
+      request
+          .header(EXPECTED_OWNER)
+          .ifPresent(owner -> access.checkOwner(new Bucket(request.bucket()), owner));
+    }
+    try {
+      return Permissions.run(
+          operation,
+          request,
+          access,
+          store -> new S3Call(request, payload, store, access, origin).run(operation));
+    } catch (LeaseFsException failure) {
+      // The master's message names users and groups.
+      throw access.isAnonymous() && failure.code() == ErrorCode.PERMISSION
+          ? Authorizer.denied()
+          : failure;
+    }
+  }
+
+  private S3Response run(Operation operation) {
     UnsupportedHeaders.check(request);
     return switch (operation) {
       case LIST_BUCKETS -> BucketOperations.list(this);
@@ -30,7 +64,7 @@ public record S3Call(S3Request request, Payload payload, ObjectStore store, Stri
       case GET_BUCKET_ANALYTICS_CONFIGURATION ->
           DefaultSettings.emptyList(this, "ListBucketAnalyticsConfigurationResult");
       case GET_BUCKET_CORS ->
-          throw DefaultSettings.absent(this, S3Error.NO_SUCH_CORS_CONFIGURATION);
+          SettingOperations.get(this, Setting.CORS, S3Error.NO_SUCH_CORS_CONFIGURATION);
       case GET_BUCKET_ENCRYPTION ->
           throw DefaultSettings.absent(
               this, S3Error.SERVER_SIDE_ENCRYPTION_CONFIGURATION_NOT_FOUND_ERROR);
@@ -38,33 +72,49 @@ public record S3Call(S3Request request, Payload payload, ObjectStore store, Stri
           DefaultSettings.emptyList(this, "ListBucketIntelligentTieringConfigurationsOutput");
       case GET_BUCKET_INVENTORY_CONFIGURATION ->
           DefaultSettings.emptyList(this, "ListInventoryConfigurationsResult");
-      case GET_BUCKET_LIFECYCLE_CONFIGURATION ->
-          throw DefaultSettings.absent(this, S3Error.NO_SUCH_LIFECYCLE_CONFIGURATION);
+      case GET_BUCKET_LIFECYCLE_CONFIGURATION -> SettingOperations.lifecycle(this);
       case GET_BUCKET_LOGGING -> DefaultSettings.empty(this, "BucketLoggingStatus");
       case GET_BUCKET_METRICS_CONFIGURATION ->
           DefaultSettings.emptyList(this, "ListMetricsConfigurationsResult");
       case GET_BUCKET_NOTIFICATION_CONFIGURATION ->
           DefaultSettings.empty(this, "NotificationConfiguration");
-      case GET_BUCKET_OWNERSHIP_CONTROLS ->
-          throw DefaultSettings.absent(this, S3Error.OWNERSHIP_CONTROLS_NOT_FOUND_ERROR);
-      case GET_BUCKET_POLICY, GET_BUCKET_POLICY_STATUS ->
-          throw DefaultSettings.absent(this, S3Error.NO_SUCH_BUCKET_POLICY);
+      case GET_BUCKET_OWNERSHIP_CONTROLS -> SettingOperations.ownership(this);
+      case GET_BUCKET_POLICY ->
+          SettingOperations.get(this, Setting.POLICY, S3Error.NO_SUCH_BUCKET_POLICY);
+      case GET_BUCKET_POLICY_STATUS -> SettingOperations.policyStatus(this);
       case GET_BUCKET_REPLICATION ->
           throw DefaultSettings.absent(this, S3Error.REPLICATION_CONFIGURATION_NOT_FOUND_ERROR);
-      case GET_BUCKET_TAGGING -> throw DefaultSettings.absent(this, S3Error.NO_SUCH_TAG_SET);
+      case GET_BUCKET_TAGGING -> SettingOperations.get(this, Setting.TAGS, S3Error.NO_SUCH_TAG_SET);
       case GET_BUCKET_WEBSITE ->
           throw DefaultSettings.absent(this, S3Error.NO_SUCH_WEBSITE_CONFIGURATION);
       case GET_OBJECT_LOCK_CONFIGURATION ->
           throw DefaultSettings.absent(this, S3Error.OBJECT_LOCK_CONFIGURATION_NOT_FOUND_ERROR);
       case GET_PUBLIC_ACCESS_BLOCK ->
-          throw DefaultSettings.absent(this, S3Error.NO_SUCH_PUBLIC_ACCESS_BLOCK_CONFIGURATION);
+          SettingOperations.get(
+              this, Setting.PUBLIC_ACCESS_BLOCK, S3Error.NO_SUCH_PUBLIC_ACCESS_BLOCK_CONFIGURATION);
+      case PUT_BUCKET_ACL, PUT_OBJECT_ACL -> throw DefaultSettings.noAcls(this);
+      case PUT_BUCKET_CORS -> SettingOperations.putCors(this);
+      case PUT_BUCKET_LIFECYCLE_CONFIGURATION -> SettingOperations.putLifecycle(this);
+      case PUT_BUCKET_OWNERSHIP_CONTROLS -> SettingOperations.putOwnership(this);
+      case PUT_BUCKET_POLICY -> SettingOperations.putPolicy(this);
+      case PUT_BUCKET_TAGGING -> SettingOperations.putTags(this);
+      case PUT_PUBLIC_ACCESS_BLOCK -> SettingOperations.putPublicAccessBlock(this);
+      case DELETE_BUCKET_CORS -> SettingOperations.delete(this, Setting.CORS);
+      case DELETE_BUCKET_LIFECYCLE -> SettingOperations.delete(this, Setting.LIFECYCLE);
+      case DELETE_BUCKET_POLICY -> SettingOperations.delete(this, Setting.POLICY);
+      case DELETE_BUCKET_TAGGING -> SettingOperations.delete(this, Setting.TAGS);
+      case DELETE_PUBLIC_ACCESS_BLOCK ->
+          SettingOperations.delete(this, Setting.PUBLIC_ACCESS_BLOCK);
       case LIST_OBJECTS -> new ListOperations(this).objects();
       case LIST_OBJECTS_V2 -> new ListOperations(this).objectsV2();
       case LIST_OBJECT_VERSIONS -> new ListOperations(this).versions();
       case LIST_MULTIPART_UPLOADS -> new ListOperations(this).uploads();
       case GET_OBJECT -> ReadOperations.get(this);
       case HEAD_OBJECT -> ReadOperations.head(this);
-      case GET_OBJECT_TAGGING -> DefaultSettings.tags(this);
+      case GET_OBJECT_TAGGING -> TagOperations.get(this);
+      case PUT_OBJECT_TAGGING -> TagOperations.put(this);
+      case DELETE_OBJECT_TAGGING -> TagOperations.delete(this);
+      case GET_OBJECT_ATTRIBUTES -> AttributeOperations.get(this);
       case GET_OBJECT_ACL -> DefaultSettings.acl(store.stat(key()).status());
       case GET_OBJECT_LEGAL_HOLD, GET_OBJECT_RETENTION -> throw DefaultSettings.noObjectLock(this);
       case PUT_OBJECT -> WriteOperations.put(this);
@@ -78,6 +128,30 @@ public record S3Call(S3Request request, Payload payload, ObjectStore store, Stri
       case COMPLETE_MULTIPART_UPLOAD -> MultipartOperations.complete(this);
       case ABORT_MULTIPART_UPLOAD -> MultipartOperations.abort(this);
     };
+  }
+
+  BucketSettings settings() {
+    return access.view(bucket()).settings();
+  }
+
+  /** Adds the header that says when an object will expire, if it will. */
+  S3Response withExpiry(S3Response response, StoredObject object) {
+    if (!object.canExpire()) {
+      return response;
+    }
+    settings()
+        .lifecycle()
+        .ofObject(
+            object.key(), object.size(), object.metadata().tags(), object.status().modifiedMillis())
+        .ifPresent(
+            expiry ->
+                response.header(
+                    "x-amz-expiration",
+                    "expiry-date=\"%s\", rule-id=\"%s\""
+                        .formatted(
+                            Timestamps.http(expiry.millis()),
+                            PercentEncoding.encode(expiry.ruleId()))));
+    return response;
   }
 
   Bucket bucket() {

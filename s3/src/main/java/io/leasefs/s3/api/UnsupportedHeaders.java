@@ -1,6 +1,7 @@
 package io.leasefs.s3.api;
 
 import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Request;
 import java.util.List;
 import java.util.Map;
@@ -13,26 +14,35 @@ final class UnsupportedHeaders {
           "x-amz-server-side-encryption",
           "x-amz-copy-source-server-side-encryption",
           "x-amz-object-lock-",
-          "x-amz-grant-",
           "x-amz-website-redirect-location",
           "x-amz-write-offset-bytes",
-          "x-amz-if-match-",
-          "x-amz-expected-bucket-owner",
-          "x-amz-source-expected-bucket-owner",
+          "x-amz-if-match-initiated-time",
           "x-amz-rename-source");
 
   /** Headers of unsupported features, with the values that ask for nothing. */
   private static final Map<String, Set<String>> DEFAULTS =
       Map.of(
-          "x-amz-acl", Set.of("", "private", "bucket-owner-full-control"),
           "x-amz-storage-class", Set.of("", "STANDARD"),
-          "x-amz-tagging", Set.of(""),
           "x-amz-bucket-object-lock-enabled", Set.of("false", "False"),
           "x-amz-object-ownership", Set.of("BucketOwnerEnforced"));
 
+  private static final Set<String> PRIVATE_ACLS =
+      Set.of("", "private", "bucket-owner-full-control");
+
   private UnsupportedHeaders() {}
 
+  static S3Exception noAcls(S3Error error) {
+    return error.exception("ACLs are disabled. Leave the ACL out, and use a bucket policy.");
+  }
+
   static void check(S3Request request) {
+    if (!PRIVATE_ACLS.contains(request.header("x-amz-acl").orElse(""))
+        || !request.headersUnder("x-amz-grant-").isEmpty()) {
+      throw noAcls(
+          request.key().isEmpty() && request.parameter("acl").isEmpty()
+              ? S3Error.INVALID_BUCKET_ACL_WITH_OBJECT_OWNERSHIP
+              : S3Error.ACCESS_CONTROL_LIST_NOT_SUPPORTED);
+    }
     request
         .headersUnder(S3Request.AMZ)
         .forEach(

@@ -23,25 +23,32 @@ final class WriteOperations {
     StoredObject object =
         call.store()
             .put(call.key(), RequestContent.ofObject(call), WriteCondition.of(call.request()));
-    return ChecksumHeaders.add(S3Response.ok().header("ETag", object.quotedEtag()), object);
+    return call.withExpiry(
+        ChecksumHeaders.add(S3Response.ok().header("ETag", object.quotedEtag()), object), object);
   }
 
   static S3Response copy(S3Call call) {
     S3Request request = call.request();
     ObjectKey from = CopySource.key(request);
-    boolean replacesHeaders = replacesHeaders(request);
+    boolean replacesHeaders = replaces(request, "x-amz-metadata-directive");
+    boolean replacesTags = replaces(request, "x-amz-tagging-directive");
     Optional<ChecksumAlgorithm> algorithm = ChecksumHeaders.requested(request);
-    try (OpenObject open = call.store().open(from)) {
+    try (OpenObject open = CopySource.open(call)) {
       StoredObject source = open.object();
-      CopySource.checkConditions(request, source);
-      if (from.equals(call.key()) && !replacesHeaders && algorithm.isEmpty()) {
+
+      if (from.equals(call.key()) && !replacesHeaders && !replacesTags && algorithm.isEmpty()) {
         throw S3Error.INVALID_REQUEST.exception(
             "Copying an object to itself requires new metadata or a new checksum.");
       }
       ObjectMetadata metadata =
-          replacesHeaders
-              ? source.metadata().withHeaders(ObjectHeaders.of(request))
-              : source.metadata();
+          source
+              .metadata()
+              .withHeaders(
+                  replacesHeaders ? ObjectHeaders.of(request) : source.metadata().headers())
+              .withTags(
+                  replacesTags
+                      ? TagOperations.sent(call)
+                      : TagOperations.permitted(call, CopySource.tags(call, source)));
       WriteCondition condition = WriteCondition.of(request);
       boolean needsChecksum =
           algorithm.isPresent() && !algorithm.equals(metadata.checksum().map(Checksum::algorithm));
@@ -54,10 +61,12 @@ final class WriteOperations {
                           open,
                           new ByteRange(0, source.size()),
                           algorithm.or(() -> metadata.checksum().map(Checksum::algorithm)),
-                          metadata.headers()),
+                          metadata.headers(),
+                          metadata.tags()),
                       condition)
               : call.store().copy(open, call.key(), metadata, condition);
-      return S3Response.of(ChecksumHeaders.addWithType(copied("CopyObjectResult", copy), copy));
+      return call.withExpiry(
+          S3Response.of(ChecksumHeaders.addWithType(copied("CopyObjectResult", copy), copy)), copy);
     }
   }
 
@@ -67,13 +76,11 @@ final class WriteOperations {
         .add("LastModified", Timestamps.xml(copy.status().modifiedMillis()));
   }
 
-  private static boolean replacesHeaders(S3Request request) {
-    return switch (request.header("x-amz-metadata-directive").orElse("COPY")) {
+  private static boolean replaces(S3Request request, String directive) {
+    return switch (request.header(directive).orElse("COPY")) {
       case "COPY" -> false;
       case "REPLACE" -> true;
-      default ->
-          throw S3Error.INVALID_ARGUMENT.exception(
-              "x-amz-metadata-directive must be COPY or REPLACE.");
+      default -> throw S3Error.INVALID_ARGUMENT.exception(directive + " must be COPY or REPLACE.");
     };
   }
 }

@@ -1,10 +1,12 @@
 package io.leasefs.s3.auth;
 
+import com.google.common.base.Splitter;
 import com.google.common.primitives.Longs;
 import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Request;
+import io.leasefs.s3.protocol.Timestamps;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -13,14 +15,19 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Verifies that a request was signed recently with a known key. Thread-safe. */
 public final class Authenticator {
   private static final Duration MAX_SKEW = Duration.ofMinutes(15);
   private static final String PAYLOAD_HASH = "x-amz-content-sha256";
 
-  /** A verified request's key, and its body, which is verified as it is read. */
-  public record Result(String accessKey, Payload payload) {}
+  /**
+   * A verified request's key, and its body, which is verified as it is read.
+   *
+   * @param accessKey empty if the request has no signature
+   */
+  public record Result(Optional<String> accessKey, Payload payload) {}
 
   private final Map<String, String> secretKeys;
 
@@ -55,8 +62,52 @@ public final class Authenticator {
     if (request.parameter("AWSAccessKeyId").isPresent()) {
       return verifyVersion2(request, now);
     }
-    throw S3Error.ACCESS_DENIED.exception(
-        "The request is not signed. Configure an access key and a secret key.");
+    return new Result(Optional.empty(), Payload.unsigned(request));
+  }
+
+  /**
+   * Returns the key that signed a form's policy, or empty if the form has no part of a signature.
+   */
+  public Optional<String> authenticateForm(Map<String, String> fields) {
+    if (Stream.of("policy", "signature", "awsaccesskeyid", "x-amz-signature", "x-amz-credential")
+        .noneMatch(fields::containsKey)) {
+      return Optional.empty();
+    }
+    String policy = field(fields, "policy");
+    boolean version2 = fields.containsKey("awsaccesskeyid");
+    String signature = field(fields, version2 ? "signature" : "x-amz-signature");
+    String credential = field(fields, version2 ? "awsaccesskeyid" : "x-amz-credential");
+    List<String> scope = Splitter.on('/').splitToList(credential);
+    String accessKey = scope.getFirst();
+    String expected =
+        version2
+            ? PresignedV2.signText(policy, secretKey(credential))
+            : formSigner(fields, scope).signForm(policy);
+    if (!SignatureV4.same(expected, signature)) {
+      throw SignatureV4.mismatch("form");
+    }
+    return Optional.of(accessKey);
+  }
+
+  private SignatureV4 formSigner(Map<String, String> fields, List<String> credential) {
+    Optional<Instant> time = Timestamps.parseSignature(field(fields, "x-amz-date"));
+    if (!field(fields, "x-amz-algorithm").equals(SignatureV4.ALGORITHM)
+        || time.isEmpty()
+        || credential.size() != 5) {
+      throw S3Error.INVALID_ARGUMENT.exception(
+          "A form needs x-amz-algorithm=%s, x-amz-date=20260131T235959Z and x-amz-credential=KEY/DATE/REGION/s3/aws4_request."
+              .formatted(SignatureV4.ALGORITHM));
+    }
+    return new SignatureV4(secretKey(credential.getFirst()), time.get(), credential.get(2));
+  }
+
+  private static String field(Map<String, String> fields, String name) {
+    String value = fields.get(name);
+    if (value == null) {
+      throw S3Error.INVALID_ARGUMENT.exception(
+          "A signed form needs the field '" + name + "' before its file.");
+    }
+    return value;
   }
 
   private Result verify(
@@ -81,7 +132,8 @@ public final class Authenticator {
       throw SignatureV4.mismatch("request");
     }
     return new Result(
-        fields.accessKey(), Payload.of(request, payloadHash, signer, fields.signature()));
+        Optional.of(fields.accessKey()),
+        Payload.of(request, payloadHash, signer, fields.signature()));
   }
 
   private static void checkTime(SignatureFields fields, Instant now) {
@@ -123,7 +175,7 @@ public final class Authenticator {
     if (expires == null || now.getEpochSecond() >= expires) {
       throw expired();
     }
-    return new Result(accessKey, Payload.unsigned(request));
+    return new Result(Optional.of(accessKey), Payload.unsigned(request));
   }
 
   private String secretKey(String accessKey) {

@@ -26,7 +26,7 @@ public record Payload(
     Map<String, String> trailers) {
   private static final Pattern SHA256 = Pattern.compile("[0-9a-fA-F]{64}");
 
-  static Payload unsigned(S3Request request) {
+  public static Payload unsigned(S3Request request) {
     return plain(request, Optional.empty());
   }
 

@@ -26,8 +26,10 @@ final class PresignedV2 {
           "metrics",
           "notification",
           "object-lock",
+          "ownershipControls",
           "partNumber",
           "policy",
+          "publicAccessBlock",
           "replication",
           "requestPayment",
           "tagging",
@@ -71,9 +73,13 @@ final class PresignedV2 {
         separator = '&';
       }
     }
+    return signText(text.toString(), secretKey);
+  }
+
+  /** Also signs the policy of a form. */
+  static String signText(String text, String secretKey) {
     return Base64.getEncoder()
         .encodeToString(
-            Digests.hmac(
-                "HmacSHA1", secretKey.getBytes(UTF_8), text.toString().getBytes(ISO_8859_1)));
+            Digests.hmac("HmacSHA1", secretKey.getBytes(UTF_8), text.getBytes(ISO_8859_1)));
   }
 }

@@ -80,6 +80,10 @@ public final class SignatureV4 {
     return sign(ALGORITHM, hash(canonical.toString()));
   }
 
+  String signForm(String policy) {
+    return Digests.hex(hmac(signingKey, policy));
+  }
+
   String signChunk(String previous, byte[] sha256) {
     return sign(ALGORITHM + "-PAYLOAD", previous + "\n" + EMPTY_HASH + "\n" + Digests.hex(sha256));
   }

@@ -2,6 +2,7 @@ package io.leasefs.s3.protocol;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Ascii;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.HexFormat;
@@ -62,5 +63,10 @@ public final class PercentEncoding {
 
   private static int digit(ByteBuffer source) {
     return HexFormat.fromHexDigit(source.hasRemaining() ? source.get() : 0);
+  }
+
+  /** Returns the start of a user's text in ASCII, for an error message. */
+  public static String printable(String text) {
+    return encode(Ascii.truncate(text, 200, "..."), " !\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~");
   }
 }

@@ -104,9 +104,11 @@ public record S3Request(
   /** A non-negative parameter. Fails with InvalidArgument if it is anything else. */
   public int number(String name, int absent) {
     String text = text(name);
-    if (text.isEmpty()) {
-      return absent;
-    }
+    return text.isEmpty() ? absent : nonNegative(name, text);
+  }
+
+  /** Parses the value of a parameter or header. */
+  public static int nonNegative(String name, String text) {
     Integer value = Ints.tryParse(text);
     if (value == null || value < 0) {
       throw S3Error.INVALID_ARGUMENT.exception(

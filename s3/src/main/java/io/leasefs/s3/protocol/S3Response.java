@@ -46,9 +46,18 @@ public final class S3Response implements AutoCloseable {
         .xml(document.addIfValid("Resource", resource).add("RequestId", requestId));
   }
 
-  private S3Response xml(XmlWriter document) {
-    ByteBuffer bytes = ByteBuffer.wrap(document.finish());
-    return header("Content-Type", "application/xml")
+  public static S3Response of(String contentType, byte[] document) {
+    return ok().content(contentType, document);
+  }
+
+  /** Sets the body. */
+  public S3Response xml(XmlWriter document) {
+    return content("application/xml", document.finish());
+  }
+
+  private S3Response content(String type, byte[] document) {
+    ByteBuffer bytes = ByteBuffer.wrap(document);
+    return header("Content-Type", type)
         .body(
             bytes.capacity(),
             target -> target.put(bytes.limit(bytes.position() + target.remaining())));

@@ -36,6 +36,13 @@ public final class Timestamps {
     return parse(DateTimeFormatter.RFC_1123_DATE_TIME, text);
   }
 
+  /** Accepts any ISO 8601 time that has an offset and a year of four digits. */
+  public static Optional<Instant> parseXml(String text) {
+    return text.startsWith("+") || text.startsWith("-")
+        ? Optional.empty()
+        : parse(DateTimeFormatter.ISO_OFFSET_DATE_TIME, text);
+  }
+
   public static Optional<Instant> parseSignature(String text) {
     return parse(SIGNATURE, text);
   }

@@ -2,6 +2,8 @@ package io.leasefs.s3.protocol;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Ascii;
+import com.google.common.primitives.Longs;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -57,6 +59,66 @@ public record XmlElement(String name, String text, List<XmlElement> children) {
 
   public String require(String child) {
     return find(child).orElseThrow(() -> malformed(name + " has no " + child));
+  }
+
+  /** Fails unless this element consists of children with these names. Returns it. */
+  public XmlElement only(String... names) {
+    List<String> known = List.of(names);
+    if (!text.isBlank() || !children.stream().allMatch(child -> known.contains(child.name))) {
+      throw malformed(name + " may only contain " + String.join(", ", names));
+    }
+    return this;
+  }
+
+  /** The child with this name. Fails if there are several. */
+  public Optional<XmlElement> child(String child) {
+    List<XmlElement> found = all(child);
+    if (found.size() > 1) {
+      throw malformed(name + " has more than one " + child);
+    }
+    return found.stream().findFirst();
+  }
+
+  /** The text of the only child with this name. Fails if that contains elements. */
+  public Optional<String> value(String child) {
+    Optional<XmlElement> found = child(child);
+    if (found.isPresent() && !found.get().children.isEmpty()) {
+      throw malformed(child + " may only contain text");
+    }
+    return found.map(XmlElement::text);
+  }
+
+  /** A child that holds an integer. Fails with InvalidArgument if that is outside a range. */
+  public Optional<Long> number(String child, long min, long max) {
+    return value(child)
+        .map(
+            digits -> {
+              Long number = Longs.tryParse(digits.strip());
+              if (number == null || number < min || number > max) {
+                throw S3Error.INVALID_ARGUMENT.exception(
+                    child + " must be an integer from " + min + " to " + max + ".");
+              }
+              return number;
+            });
+  }
+
+  /** A child that holds a boolean; false if it is absent. */
+  public boolean flag(String child) {
+    String flag = Ascii.toLowerCase(value(child).orElse("false").strip());
+    if (!flag.matches("true|false")) {
+      throw malformed(child + " must be true or false");
+    }
+    return flag.equals("true");
+  }
+
+  /** Returns this element as a document in S3's namespace, without indentation. */
+  public byte[] toDocument() {
+    return writeContent(new XmlWriter(name)).finish();
+  }
+
+  private XmlWriter writeContent(XmlWriter xml) {
+    children.forEach(child -> child.writeContent(xml.begin(child.name)).end());
+    return children.isEmpty() || !text.isBlank() ? xml.text(text) : xml;
   }
 
   private static final class Parser {

@@ -19,7 +19,7 @@ public final class XmlWriter {
     begin(root, attributes);
   }
 
-  static XmlWriter withoutNamespace(String root) {
+  public static XmlWriter withoutNamespace(String root) {
     return new XmlWriter(root, "");
   }
 
@@ -79,7 +79,7 @@ public final class XmlWriter {
     return value.chars().anyMatch(c -> c < ' ' || c >= 0xfffe) ? this : addIfSet(name, value);
   }
 
-  byte[] finish() {
+  public byte[] finish() {
     while (!open.isEmpty()) {
       end();
     }

@@ -27,7 +27,7 @@ public record Bucket(String name) {
     return "/" + name + "/" + relativePath;
   }
 
-  S3Exception missing() {
+  public S3Exception missing() {
     return S3Error.NO_SUCH_BUCKET
         .exception("The bucket '" + name + "' does not exist.")
         .with("BucketName", name);

@@ -1,16 +1,21 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.NameOrder;
+import io.leasefs.common.model.Xattrs;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
@@ -67,8 +72,47 @@ public final class Buckets {
     return NAME.matcher(name).matches() && !FORBIDDEN.matcher(name).find();
   }
 
-  public boolean exists(Bucket bucket) {
-    return Lookups.find(fs, bucket.path()).filter(FileStatus::isDirectory).isPresent();
+  private boolean exists(Bucket bucket) {
+    return find(fs, bucket).isPresent();
+  }
+
+  public static Optional<FileStatus> find(LeaseFs fs, Bucket bucket) {
+    return Lookups.find(fs, bucket.path()).filter(FileStatus::isDirectory);
+  }
+
+  /** Fails with NoSuchBucket, or if the caller may not read the bucket. */
+  public Optional<StoredSetting> setting(Bucket bucket, Setting setting) {
+    FileStatus directory = require(bucket);
+    if (directory.details().xattrs().isEmpty()) {
+      fs.checkAccess(bucket.path(), FileMode.READ);
+    }
+    return StoredSetting.of(directory, setting);
+  }
+
+  public void set(FileStatus bucket, Setting setting, StoredSetting value) {
+    try {
+      fs.setXattr(
+          FilePath.ofId(bucket.id()).text(), setting.attribute(), value.encode(bucket.id()));
+    } catch (LeaseFsException failure) {
+      if (failure.reason() == ErrorReason.XATTRS_TOO_LARGE) {
+        throw S3Error.MAX_MESSAGE_LENGTH_EXCEEDED.exception(
+            "The settings of a bucket have at most "
+                + Xattrs.MAX_BYTES
+                + " bytes together, after compression.");
+      }
+      throw Lookups.isMissing(failure) ? new Bucket(bucket.path().name()).missing() : failure;
+    }
+  }
+
+  public void remove(FileStatus bucket, Setting setting) {
+    Tolerated.run(
+        () -> fs.removeXattr(FilePath.ofId(bucket.id()).text(), setting.attribute()),
+        ErrorCode.NOT_FOUND);
+  }
+
+  /** Returns all buckets that pass a test. */
+  public static List<FileStatus> matching(LeaseFs fs, Predicate<FileStatus> test) {
+    return list(fs, test, Integer.MAX_VALUE);
   }
 
   private static S3Exception taken(Bucket bucket) {
@@ -97,20 +141,20 @@ public final class Buckets {
    * region.
    */
   public List<FileStatus> list(String prefix, String after, Predicate<String> regions, int limit) {
-    return list(fs, prefix, after, regions, limit);
+    return list(
+        fs,
+        entry ->
+            entry.path().name().startsWith(prefix)
+                && regions.test(region(entry))
+                && NameOrder.compare(entry.path().name(), after) > 0,
+        limit);
   }
 
-  static List<FileStatus> list(
-      LeaseFs fs, String prefix, String after, Predicate<String> regions, int limit) {
+  private static List<FileStatus> list(LeaseFs fs, Predicate<FileStatus> test, int limit) {
     List<FileStatus> found = new ArrayList<>();
     for (Iterator<FileStatus> entries = fs.list("/"); found.size() < limit && entries.hasNext(); ) {
       FileStatus entry = entries.next();
-      String name = entry.path().name();
-      if (entry.isDirectory()
-          && Bucket.isValid(name)
-          && name.startsWith(prefix)
-          && regions.test(region(entry))
-          && NameOrder.compare(name, after) > 0) {
+      if (entry.isDirectory() && Bucket.isValid(entry.path().name()) && test.test(entry)) {
         found.add(entry);
       }
     }

@@ -8,6 +8,7 @@ import io.leasefs.common.model.NameOrder;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Iterates over the keys that have a prefix in S3's order, depth first. */
@@ -22,6 +23,7 @@ final class KeyCursor {
   private final boolean recursive;
   private final Deque<DirectoryCursor> levels = new ArrayDeque<>();
   private int expected;
+  private boolean skipsUnreadable;
 
   /** The key of a directory that has been passed but not opened. */
   private @Nullable String pending;
@@ -44,16 +46,23 @@ final class KeyCursor {
     this.pending = prefix.substring(0, prefix.lastIndexOf('/') + 1);
   }
 
+  /** Makes the cursor pass over directories that the caller may not list. */
+  KeyCursor skippingUnreadable(boolean skip) {
+    skipsUnreadable = skip;
+    return this;
+  }
+
   Optional<Entry> next() {
     while (true) {
-      if (pending != null) {
-        levels.push(open(pending));
+      String directory = pending;
+      if (directory != null) {
         pending = null;
+        ifReadable(() -> open(directory)).ifPresent(levels::push);
       }
       if (levels.isEmpty()) {
         return Optional.empty();
       }
-      Optional<FileStatus> found = levels.getFirst().next();
+      Optional<FileStatus> found = ifReadable(levels.getFirst()::next).orElse(Optional.empty());
       if (found.isEmpty()) {
         levels.pop();
         continue;
@@ -75,6 +84,12 @@ final class KeyCursor {
         return Optional.of(new Entry(key, status));
       }
     }
+  }
+
+  private <T> Optional<T> ifReadable(Supplier<T> lookup) {
+    return skipsUnreadable
+        ? Tolerated.get(lookup, ErrorCode.PERMISSION)
+        : Optional.of(lookup.get());
   }
 
   /** A directory is a common prefix only if an object is below it, or may be. */

@@ -19,6 +19,7 @@ final class ListingScan {
   private final List<String> commonPrefixes = new ArrayList<>();
   private String last;
   private boolean truncated;
+  private boolean skipsUnavailable;
 
   ListingScan(LeaseFs fs, Bucket bucket, ObjectListing.Query query) {
     this.fs = fs;
@@ -26,6 +27,14 @@ final class ListingScan {
     this.query = query;
     this.directory = query.prefix().substring(0, query.prefix().lastIndexOf('/') + 1);
     this.last = query.marker();
+  }
+
+  /**
+   * Leaves out unreadable directories and files of unknown length, instead of failing or waiting.
+   */
+  ListingScan skippingUnavailable() {
+    skipsUnavailable = true;
+    return this;
   }
 
   ObjectListing run() {
@@ -79,12 +88,13 @@ final class ListingScan {
 
   private KeyCursor cursorAfter(String key) {
     return new KeyCursor(
-        fs,
-        bucket,
-        query.prefix(),
-        key,
-        !query.delimiter().equals("/"),
-        query.maxKeys() + 1 - size());
+            fs,
+            bucket,
+            query.prefix(),
+            key,
+            !query.delimiter().equals("/"),
+            query.maxKeys() + 1 - size())
+        .skippingUnreadable(skipsUnavailable);
   }
 
   private void add(KeyCursor.Entry entry) {
@@ -92,7 +102,7 @@ final class ListingScan {
     last = common.orElse(entry.key());
     if (common.isPresent()) {
       commonPrefixes.add(last);
-    } else {
+    } else if (!skipsUnavailable || !entry.status().lengthIncomplete()) {
       objects.add(StoredObject.of(fs, last, entry.status()));
     }
   }

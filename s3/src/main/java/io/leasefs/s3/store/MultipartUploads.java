@@ -6,6 +6,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.checksum.ChecksumAlgorithm;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
+import io.leasefs.s3.protocol.Tags;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -27,16 +28,17 @@ public final class MultipartUploads {
   public Upload create(
       ObjectKey key,
       SortedMap<String, String> headers,
+      Tags tags,
       Optional<ChecksumAlgorithm> algorithm,
       boolean fullObject) {
     if (key.isDirectory()) {
       throw ObjectStore.directoryWithContent();
     }
-    Fields fields = Upload.toFields(key, headers, algorithm, fullObject);
+    Fields fields = Upload.toFields(key, headers, tags, algorithm, fullObject);
     FileStatus directory =
         publisher.inNearestDirectory(
             key, nearest -> Staging.create(fs, key, nearest, S3Attributes.ofUpload(fields)));
-    return new Upload(key, directory, headers, algorithm, fullObject);
+    return new Upload(key, directory, headers, tags, algorithm, fullObject);
   }
 
   /** Fails with NoSuchUpload or NoSuchBucket. */
@@ -90,7 +92,9 @@ public final class MultipartUploads {
                     fs, upload, parts, publisher.inNearestDirectory(key, InheritedModes::fileIn))
                 .join();
         published =
-            Optional.of(publisher.publish(joined.status(), key, joined.metadata(), condition));
+            Optional.of(
+                publisher.publish(
+                    joined.status(), key, joined.metadata().withTags(upload.tags()), condition));
       }
       Staging.abandon(fs, upload.path());
       return published.get();

@@ -2,6 +2,7 @@ package io.leasefs.s3.store;
 
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -10,13 +11,19 @@ import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
+import io.leasefs.s3.protocol.Tags;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /** The objects of a cluster as one identity sees them. It keeps no state. Thread-safe. */
 public final class ObjectStore {
+  private static final int MAX_ATTEMPTS = 32;
+
   private final LeaseFs fs;
   private final String user;
-  private final boolean skipTrash;
+  private final ObjectDeletion deletion;
   private final Publisher publisher;
   private final ImplicitDirectories directories;
 
@@ -27,9 +34,10 @@ public final class ObjectStore {
   public ObjectStore(LeaseFs fs, String user, boolean skipTrash) {
     this.fs = fs;
     this.user = user;
-    this.skipTrash = skipTrash;
+
     this.directories = new ImplicitDirectories(fs, user);
     this.publisher = new Publisher(fs, directories, skipTrash);
+    this.deletion = new ObjectDeletion(fs, directories, skipTrash);
   }
 
   public String user() {
@@ -42,6 +50,29 @@ public final class ObjectStore {
 
   public MultipartUploads uploads() {
     return new MultipartUploads(fs, publisher);
+  }
+
+  /** Takes the bucket's directory with the settings that the deletions depend on. */
+  public Expirations expirations(FileStatus bucket) {
+    return new Expirations(fs, deletion, bucket);
+  }
+
+  /** Whether this identity may write to the nearest existing directory of a key. */
+  public boolean mayCreate(ObjectKey key) {
+    return Tolerated.get(
+            () ->
+                Lookups.permits(
+                    fs, directories.nearest(key).path().text(), FileMode.WRITE | FileMode.EXECUTE),
+            ErrorCode.PERMISSION)
+        .orElse(false);
+  }
+
+  public boolean mayModify(ObjectKey key) {
+    return Lookups.permits(fs, key.path(), FileMode.READ | FileMode.WRITE);
+  }
+
+  public boolean mayWrite(Bucket bucket) {
+    return Lookups.permits(fs, bucket.path(), FileMode.WRITE);
   }
 
   public ObjectListing list(Bucket bucket, ObjectListing.Query query) {
@@ -129,35 +160,53 @@ public final class ObjectStore {
     return publisher.putDirectory(key, metadata);
   }
 
-  /** Deletes an object if it exists. The objects below a directory stay. */
-  public void delete(ObjectKey key) {
-    Optional<FileStatus> object =
-        Lookups.find(fs, key.path()).filter(status -> StoredObject.isObjectAt(key.text(), status));
-    if (object.isEmpty()) {
-      Lookups.requireBucket(fs, key.bucket());
-      return;
-    }
-    try {
-      String path = directories.prepareDelete(object.get().path());
-      if (key.isDirectory()) {
-        deleteDirectory(object.get(), path);
-      } else if (skipTrash) {
-        fs.delete(path, false, true);
-      } else {
-        fs.deleteExpendable(path);
-      }
-    } catch (LeaseFsException failure) {
-      if (!Lookups.isMissing(failure)) {
-        throw failure;
-      }
-    }
-    directories.prune(key.parent());
+  /** Replaces the tags of an object. Fails with NoSuchKey or NoSuchBucket. */
+  public void setTags(ObjectKey key, Tags tags) {
+    repeat(
+        () -> {
+          StoredObject object = stat(key);
+          FileStatus status = object.status();
+          List<PathChange> edits = S3Attributes.toSetTags(object, tags);
+          List<PathChange.At> changes = new ArrayList<>();
+          changes.add(
+              edits.size() > 1
+                  ? GuardedChanges.unchanged(status, status.path())
+                  : new PathChange.Require(status.id(), Optional.empty(), Optional.empty())
+                      .at(status.path()));
+          edits.forEach(edit -> changes.add(edit.at(status.path())));
+          return edits.isEmpty() || GuardedChanges.apply(fs, changes);
+        });
   }
 
-  private void deleteDirectory(FileStatus directory, String path) {
-    if (!Tolerated.run(() -> fs.delete(path, false, true), ErrorCode.NOT_EMPTY)) {
-      directories.mark(directory);
-      S3Attributes.removeMetadata(fs, path);
+  /** Deletes an object if it exists. The objects below a directory stay. */
+  public void delete(ObjectKey key, DeleteCondition condition) {
+    repeat(() -> tryDelete(key, condition));
+  }
+
+  private boolean tryDelete(ObjectKey key, DeleteCondition condition) {
+    Optional<FileStatus> found =
+        Lookups.find(fs, key.path()).filter(status -> StoredObject.isObjectAt(key.text(), status));
+    if (found.isEmpty()) {
+      Lookups.requireBucket(fs, key.bucket());
+      return true;
     }
+    if (condition.equals(DeleteCondition.NONE)) {
+      deletion.delete(found.get());
+      return true;
+    }
+    StoredObject object = readable(key, StoredObject.of(fs, key.text(), found.get()));
+    condition.check(object);
+    return deletion.deleteIfUnchanged(object.status(), List.of());
+  }
+
+  /** Repeats a guarded change until no other request has come in between. */
+  private static void repeat(BooleanSupplier change) {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      if (change.getAsBoolean()) {
+        return;
+      }
+    }
+    throw S3Error.CONDITIONAL_REQUEST_CONFLICT.exception(
+        "The object is being written, or keeps being changed by other requests. Try again.");
   }
 }

@@ -95,7 +95,20 @@ public record PartList(List<Part> parts, Optional<Checksum> checksum, OptionalLo
                 "The " + expected.algorithm() + " of the object does not match its parts.");
           }
         });
-    return new ObjectMetadata(etag(), actual, upload.headers(), PartSizes.of(sizes), upload.id());
+    List<String> partChecksums =
+        actual.isEmpty()
+            ? List.of()
+            : selected.stream()
+                .map(part -> part.metadata().checksum().orElseThrow().value())
+                .toList();
+    return new ObjectMetadata(
+        etag(),
+        actual,
+        upload.headers(),
+        PartSizes.of(sizes),
+        upload.id(),
+        partChecksums,
+        upload.tags());
   }
 
   /** A client may check a CRC of the whole object that it did not announce with the upload. */

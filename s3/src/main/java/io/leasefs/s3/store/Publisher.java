@@ -92,7 +92,9 @@ final class Publisher {
         fs.setMode(path, mode);
       }
       S3Attributes.setPlannedMetadata(fs, path, metadata);
-      return Optional.of(publish(fs.withFlushedLength(fs.stat(path)), key, metadata, condition));
+      FileStatus staged = fs.withFlushedLength(fs.stat(path));
+      S3Attributes.removeTags(fs, staged);
+      return Optional.of(publish(staged, key, metadata, condition));
     } catch (LeaseFsException failure) {
       throw Staging.renamed(failure, path, key.path());
     } finally {
@@ -103,6 +105,7 @@ final class Publisher {
   /**
    * QUOTA_EXCEEDED includes the limit on clones of one chunk, and a file quota with no room for the
    * staging directory. A source that has been deleted since it was opened may still be readable.
+   * With PERMISSION, a policy has let the caller read the source as another identity.
    */
   private boolean tryClone(FileStatus source, String path) {
     String byId = FilePath.ofId(source.id()).text();
@@ -114,7 +117,9 @@ final class Publisher {
       }
       return true;
     } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.QUOTA_EXCEEDED || failure.code() == ErrorCode.NOT_FOUND) {
+      if (failure.code() == ErrorCode.QUOTA_EXCEEDED
+          || failure.code() == ErrorCode.PERMISSION
+          || failure.code() == ErrorCode.NOT_FOUND) {
         return false;
       }
       throw failure;

@@ -1,10 +1,18 @@
 package io.leasefs.s3.store;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Xattrs;
+import io.leasefs.s3.protocol.S3Exception;
+import io.leasefs.s3.protocol.Tags;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -15,6 +23,7 @@ import java.util.Optional;
  */
 final class S3Attributes {
   private static final String OBJECT = "s3.object";
+  private static final String TAGS = "s3.tags";
   private static final String UPLOAD = "s3.upload";
   private static final String BUCKET = "s3.bucket";
   private static final String IMPLICIT = "s3.implicit";
@@ -51,16 +60,85 @@ final class S3Attributes {
   }
 
   private static Xattrs of(ObjectMetadata metadata, String stamp) {
-    return Xattrs.NONE.with(OBJECT, metadata.toFields(stamp).encode());
+    Xattrs object = Xattrs.NONE.with(OBJECT, metadata.toFields(stamp).encode());
+    return metadata.tags().isEmpty() ? object : object.withAll(ofTags(metadata.tags()));
+  }
+
+  private static Xattrs ofTags(Tags tags) {
+    return Xattrs.NONE.with(TAGS, tags.toHeader().getBytes(ISO_8859_1));
+  }
+
+  static Tags tags(FileStatus status) {
+    return status
+        .details()
+        .xattrs()
+        .get(TAGS)
+        .map(value -> parseTags(new String(value, ISO_8859_1)))
+        .orElse(Tags.NONE);
+  }
+
+  /** An invalid value, which another client may have stored, counts as no tags. */
+  static Tags parseTags(String stored) {
+    try {
+      return Tags.ofHeader(stored);
+    } catch (S3Exception invalid) {
+      return Tags.NONE;
+    }
+  }
+
+  /** Returns the changes that replace an object's tags and keep its ETag; none if it has them. */
+  static List<PathChange> toSetTags(StoredObject object, Tags tags) {
+    FileStatus status = object.status();
+    Xattrs present = status.details().xattrs();
+    if (tags.isEmpty()) {
+      return present.names().contains(TAGS) ? List.of(new PathChange.RemoveXattr(TAGS)) : List.of();
+    }
+    PathChange set = new PathChange.SetXattr(ofTags(tags), true, true);
+    if (status.isDirectory()
+        ? metadata(status).isPresent()
+        : !present.isEmpty() || status.details().contentVersion() == FileDetails.UNSETTLED) {
+      return List.of(set);
+    }
+    // A first attribute changes a file's content version, from which its ETag is derived.
+    String stamp = status.isDirectory() ? contentStamp(status) : stamp(0, status.lengthBytes());
+    return List.of(
+        new PathChange.SetXattr(of(object.metadata().withTags(Tags.NONE), stamp), true, true), set);
+  }
+
+  /** Returns the changes after which a directory is no longer an object. */
+  static List<PathChange> toImplicit(FileStatus directory) {
+    List<PathChange> changes = new ArrayList<>();
+    for (String name : List.of(OBJECT, TAGS)) {
+      if (directory.details().xattrs().names().contains(name)) {
+        changes.add(new PathChange.RemoveXattr(name));
+      }
+    }
+    changes.add(new PathChange.SetXattr(ofImplicitDirectory(), true, true));
+    return changes;
   }
 
   static void setMetadata(LeaseFs fs, FileStatus status, ObjectMetadata metadata) {
     fs.setXattr(status.path().text(), OBJECT, metadata.toFields(contentStamp(status)).encode());
+    if (metadata.tags().isEmpty()) {
+      removeTags(fs, status);
+    } else {
+      fs.setXattr(status.path().text(), TAGS, metadata.tags().toHeader().getBytes(ISO_8859_1));
+    }
+  }
+
+  static void removeTags(LeaseFs fs, FileStatus status) {
+    if (status.details().xattrs().names().contains(TAGS)) {
+      remove(fs, status.path().text(), TAGS);
+    }
   }
 
   static void removeMetadata(LeaseFs fs, String path) {
+    remove(fs, path, OBJECT);
+  }
+
+  private static void remove(LeaseFs fs, String path, String name) {
     try {
-      fs.removeXattr(path, OBJECT);
+      fs.removeXattr(path, name);
     } catch (LeaseFsException failure) {
       if (failure.reason() != ErrorReason.NO_SUCH_XATTR) {
         throw failure;

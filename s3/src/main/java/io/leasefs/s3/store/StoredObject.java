@@ -23,7 +23,8 @@ public record StoredObject(String key, FileStatus status, ObjectMetadata metadat
             .orElseGet(
                 () ->
                     new ObjectMetadata(
-                        derivedEtag(status), Optional.empty(), Collections.emptySortedMap())));
+                        derivedEtag(status), Optional.empty(), Collections.emptySortedMap()))
+            .withTags(S3Attributes.tags(status)));
   }
 
   /**
@@ -48,6 +49,11 @@ public record StoredObject(String key, FileStatus status, ObjectMetadata metadat
     }
     String identity = status.id() + " " + S3Attributes.contentStamp(status);
     return Digests.hex(Digests.md5().digest(identity.getBytes(UTF_8))) + "-1";
+  }
+
+  /** Lifecycle rules leave a directory alone unless it has been put as an object. */
+  public boolean canExpire() {
+    return !status.isDirectory() || S3Attributes.metadata(status).isPresent();
   }
 
   public long size() {

@@ -4,6 +4,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.checksum.Checksum;
 import io.leasefs.s3.checksum.ChecksumAlgorithm;
 import io.leasefs.s3.protocol.PercentEncoding;
+import io.leasefs.s3.protocol.Tags;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -20,9 +21,9 @@ public record Upload(
     ObjectKey key,
     FileStatus directory,
     SortedMap<String, String> headers,
+    Tags tags,
     Optional<ChecksumAlgorithm> algorithm,
     boolean fullObject) {
-
   /** Returns empty if the entry is not the directory of an upload. */
   static Optional<Upload> of(Bucket bucket, FileStatus directory) {
     return S3Attributes.upload(directory)
@@ -33,6 +34,7 @@ public record Upload(
                     new ObjectKey(bucket, PercentEncoding.decode(fields.get("key"))),
                     directory,
                     fields.headers(),
+                    S3Attributes.parseTags(fields.get("tags")),
                     Optional.of(fields.get("algorithm"))
                         .filter(name -> !name.isEmpty())
                         .map(ChecksumAlgorithm::parse),
@@ -42,11 +44,13 @@ public record Upload(
   static Fields toFields(
       ObjectKey key,
       SortedMap<String, String> headers,
+      Tags tags,
       Optional<ChecksumAlgorithm> algorithm,
       boolean fullObject) {
     return new Fields()
         .put("key", PercentEncoding.encodePath(key.text()))
         .putHeaders(headers)
+        .put("tags", tags.toHeader())
         .put("algorithm", algorithm.map(Enum::name).orElse(""))
         .put("type", checksumType(algorithm, fullObject));
   }

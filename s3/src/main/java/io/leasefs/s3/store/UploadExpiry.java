@@ -16,7 +16,7 @@ public final class UploadExpiry {
 
   /** Deletes what this client may delete and has not changed since a time. */
   public static void run(LeaseFs fs, Instant unchangedSince) {
-    for (FileStatus directory : Buckets.list(fs, "", "", _ -> true, Integer.MAX_VALUE)) {
+    for (FileStatus directory : Buckets.matching(fs, _ -> true)) {
       Bucket bucket = new Bucket(directory.path().name());
       unlessForeign(
           () -> {

@@ -1,0 +1,144 @@
+package io.leasefs.s3;
+
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.s3.access.Account;
+import io.leasefs.s3.access.Authorizer;
+import io.leasefs.s3.access.BucketView;
+import io.leasefs.s3.api.FormUpload;
+import io.leasefs.s3.api.Operation;
+import io.leasefs.s3.api.S3Call;
+import io.leasefs.s3.auth.Authenticator;
+import io.leasefs.s3.form.UploadForm;
+import io.leasefs.s3.policy.ConditionKey;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Exception;
+import io.leasefs.s3.protocol.S3Request;
+import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.settings.CorsRules;
+import io.leasefs.s3.store.Bucket;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Authenticates one request, and runs it as a preflight, a form or an ordinary operation. */
+final class RequestRouter {
+  /** What all requests share. */
+  record Services(
+      Authenticator authenticator,
+      Accounts accounts,
+      BucketHosts hosts,
+      boolean allowAnonymous,
+      Runnable onLifecycleChange) {}
+
+  private final Services services;
+  private final HttpExchange exchange;
+  private String label = "Unknown";
+  private @Nullable S3Request request;
+  private @Nullable Authorizer access;
+
+  RequestRouter(Services services, HttpExchange exchange) {
+    this.services = services;
+    this.exchange = exchange;
+  }
+
+  /** The operation's name, once the request has been authenticated. */
+  String label() {
+    return label;
+  }
+
+  S3Response run() {
+    S3Request parsed = exchange.parse(services.hosts().bucketOf(exchange.host()));
+    if (parsed.method().equals("OPTIONS")) {
+      CorsRules.checkPreflight(parsed);
+      CorsRules rules = rulesOf(parsed, authorizer(parsed, Optional.empty()));
+      label = "Preflight";
+      return rules.preflight(parsed);
+    }
+    request = parsed;
+    return isForm(parsed) ? runForm(parsed) : runOperation(parsed);
+  }
+
+  private static boolean isForm(S3Request request) {
+    return request.method().equals("POST")
+        && request.query().isEmpty()
+        && request.key().isEmpty()
+        && !request.bucket().isEmpty();
+  }
+
+  private S3Response runForm(S3Request post) {
+    UploadForm form =
+        exchange.readUnauthenticated(
+            body -> UploadForm.read(post.header("content-type").orElse(""), body));
+    FormUpload upload = new FormUpload(post, form, services.authenticator(), Instant.now());
+    Authorizer admitted = admit(post, upload.accessKey());
+    label = "PostObject";
+    return upload.execute(admitted, exchange.origin() + post.rawPath());
+  }
+
+  private S3Response runOperation(S3Request signed) {
+    Authenticator.Result caller = services.authenticator().authenticate(signed, Instant.now());
+    Authorizer admitted = admit(signed, caller.accessKey());
+    S3Request merged = signed.withQueryHeaders();
+    Operation operation = Operation.of(merged, admitted.isAnonymous());
+    label = operation.label();
+    S3Response response =
+        S3Call.execute(operation, merged, caller.payload(), admitted, exchange.origin());
+    if (operation == Operation.PUT_BUCKET_LIFECYCLE_CONFIGURATION) {
+      services.onLifecycleChange().run();
+    }
+    return response;
+  }
+
+  private Authorizer admit(S3Request parsed, Optional<String> accessKey) {
+    if (accessKey.isEmpty() && !services.allowAnonymous()) {
+      throw S3Error.ACCESS_DENIED.exception(
+          "The request is not signed. Configure an access key and a secret key.");
+    }
+    Authorizer admitted = authorizer(parsed, accessKey.map(services.accounts()::account));
+    access = admitted;
+    return admitted;
+  }
+
+  private Authorizer authorizer(S3Request parsed, Optional<Account> caller) {
+    Map<ConditionKey, String> facts = new EnumMap<>(ConditionKey.class);
+    facts.put(ConditionKey.SOURCE_IP, exchange.clientAddress());
+    facts.put(ConditionKey.SECURE_TRANSPORT, Boolean.toString(exchange.isSecure()));
+    parsed.header("referer").ifPresent(value -> facts.put(ConditionKey.REFERER, value));
+    parsed.header("user-agent").ifPresent(value -> facts.put(ConditionKey.USER_AGENT, value));
+    Authorizer authorizer = new Authorizer(services.accounts().settings(), caller, facts);
+    services
+        .hosts()
+        .checkUnambiguous(
+            exchange.host(), bucket -> authorizer.view(bucket).directory().isPresent());
+    return authorizer;
+  }
+
+  /** Lets a page of an allowed origin read an answer, also if it is an error. Never fails. */
+  S3Response withCors(S3Response response) {
+    if (request == null) {
+      return response;
+    }
+    try {
+      if (access != null) {
+        Optional<BucketView> seen = access.seen(request.bucket());
+        if (seen.isPresent()) {
+          return seen.get().settings().cors().apply(request, response);
+        }
+      }
+      // After an outage, another lookup would wait for the same timeout.
+      return request.header("origin").isEmpty() || response.status() == 503
+          ? response
+          : rulesOf(request, authorizer(request, Optional.empty())).apply(request, response);
+    } catch (S3Exception | LeaseFsException noRules) {
+      return response;
+    }
+  }
+
+  private static CorsRules rulesOf(S3Request request, Authorizer authorizer) {
+    return request.bucket().isEmpty()
+        ? CorsRules.NONE
+        : authorizer.view(new Bucket(request.bucket())).settings().cors();
+  }
+}

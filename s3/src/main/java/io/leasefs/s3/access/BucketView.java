@@ -1,0 +1,13 @@
+package io.leasefs.s3.access;
+
+import io.leasefs.common.model.FileStatus;
+import java.util.Optional;
+
+/**
+ * A bucket at one instant.
+ *
+ * @param directory with its extended attributes, if any identity of the gateway may read them
+ */
+public record BucketView(Optional<FileStatus> directory, BucketSettings settings) {
+  static final BucketView MISSING = new BucketView(Optional.empty(), BucketSettings.NONE);
+}

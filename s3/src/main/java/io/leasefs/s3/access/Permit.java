@@ -1,0 +1,53 @@
+package io.leasefs.s3.access;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.Tolerated;
+import io.leasefs.s3.store.ObjectStore;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The file permissions with which one action may run: the caller's, those that a policy lends, or
+ * either. The master then checks them. The caller's come first.
+ */
+public final class Permit {
+  private final List<ObjectStore> stores;
+
+  Permit(Optional<Account> caller, Optional<Account> grantor) {
+    this.stores =
+        Stream.of(caller, grantor)
+            .flatMap(Optional::stream)
+            .map(Account::store)
+            .distinct()
+            .toList();
+  }
+
+  boolean isEmpty() {
+    return stores.isEmpty();
+  }
+
+  /** Runs a step, and runs it again with the lent permissions if the caller's do not suffice. */
+  public <T> T attempt(Function<ObjectStore, T> step) {
+    if (stores.size() > 1) {
+      Optional<T> result = Tolerated.get(() -> step.apply(stores.getFirst()), ErrorCode.PERMISSION);
+      if (result.isPresent()) {
+        return result.get();
+      }
+    }
+    return step.apply(stores.getLast());
+  }
+
+  /** Chooses in advance, for a step that cannot be repeated or that belongs to an upload. */
+  public ObjectStore choose(Predicate<ObjectStore> suffices) {
+    return stores.size() > 1 && suffices.test(stores.getFirst())
+        ? stores.getFirst()
+        : stores.getLast();
+  }
+
+  boolean includes(ObjectStore store) {
+    return stores.contains(store);
+  }
+}

@@ -1,0 +1,157 @@
+package io.leasefs.s3.access;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Iterables;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Xattrs;
+import io.leasefs.s3.protocol.PercentEncoding;
+import io.leasefs.s3.store.Bucket;
+import io.leasefs.s3.store.Buckets;
+import io.leasefs.s3.store.Setting;
+import io.leasefs.s3.store.StoredSetting;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads the settings of buckets. Thread-safe.
+ *
+ * <p>Every call asks the master, so a change holds at all gateways at once, and only the parsing is
+ * cached. Cache leases do not fit: each new object would revoke the lease on its bucket.
+ */
+public final class SettingsReader {
+  private static final Logger LOG = LoggerFactory.getLogger(SettingsReader.class);
+  private static final int MAX_CACHED_CHARS = 4 << 20;
+
+  private record Parsed(Xattrs attributes, BucketSettings settings, int chars) {}
+
+  private final List<User> users;
+  private final Map<String, Account> accounts;
+  private final Cache<FileId, Parsed> parsed =
+      CacheBuilder.newBuilder()
+          .maximumWeight(MAX_CACHED_CHARS)
+          .weigher((FileId _, Parsed entry) -> entry.chars())
+          .expireAfterAccess(Duration.ofMinutes(10))
+          .build();
+
+  /** Takes the gateway's identities, and the account of each access key. */
+  public SettingsReader(List<User> users, Map<String, Account> accounts) {
+    this.users = users;
+    this.accounts = accounts;
+  }
+
+  public boolean isKnownKey(String accessKey) {
+    return accounts.containsKey(accessKey);
+  }
+
+  /**
+   * Looks a bucket up as the caller or, since a policy also binds callers who may not read it, as
+   * another identity. Fails if the master refuses every identity that could read it.
+   */
+  public BucketView read(Bucket bucket, Optional<User> caller) {
+    Optional<FileStatus> seen = Optional.empty();
+    LeaseFsException refusal = null;
+    for (User user : Iterables.concat(caller.stream().toList(), users)) {
+      if (seen.map(user::mayRead).orElse(true)) {
+        try {
+          seen = Buckets.find(user.client(), bucket);
+          if (seen.map(user::mayRead).orElse(true)) {
+            return seen.map(this::view).orElse(BucketView.MISSING);
+          }
+        } catch (LeaseFsException failure) {
+          // A revoked caller must not continue with what a policy lends.
+          if (failure.code() != ErrorCode.PERMISSION || caller.equals(Optional.of(user))) {
+            throw failure;
+          }
+          refusal = failure;
+        }
+      }
+    }
+    if (refusal != null) {
+      throw refusal;
+    }
+    return new BucketView(seen, BucketSettings.NONE);
+  }
+
+  /** Returns the buckets with lifecycle rules that this gateway can apply. */
+  public List<BucketView> withLifecycleRules() {
+    for (User user : users) {
+      Optional<List<FileStatus>> candidates =
+          Tolerated.get(
+              () ->
+                  Buckets.matching(
+                      user.client(),
+                      it ->
+                          !user.mayRead(it) || StoredSetting.of(it, Setting.LIFECYCLE).isPresent()),
+              ErrorCode.PERMISSION);
+      if (candidates.isPresent()) {
+        return candidates.get().stream()
+            .flatMap(
+                it ->
+                    Tolerated.get(
+                        () ->
+                            user.mayRead(it)
+                                ? view(it)
+                                : read(new Bucket(it.path().name()), Optional.empty()),
+                        ErrorCode.PERMISSION)
+                        .stream())
+            .filter(
+                it -> !it.settings().lifecycle().isEmpty() && it.settings().expirer().isPresent())
+            .toList();
+      }
+    }
+    return List.of();
+  }
+
+  private BucketView view(FileStatus bucket) {
+    Xattrs attributes = bucket.details().xattrs();
+    if (attributes.isEmpty()) {
+      return new BucketView(Optional.of(bucket), BucketSettings.NONE);
+    }
+    Parsed entry = parsed.getIfPresent(bucket.id());
+    if (entry == null || !entry.attributes().equals(attributes)) {
+      int documentChars =
+          Arrays.stream(Setting.values())
+              .flatMap(setting -> StoredSetting.of(bucket, setting).stream())
+              .mapToInt(stored -> stored.document().length())
+              .sum();
+      BucketSettings settings = BucketSettings.parse(bucket, setting -> setter(bucket, setting));
+      entry = new Parsed(attributes, settings, attributes.sizeBytes() + documentChars);
+      parsed.put(bucket.id(), entry);
+    }
+    return new BucketView(Optional.of(bucket), entry.settings());
+  }
+
+  /** Without secure mode all keys have the same permissions, so any can act for a setting. */
+  private Optional<Account> setter(FileStatus bucket, Setting setting) {
+    Optional<StoredSetting> stored = StoredSetting.of(bucket, setting);
+    if (stored.isEmpty()) {
+      return Optional.empty();
+    }
+    Optional<Account> setter =
+        Optional.ofNullable(accounts.get(stored.get().accessKey()))
+            .filter(account -> account.hasSigned(bucket, setting, stored.get()))
+            .or(
+                () ->
+                    accounts.values().stream()
+                        .filter(it -> it.user().identity().isEmpty())
+                        .findFirst());
+    if (setter.isEmpty()) {
+      LOG.warn(
+          "this gateway lacks the key that made a setting, and does not act for it bucket={} setting={} key={}",
+          PercentEncoding.printable(bucket.path().name()),
+          setting,
+          PercentEncoding.printable(stored.get().accessKey()));
+    }
+    return setter;
+  }
+}

@@ -1,0 +1,139 @@
+package io.leasefs.s3.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.s3.policy.BucketPolicy;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.protocol.StrictJson;
+import io.leasefs.s3.protocol.Tags;
+import io.leasefs.s3.protocol.XmlElement;
+import io.leasefs.s3.protocol.XmlWriter;
+import io.leasefs.s3.settings.CorsRules;
+import io.leasefs.s3.settings.LifecycleRules;
+import io.leasefs.s3.settings.PublicAccessBlock;
+import io.leasefs.s3.store.Setting;
+import io.leasefs.s3.store.StoredSetting;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/** Stores, returns and deletes the settings of a bucket. */
+final class SettingOperations {
+  private static final String XML = "application/xml";
+  private static final String ENFORCED = "BucketOwnerEnforced";
+
+  private SettingOperations() {}
+
+  static S3Response get(S3Call call, Setting setting, S3Error absent) {
+    return S3Response.of(
+        setting == Setting.POLICY ? "application/json" : XML,
+        stored(call, setting, absent).document().getBytes(UTF_8));
+  }
+
+  private static StoredSetting stored(S3Call call, Setting setting, S3Error absent) {
+    return call.store()
+        .buckets()
+        .setting(call.bucket(), setting)
+        .orElseThrow(() -> DefaultSettings.absent(call, absent));
+  }
+
+  static S3Response lifecycle(S3Call call) {
+    // Terraform waits until it reads back this default, although there are no transitions.
+    return get(call, Setting.LIFECYCLE, S3Error.NO_SUCH_LIFECYCLE_CONFIGURATION)
+        .header("x-amz-transition-default-minimum-object-size", "all_storage_classes_128K");
+  }
+
+  static S3Response policyStatus(S3Call call) {
+    var _ = stored(call, Setting.POLICY, S3Error.NO_SUCH_BUCKET_POLICY);
+    return S3Response.of(
+        new XmlWriter("PolicyStatus").add("IsPublic", call.settings().policy().isPublic()));
+  }
+
+  static S3Response delete(S3Call call, Setting setting) {
+    call.store().buckets().remove(directory(call), setting);
+    return S3Response.noContent();
+  }
+
+  static S3Response putCors(S3Call call) {
+    return putXml(
+        call, Setting.CORS, XmlElement.parse(body(call), CorsRules.ROOT), CorsRules::parse);
+  }
+
+  static S3Response putLifecycle(S3Call call) {
+    XmlElement rules = LifecycleRules.withIds(body(call), () -> UUID.randomUUID().toString());
+    return putXml(call, Setting.LIFECYCLE, rules, LifecycleRules::parse);
+  }
+
+  static S3Response putPublicAccessBlock(S3Call call) {
+    XmlElement block = XmlElement.parse(body(call), PublicAccessBlock.ROOT);
+    return putXml(call, Setting.PUBLIC_ACCESS_BLOCK, block, PublicAccessBlock::parse);
+  }
+
+  static S3Response putTags(S3Call call) {
+    Tags tags = Tags.ofDocument(body(call), Tags.MAX_OF_BUCKET);
+    if (tags.isEmpty()) {
+      return delete(call, Setting.TAGS);
+    }
+    put(call, Setting.TAGS, tags.toDocument().finish());
+    return S3Response.noContent();
+  }
+
+  static S3Response putPolicy(S3Call call) {
+    byte[] document = body(call);
+    BucketPolicy policy =
+        BucketPolicy.parse(
+            StrictJson.text(document, S3Error.MALFORMED_POLICY), call.bucket().name());
+    policy.checkKeys(call.access()::isKnownKey);
+    if (policy.isPublic() && call.settings().publicAccess().blocksPolicy()) {
+      throw S3Error.ACCESS_DENIED.exception(
+          "The policy is public, and the bucket has BlockPublicPolicy.");
+    }
+    put(call, Setting.POLICY, document);
+    return S3Response.noContent();
+  }
+
+  /** ACLs are always disabled, so the only change accepted is to disable them. */
+  static S3Response putOwnership(S3Call call) {
+    var _ = directory(call);
+    List<XmlElement> rules =
+        XmlElement.parse(body(call), "OwnershipControls").only("Rule").children();
+    if (rules.size() != 1 || !rules.getFirst().require("ObjectOwnership").equals(ENFORCED)) {
+      throw S3Error.NOT_IMPLEMENTED.exception("ACLs cannot be enabled. Use a bucket policy.");
+    }
+    return S3Response.ok();
+  }
+
+  static S3Response ownership(S3Call call) {
+    var _ = directory(call);
+    return S3Response.of(
+        new XmlWriter("OwnershipControls").begin("Rule").add("ObjectOwnership", ENFORCED));
+  }
+
+  /** Validates exactly what is stored. */
+  private static S3Response putXml(
+      S3Call call, Setting setting, XmlElement root, Consumer<byte[]> parser) {
+    byte[] document = root.toDocument();
+    parser.accept(document);
+    put(call, setting, document);
+    return S3Response.ok();
+  }
+
+  private static void put(S3Call call, Setting setting, byte[] document) {
+    if (document.length > StoredSetting.MAX_DOCUMENT_BYTES) {
+      throw S3Error.MAX_MESSAGE_LENGTH_EXCEEDED.exception(
+          "A setting has at most " + StoredSetting.MAX_DOCUMENT_BYTES + " bytes.");
+    }
+    call.access().caller().set(directory(call), setting, new String(document, UTF_8));
+  }
+
+  /** The directory whose owner and policy have been checked, even if another has its name now. */
+  private static FileStatus directory(S3Call call) {
+    return call.access().view(call.bucket()).directory().orElseThrow(call.bucket()::missing);
+  }
+
+  private static byte[] body(S3Call call) {
+    return RequestContent.document(call, ChecksumHeaders.sent(call.request()));
+  }
+}

@@ -1,0 +1,41 @@
+package io.leasefs.s3.api;
+
+import io.leasefs.s3.policy.Action;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.protocol.Tags;
+
+/** The tags of objects. */
+final class TagOperations {
+  private TagOperations() {}
+
+  static S3Response get(S3Call call) {
+    return S3Response.of(call.store().stat(call.key()).metadata().tags().toDocument());
+  }
+
+  static S3Response put(S3Call call) {
+    byte[] document = RequestContent.document(call, ChecksumHeaders.sent(call.request()));
+    call.store().setTags(call.key(), Tags.ofDocument(document, Tags.MAX_OF_OBJECT));
+    return S3Response.ok();
+  }
+
+  static S3Response delete(S3Call call) {
+    call.store().setTags(call.key(), Tags.NONE);
+    return S3Response.noContent();
+  }
+
+  /** The tags that a request gives its new object. */
+  static Tags sent(S3Call call) {
+    return permitted(
+        call, call.request().header(Tags.HEADER).map(Tags::ofHeader).orElse(Tags.NONE));
+  }
+
+  /** Fails unless the caller may give the new object these tags, which can make it expire. */
+  static Tags permitted(S3Call call, Tags tags) {
+    if (!tags.isEmpty()
+        && !call.access().allows(Action.PUT_OBJECT_TAGGING, call.key(), call.store())) {
+      throw S3Error.ACCESS_DENIED.exception("An object with tags also needs s3:PutObjectTagging.");
+    }
+    return tags;
+  }
+}

@@ -1,0 +1,82 @@
+package io.leasefs.s3.lifecycle;
+
+import io.leasefs.s3.settings.LifecycleRules;
+import io.leasefs.s3.store.Expirations;
+import io.leasefs.s3.store.ObjectListing;
+import io.leasefs.s3.store.StoredObject;
+import io.leasefs.s3.store.Upload;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+
+/** One pass of a bucket's rules over its uploads and objects, in bounded steps. Not thread-safe. */
+public final class ExpiryPass {
+  private static final int KEYS_PER_STEP = 1000;
+
+  /** How much a step has deleted. */
+  public record Deleted(int objects, int uploads) {}
+
+  private final Expirations bucket;
+  private final LifecycleRules rules;
+  private final Deque<String> uploadPrefixes;
+  private final Deque<String> objectPrefixes;
+  private String after = "";
+
+  public ExpiryPass(Expirations bucket, LifecycleRules rules) {
+    this.bucket = bucket;
+    this.rules = rules;
+    this.uploadPrefixes = new ArrayDeque<>(rules.uploadPrefixes());
+    this.objectPrefixes = new ArrayDeque<>(rules.objectPrefixes());
+  }
+
+  public boolean isDone() {
+    return uploadPrefixes.isEmpty() && objectPrefixes.isEmpty();
+  }
+
+  /**
+   * Examines the uploads of one prefix, or one page of keys. It can be repeated after a failure.
+   */
+  public Deleted step(long nowMillis) {
+    return uploadPrefixes.isEmpty()
+        ? new Deleted(expireObjects(nowMillis), 0)
+        : new Deleted(0, expireUploads(nowMillis));
+  }
+
+  private int expireUploads(long nowMillis) {
+    int aborted = 0;
+    for (Upload upload : bucket.uploads(uploadPrefixes.getFirst())) {
+      if (isDue(rules.ofUpload(upload.key().text(), upload.directory().createdMillis()), nowMillis)
+          && bucket.abort(upload)
+          && ++aborted == KEYS_PER_STEP) {
+        return aborted;
+      }
+    }
+    uploadPrefixes.removeFirst();
+    return aborted;
+  }
+
+  private int expireObjects(long nowMillis) {
+    ObjectListing page = bucket.objects(objectPrefixes.getFirst(), after, KEYS_PER_STEP);
+    int deleted = 0;
+    for (StoredObject object : page.objects()) {
+      Optional<LifecycleRules.Expiry> expiry =
+          rules.ofObject(
+              object.key(),
+              object.size(),
+              object.metadata().tags(),
+              object.status().modifiedMillis());
+      if (isDue(expiry, nowMillis) && bucket.delete(object)) {
+        deleted++;
+      }
+    }
+    after = page.next();
+    if (!page.isTruncated()) {
+      objectPrefixes.removeFirst();
+    }
+    return deleted;
+  }
+
+  private static boolean isDue(Optional<LifecycleRules.Expiry> expiry, long nowMillis) {
+    return expiry.isPresent() && expiry.get().millis() <= nowMillis;
+  }
+}

@@ -1,0 +1,105 @@
+package io.leasefs.s3.policy;
+
+import com.google.common.base.Ascii;
+import com.google.common.collect.ImmutableList;
+import io.leasefs.s3.protocol.Wildcards;
+
+/** What a request does, as policies name it: {@code GET_OBJECT} is {@code s3:GetObject}. */
+public enum Action {
+  GET_OBJECT(Kind.OBJECT),
+  GET_OBJECT_VERSION(GET_OBJECT),
+  GET_OBJECT_ATTRIBUTES(GET_OBJECT),
+  GET_OBJECT_ACL(Kind.OBJECT),
+  GET_OBJECT_LEGAL_HOLD(Kind.OBJECT),
+  GET_OBJECT_RETENTION(Kind.OBJECT),
+  GET_OBJECT_TAGGING(Kind.OBJECT),
+  PUT_OBJECT(Kind.OBJECT),
+  PUT_OBJECT_ACL(Kind.OBJECT),
+  PUT_OBJECT_TAGGING(Kind.OBJECT),
+  DELETE_OBJECT(Kind.OBJECT),
+  DELETE_OBJECT_VERSION(DELETE_OBJECT),
+  DELETE_OBJECT_TAGGING(Kind.OBJECT),
+  ABORT_MULTIPART_UPLOAD(Kind.OBJECT),
+  LIST_MULTIPART_UPLOAD_PARTS(Kind.OBJECT),
+  LIST_BUCKET(Kind.LISTING),
+  LIST_BUCKET_VERSIONS(LIST_BUCKET),
+  LIST_BUCKET_MULTIPART_UPLOADS(Kind.LISTING),
+  GET_ACCELERATE_CONFIGURATION(Kind.DESCRIPTION),
+  GET_ANALYTICS_CONFIGURATION(Kind.DESCRIPTION),
+  GET_BUCKET_ACL(Kind.DESCRIPTION),
+  GET_BUCKET_CORS(Kind.DESCRIPTION),
+  GET_BUCKET_LOCATION(Kind.DESCRIPTION),
+  GET_BUCKET_LOGGING(Kind.DESCRIPTION),
+  GET_BUCKET_NOTIFICATION(Kind.DESCRIPTION),
+  GET_BUCKET_OBJECT_LOCK_CONFIGURATION(Kind.DESCRIPTION),
+  GET_BUCKET_OWNERSHIP_CONTROLS(Kind.DESCRIPTION),
+  GET_BUCKET_POLICY_STATUS(Kind.DESCRIPTION),
+  GET_BUCKET_PUBLIC_ACCESS_BLOCK(Kind.DESCRIPTION),
+  GET_BUCKET_REQUEST_PAYMENT(Kind.DESCRIPTION),
+  GET_BUCKET_TAGGING(Kind.DESCRIPTION),
+  GET_BUCKET_VERSIONING(Kind.DESCRIPTION),
+  GET_BUCKET_WEBSITE(Kind.DESCRIPTION),
+  GET_ENCRYPTION_CONFIGURATION(Kind.DESCRIPTION),
+  GET_INTELLIGENT_TIERING_CONFIGURATION(Kind.DESCRIPTION),
+  GET_INVENTORY_CONFIGURATION(Kind.DESCRIPTION),
+  GET_LIFECYCLE_CONFIGURATION(Kind.DESCRIPTION),
+  GET_METRICS_CONFIGURATION(Kind.DESCRIPTION),
+  GET_REPLICATION_CONFIGURATION(Kind.DESCRIPTION),
+  PUT_BUCKET_ACL(Kind.SETTING),
+  PUT_BUCKET_CORS(Kind.SETTING),
+  PUT_BUCKET_OWNERSHIP_CONTROLS(Kind.SETTING),
+  PUT_BUCKET_PUBLIC_ACCESS_BLOCK(Kind.SETTING),
+  PUT_BUCKET_TAGGING(Kind.SETTING),
+  PUT_LIFECYCLE_CONFIGURATION(Kind.SETTING),
+  GET_BUCKET_POLICY(Kind.POLICY),
+  PUT_BUCKET_POLICY(Kind.POLICY),
+  DELETE_BUCKET_POLICY(Kind.POLICY),
+  CREATE_BUCKET(Kind.EXISTENCE),
+  DELETE_BUCKET(Kind.EXISTENCE);
+
+  /** What an action concerns. All but the first have the bucket as their resource. */
+  public enum Kind {
+    OBJECT,
+    LISTING,
+    /** Reads a setting. */
+    DESCRIPTION,
+    /** Changes a setting. */
+    SETTING,
+    /** Reads or changes the policy. */
+    POLICY,
+    /** Creates or deletes the bucket. */
+    EXISTENCE
+  }
+
+  private final Kind kind;
+  private final ImmutableList<String> names;
+
+  Action(Kind kind) {
+    this.kind = kind;
+    this.names = ImmutableList.of(policyName());
+  }
+
+  /** A variant that reaches the same data, so that a statement on the general action covers it. */
+  Action(Action general) {
+    this.kind = general.kind;
+    this.names = ImmutableList.of(policyName(), general.policyName());
+  }
+
+  private String policyName() {
+    return "s3:" + Ascii.toLowerCase(name().replace("_", ""));
+  }
+
+  public Kind kind() {
+    return kind;
+  }
+
+  /** Whether a policy can allow it. Nobody gains control of a bucket through its policy. */
+  public boolean isGrantable() {
+    return kind == Kind.OBJECT || kind == Kind.LISTING || kind == Kind.DESCRIPTION;
+  }
+
+  boolean isNamedBy(String pattern) {
+    String lower = Ascii.toLowerCase(pattern);
+    return names.stream().anyMatch(name -> Wildcards.matches(lower, name));
+  }
+}

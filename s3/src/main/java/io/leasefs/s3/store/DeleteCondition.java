@@ -1,0 +1,23 @@
+package io.leasefs.s3.store;
+
+import io.leasefs.s3.protocol.EntityTags;
+import io.leasefs.s3.protocol.S3Error;
+import java.time.Instant;
+import java.util.Optional;
+
+/** What an object must be for a delete to remove it. */
+public record DeleteCondition(
+    Optional<String> ifMatch, Optional<Long> size, Optional<Instant> modified) {
+  public static final DeleteCondition NONE =
+      new DeleteCondition(Optional.empty(), Optional.empty(), Optional.empty());
+
+  void check(StoredObject object) {
+    long seconds = Math.floorDiv(object.status().modifiedMillis(), 1000);
+    if (!EntityTags.matches(ifMatch.orElse("*"), object.metadata().etag())
+        || size.orElse(object.size()) != object.size()
+        || modified.map(Instant::getEpochSecond).orElse(seconds) != seconds) {
+      throw S3Error.PRECONDITION_FAILED.exception(
+          "The condition does not hold for the current object.");
+    }
+  }
+}

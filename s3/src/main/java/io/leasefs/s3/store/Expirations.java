@@ -1,0 +1,62 @@
+package io.leasefs.s3.store;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.FileStatus;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Finds and deletes what lifecycle rules expire in one bucket. Whatever the identity may not read
+ * or delete is skipped. A deletion takes effect only while the bucket's settings are unchanged.
+ */
+public final class Expirations {
+  private final LeaseFs fs;
+  private final ObjectDeletion deletion;
+  private final Bucket bucket;
+  private final PathChange.At sameSettings;
+
+  Expirations(LeaseFs fs, ObjectDeletion deletion, FileStatus directory) {
+    this.fs = fs;
+    this.deletion = deletion;
+    this.bucket = new Bucket(directory.path().name());
+    this.sameSettings = GuardedChanges.unchanged(directory, directory.path());
+  }
+
+  /** Returns a page of objects. It may leave out files that are being written. */
+  public ObjectListing objects(String prefix, String after, int limit) {
+    ObjectListing.Query query = new ObjectListing.Query(prefix, "", after, limit);
+    return Tolerated.get(
+            () -> new ListingScan(fs, bucket, query).skippingUnavailable().run(),
+            ErrorCode.PERMISSION)
+        .orElseGet(() -> new ObjectListing(List.of(), List.of(), ""));
+  }
+
+  /** Returns whether it was deleted. */
+  public boolean delete(StoredObject object) {
+    return object.canExpire()
+        && unlessForbidden(
+            () -> deletion.deleteIfUnchanged(object.status(), List.of(sameSettings)));
+  }
+
+  /** Returns the uploads whose keys have a prefix, and possibly others. */
+  public List<Upload> uploads(String prefix) {
+    return Staging.search(fs, bucket, prefix).entries().stream()
+        .flatMap(entry -> Upload.of(bucket, entry).stream())
+        .toList();
+  }
+
+  /** Returns whether it was aborted. */
+  public boolean abort(Upload upload) {
+    PathChange.At delete = new PathChange.Delete(true, true, false).at(upload.directory().path());
+    return unlessForbidden(() -> GuardedChanges.apply(fs, List.of(sameSettings, delete)));
+  }
+
+  private static boolean unlessForbidden(Supplier<Boolean> change) {
+    return Tolerated.get(
+            change, ErrorCode.PERMISSION, ErrorCode.FILE_IN_USE, ErrorCode.QUOTA_EXCEEDED)
+        .orElse(false);
+  }
+}

@@ -1,0 +1,16 @@
+package io.leasefs.s3.store;
+
+import com.google.common.base.Ascii;
+
+/** The settings of a bucket. Each is an extended attribute of its directory. */
+public enum Setting {
+  CORS,
+  LIFECYCLE,
+  POLICY,
+  PUBLIC_ACCESS_BLOCK,
+  TAGS;
+
+  String attribute() {
+    return "s3.bucket." + Ascii.toLowerCase(name()).replace('_', '-');
+  }
+}

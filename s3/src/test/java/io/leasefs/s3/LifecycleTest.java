@@ -1,0 +1,141 @@
+package io.leasefs.s3;
+
+import static io.leasefs.s3.TestGateways.fs;
+import static io.leasefs.s3.TestGateways.keys;
+import static io.leasefs.s3.TestGateways.newBucket;
+import static io.leasefs.s3.TestGateways.other;
+import static io.leasefs.s3.TestGateways.put;
+import static io.leasefs.s3.TestGateways.s3;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.client.BulkWriter;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.s3.lifecycle.ExpiryPass;
+import io.leasefs.s3.settings.LifecycleRules;
+import io.leasefs.s3.store.Expirations;
+import io.leasefs.s3.store.ObjectStore;
+import io.leasefs.s3.store.StoredObject;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.LifecycleRule;
+import software.amazon.awssdk.services.s3.model.Tag;
+
+@ExtendWith(TestGateways.class)
+class LifecycleTest {
+  private static final long FAR_FUTURE = Long.MAX_VALUE;
+
+  private final String bucket = newBucket();
+  private final String root = "/" + bucket;
+
+  @Test
+  void oneGatewayMovesExpiredObjectsToTheTrash() throws InterruptedException {
+    List.of("keep", "logs/day/a").forEach(key -> put(bucket, key, new byte[1]));
+    fs.mkdirs(root + "/logs/by-hand");
+    expireAtOnce(other, bucket, "logs/");
+
+    awaitDeletion(fs, root + "/logs/day");
+    assertThat(keys(bucket, "")).containsExactly("keep", "logs/by-hand/");
+    assertThat(fs.trash()).anyMatch(entry -> entry.toString().contains(root + "/logs/day/a"));
+    assertThat(fs.locks().get("s3-lifecycle/" + fs.stat(root).id().value())).isPresent();
+    assertThat(s3.headObject(it -> it.bucket(bucket).key("logs/by-hand/")).expiration()).isNull();
+    assertThat(
+            s3.putObject(it -> it.bucket(bucket).key("logs/b"), RequestBody.empty()).expiration())
+        .startsWith("expiry-date=\"Thu, 01 Jan 1970 00:00:00 GMT\", rule-id=\"");
+  }
+
+  @Test
+  void aStepExaminesAThousandKeys() {
+    try (BulkWriter bulk = fs.bulkWriter()) {
+      IntStream.range(0, 1003)
+          .mapToObj(
+              i ->
+                  bulk.put(
+                      root + "/k" + (1000 + i),
+                      ByteBuffer.allocate(i % 500 == 0 ? 1 : 0),
+                      CreateOptions.DEFAULT))
+          .toList()
+          .forEach(LeaseFs::join);
+    }
+    ExpiryPass pass =
+        pass(
+            "<Filter><ObjectSizeGreaterThan>0</ObjectSizeGreaterThan></Filter><Expiration><Days>1</Days></Expiration>");
+
+    assertThat(pass.step(FAR_FUTURE).objects()).isEqualTo(2);
+    assertThat(pass.isDone()).isFalse();
+    assertThat(pass.step(FAR_FUTURE).objects()).isEqualTo(1);
+    assertThat(pass.isDone()).isTrue();
+    assertThat(fs.trash()).noneMatch(entry -> entry.toString().contains(root + "/"));
+  }
+
+  @Test
+  void whatHasChangedSinceItWasListedStays() {
+    List.of("a", "b", "c", "d").forEach(key -> put(bucket, key, new byte[1]));
+    Expirations expirations = expirations();
+    List<StoredObject> listed = expirations.objects("", "", 10).objects();
+
+    put(bucket, "a", new byte[1]);
+    s3.putObjectTagging(
+        it ->
+            it.bucket(bucket)
+                .key("b")
+                .tagging(tags -> tags.tagSet(Tag.builder().key("keep").value("").build())));
+    assertThat(listed.subList(0, 3))
+        .extracting(expirations::delete)
+        .containsExactly(false, false, true);
+    expireAtOnce(s3, bucket, "other rules/");
+    assertThat(expirations.delete(listed.get(3))).isFalse();
+    assertThat(keys(bucket, "")).containsExactly("a", "b", "d");
+  }
+
+  @Test
+  void uploadsExpireByPrefixAndAge() {
+    List.of("keep", "tmp/a")
+        .forEach(key -> s3.createMultipartUpload(it -> it.bucket(bucket).key(key)));
+    String rule =
+        "<Prefix>tmp/</Prefix><AbortIncompleteMultipartUpload><DaysAfterInitiation>1</DaysAfterInitiation></AbortIncompleteMultipartUpload>";
+
+    assertThat(pass(rule).step(System.currentTimeMillis()).uploads()).isZero();
+    assertThat(pass(rule).step(FAR_FUTURE).uploads()).isEqualTo(1);
+    assertThat(s3.listMultipartUploads(it -> it.bucket(bucket)).uploads())
+        .extracting(it -> it.key())
+        .containsExactly("keep");
+  }
+
+  private Expirations expirations() {
+    return new ObjectStore(fs, "", true).expirations(fs.stat(root));
+  }
+
+  private ExpiryPass pass(String rule) {
+    String document =
+        "<LifecycleConfiguration><Rule><Status>Enabled</Status>"
+            + rule
+            + "</Rule></LifecycleConfiguration>";
+    return new ExpiryPass(expirations(), LifecycleRules.parse(document.getBytes(UTF_8)));
+  }
+
+  static void expireAtOnce(S3Client client, String bucket, String prefix) {
+    LifecycleRule rule =
+        LifecycleRule.builder()
+            .status("Enabled")
+            .filter(it -> it.prefix(prefix))
+            .expiration(it -> it.date(Instant.EPOCH))
+            .build();
+    client.putBucketLifecycleConfiguration(
+        it -> it.bucket(bucket).lifecycleConfiguration(all -> all.rules(rule)));
+  }
+
+  static void awaitDeletion(LeaseFs client, String path) throws InterruptedException {
+    for (int attempt = 0; attempt < 2000 && client.exists(path); attempt++) {
+      Thread.sleep(50);
+    }
+    assertThat(client.exists(path)).as(path).isFalse();
+  }
+}

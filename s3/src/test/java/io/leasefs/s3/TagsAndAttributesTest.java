@@ -1,0 +1,121 @@
+package io.leasefs.s3;
+
+import static io.leasefs.s3.TestGateways.assertFails;
+import static io.leasefs.s3.TestGateways.bytes;
+import static io.leasefs.s3.TestGateways.entries;
+import static io.leasefs.s3.TestGateways.fs;
+import static io.leasefs.s3.TestGateways.keys;
+import static io.leasefs.s3.TestGateways.newBucket;
+import static io.leasefs.s3.TestGateways.other;
+import static io.leasefs.s3.TestGateways.put;
+import static io.leasefs.s3.TestGateways.s3;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.client.CreateOptions;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.ObjectAttributes;
+import software.amazon.awssdk.services.s3.model.Tag;
+import software.amazon.awssdk.services.s3.model.Tagging;
+
+@ExtendWith(TestGateways.class)
+class TagsAndAttributesTest {
+  private static final Tagging TEAM =
+      Tagging.builder().tagSet(Tag.builder().key("tëam &").value("a=b+").build()).build();
+
+  private final String bucket = newBucket();
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 300_000})
+  void tagsBelongToOneVersionAndItsCopies(int size) {
+    s3.putObject(
+        it -> it.bucket(bucket).key("a").tagging(TEAM), RequestBody.fromBytes(bytes(size, 1)));
+    for (String directive : List.of("COPY", "REPLACE")) {
+      s3.copyObject(
+          it ->
+              it.sourceBucket(bucket)
+                  .sourceKey("a")
+                  .destinationBucket(bucket)
+                  .destinationKey(directive)
+                  .taggingDirective(directive));
+    }
+    put(bucket, "a", bytes(size, 2));
+    assertThat(tags("COPY")).isEqualTo(TEAM.tagSet());
+    assertThat(tags("REPLACE")).isEmpty();
+    assertThat(tags("a")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"object", "file", "directory/"})
+  void taggingKeepsTheEtagAndTheTime(String key) {
+    put(bucket, "object", new byte[1]);
+    fs.touch("/" + bucket + "/file", CreateOptions.DEFAULT, 0);
+    fs.mkdir("/" + bucket + "/directory");
+    var before = s3.listObjectsV2(it -> it.bucket(bucket)).contents();
+
+    s3.putObjectTagging(it -> it.bucket(bucket).key(key).tagging(TEAM));
+    assertThat(tags(key)).isEqualTo(TEAM.tagSet());
+    assertThat(s3.headObject(it -> it.bucket(bucket).key(key)).tagCount()).isEqualTo(1);
+    s3.deleteObjectTagging(it -> it.bucket(bucket).key(key));
+    assertThat(tags(key)).isEmpty();
+    assertThat(s3.listObjectsV2(it -> it.bucket(bucket)).contents()).isEqualTo(before);
+  }
+
+  @Test
+  void aMultipartObjectHasItsTagsAndTheChecksumsOfItsParts() {
+    String id =
+        s3.createMultipartUpload(
+                it -> it.bucket(bucket).key("a").tagging(TEAM).checksumAlgorithm("CRC32"))
+            .uploadId();
+    var part =
+        s3.uploadPart(
+            it -> it.bucket(bucket).key("a").uploadId(id).partNumber(1),
+            RequestBody.fromString("text"));
+    CompletedPart listed = CompletedPart.builder().partNumber(1).eTag(part.eTag()).build();
+    other.completeMultipartUpload(
+        it -> it.bucket(bucket).key("a").uploadId(id).multipartUpload(list -> list.parts(listed)));
+
+    var attributes =
+        s3.getObjectAttributes(
+            it -> it.bucket(bucket).key("a").objectAttributes(ObjectAttributes.knownValues()));
+    assertThat(attributes.objectSize()).isEqualTo(4);
+    assertThat(attributes.objectParts().parts())
+        .extracting(it -> it.size() + " " + it.checksumCRC32())
+        .containsExactly("4 " + part.checksumCRC32());
+    assertThat(tags("a")).isEqualTo(TEAM.tagSet());
+  }
+
+  @Test
+  void aBucketKeepsItsTagsUntilItIsDeleted() {
+    s3.putBucketTagging(it -> it.bucket(bucket).tagging(TEAM));
+    assertThat(other.getBucketTagging(it -> it.bucket(bucket)).tagSet()).isEqualTo(TEAM.tagSet());
+    s3.deleteBucket(it -> it.bucket(bucket));
+    s3.createBucket(it -> it.bucket(bucket));
+    assertFails("NoSuchTagSet", () -> other.getBucketTagging(it -> it.bucket(bucket)));
+  }
+
+  @Test
+  void aConditionalDeleteRemovesOnlyWhatItDescribes() {
+    String directory = put(bucket, "dir/", new byte[0]);
+    String etag = put(bucket, "dir/a", new byte[1]);
+    assertFails(
+        "PreconditionFailed",
+        () -> s3.deleteObject(it -> it.bucket(bucket).key("dir/a").ifMatch(directory)));
+    assertFails(
+        "PreconditionFailed",
+        () -> s3.deleteObject(it -> it.bucket(bucket).key("dir/a").ifMatchSize(2L)));
+    s3.deleteObject(it -> it.bucket(bucket).key("dir/").ifMatch(directory));
+    assertThat(keys(bucket, "")).containsExactly("dir/a");
+    s3.deleteObject(it -> it.bucket(bucket).key("dir/a").ifMatch(etag).ifMatchSize(1L));
+    assertThat(entries(bucket)).isZero();
+  }
+
+  private List<Tag> tags(String key) {
+    return other.getObjectTagging(it -> it.bucket(bucket).key(key)).tagSet();
+  }
+}
