@@ -96,7 +96,7 @@ public final class Frontends implements AutoCloseable {
 
   private GuardedProcess launchGateway() throws IOException {
     String address = FreePorts.next().toString();
-    ProcessBuilder command = command("s3", "--listen", address);
+    ProcessBuilder command = command("s3", "--listen", address, "--lifecycle-day", "10s");
     command.environment().put("LEASEFS_S3_ACCESS_KEY", key.id());
     command.environment().put("LEASEFS_S3_SECRET_KEY", key.secret());
     return new GuardedProcess("s3", command, address, Optional.empty(), log("s3"));

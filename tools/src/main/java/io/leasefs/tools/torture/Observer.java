@@ -29,8 +29,10 @@ final class Observer {
   /** What restoring a snapshot moves to the trash, which another workload empties at any time. */
   private static final String BEFORE_RESTORE = ".before-restore";
 
-  /** Where the gateway keeps an object's ETag and headers, which the model leaves out. */
-  private static final String S3_ATTRIBUTE = "s3.object";
+  /** Where the gateway keeps an object's ETag, headers and tags, which the model leaves out. */
+  private static final String S3_OBJECT = "s3.object";
+
+  private static final String S3_TAGS = "s3.tags";
 
   private final LeaseFs client;
   private final String root;
@@ -127,7 +129,7 @@ final class Observer {
         .linkTarget()
         .map(Content::link)
         .orElseGet(() -> readBytes(client, file.path().text()))
-        .withXattrs(details.xattrs().without(S3_ATTRIBUTE));
+        .withXattrs(details.xattrs().without(S3_OBJECT).without(S3_TAGS));
   }
 
   static Content readBytes(LeaseFs client, String path) {

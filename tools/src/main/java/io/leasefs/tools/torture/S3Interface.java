@@ -7,6 +7,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.s3.AccessKey;
 import io.leasefs.s3.auth.SignatureV4;
 import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.Tags;
 import io.leasefs.s3.protocol.Timestamps;
 import io.leasefs.s3.protocol.XmlElement;
 import java.net.URI;
@@ -109,6 +110,42 @@ final class S3Interface implements FileView {
     var _ = send("DELETE", path, Map.of(), Map.of(), Content.EMPTY);
   }
 
+  String etag(String path) {
+    return send("HEAD", path, Map.of(), Map.of(), Content.EMPTY)
+        .headers()
+        .firstValue("etag")
+        .orElseThrow();
+  }
+
+  void deleteIfMatch(String path, String etag) {
+    var _ = send("DELETE", path, Map.of(), Map.of("if-match", etag), Content.EMPTY);
+  }
+
+  void putTagged(String path, Content content, Tags tags) {
+    var _ = send("PUT", path, Map.of(), Map.of(Tags.HEADER, tags.toHeader()), content);
+  }
+
+  void setTags(String path, Tags tags) {
+    var _ =
+        send("PUT", path, Map.of("tagging", ""), Map.of(), new Content(tags.toDocument().finish()));
+  }
+
+  Tags tags(String path) {
+    return Tags.ofDocument(
+        send("GET", path, Map.of("tagging", ""), Map.of(), Content.EMPTY).body(),
+        Tags.MAX_OF_OBJECT);
+  }
+
+  void setLifecycle(String bucket, String document) {
+    var _ =
+        send(
+            "PUT",
+            bucket,
+            Map.of("lifecycle", ""),
+            Map.of(),
+            new Content(document.getBytes(UTF_8)));
+  }
+
   /** Creates a multipart upload, uploads its parts and completes it. */
   void putInParts(String path, List<Content> parts) {
     byte[] created = send("POST", path, Map.of("uploads", ""), Map.of(), Content.EMPTY).body();
@@ -174,10 +211,11 @@ final class S3Interface implements FileView {
     throw new LeaseFsException(code, what + ": status " + status + " " + answer);
   }
 
-  /** Whether another writer was using the file. */
+  /** Whether another writer was using the file, which also prevents a conditional delete. */
   private static boolean isAborted(HttpResponse<byte[]> response) {
     String code = XmlElement.parse(response.body(), "Error").require("Code");
-    return code.equals(S3Error.OPERATION_ABORTED.code());
+    return code.equals(S3Error.OPERATION_ABORTED.code())
+        || code.equals(S3Error.CONDITIONAL_REQUEST_CONFLICT.code());
   }
 
   /** Returns the headers with their signature, and without the host, which the client adds. */

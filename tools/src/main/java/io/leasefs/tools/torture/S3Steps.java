@@ -4,14 +4,26 @@ import static io.leasefs.tools.torture.CheckedDirectory.MIB;
 import static io.leasefs.tools.torture.SharedFiles.anyContent;
 import static io.leasefs.tools.torture.SharedFiles.anyFile;
 
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.Tolerated;
+import io.leasefs.s3.protocol.Tags;
 import io.leasefs.tools.torture.Change.IfExists;
 import io.leasefs.tools.torture.Workload.Step;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** The steps that use the S3 gateway. */
 final class S3Steps {
   private static final int MIN_PART_BYTES = 5 * MIB;
+  private static final Duration EXPIRY_LIMIT = Duration.ofMinutes(3);
+  private static final Tags EXPIRING = Tags.ofHeader("expire=now");
+  private static final String LIFECYCLE =
+      """
+      <LifecycleConfiguration><Rule><ID>torture</ID><Status>Enabled</Status>
+      <Filter><And><Prefix>expiring/</Prefix><Tag><Key>expire</Key><Value>now</Value></Tag></And></Filter>
+      <Expiration><Date>2020-01-01T00:00:00Z</Date></Expiration></Rule></LifecycleConfiguration>""";
 
   private final S3Interface s3;
 
@@ -26,7 +38,10 @@ final class S3Steps {
         new Step("s3-copy", this::copy),
         new Step("s3-get", this::get),
         new Step("s3-delete", this::delete),
-        new Step("s3-list", this::list));
+        new Step("s3-list", this::list),
+        new Step("s3-delete-if", this::deleteIfMatch),
+        new Step("s3-tags", this::tag),
+        new Step("s3-expire", this::expire));
   }
 
   private void put(CheckedDirectory directory) {
@@ -79,6 +94,58 @@ final class S3Steps {
   private void delete(CheckedDirectory directory) {
     String name = anyFile(directory);
     directory.change(new Change.Delete(name, true), () -> s3.delete(directory.path(name)));
+  }
+
+  private void deleteIfMatch(CheckedDirectory directory) {
+    String name = anyFile(directory);
+    String path = directory.path(name);
+    String stale = s3.etag(path);
+    // A new length gives a new ETag.
+    Content content = Content.random(directory.random(), directory.length(name) % MIB + 1);
+    directory.change(
+        new Change.Put(name, content, IfExists.DELETE), () -> s3.put(path, content, true));
+    directory.expectRefusal(
+        "a delete of " + name + " with an old ETag",
+        ErrorCode.ALREADY_EXISTS,
+        () -> s3.deleteIfMatch(path, stale));
+    String current = s3.etag(path);
+    directory.change(new Change.Delete(name, true), () -> s3.deleteIfMatch(path, current));
+  }
+
+  /** The file is new, so that no earlier request can still change it. */
+  private void tag(CheckedDirectory directory) {
+    String path = directory.path(directory.newFile(1 << 10));
+    Tags tags = Tags.ofHeader("number=" + directory.random().nextInt());
+    s3.setTags(path, tags);
+    Tags read = s3.tags(path);
+    Violation.unless(read.equals(tags), path + " has " + read + " instead of " + tags);
+  }
+
+  /**
+   * Replaces an expired object while the gateway may be deleting it. The objects lie outside the
+   * model's directory, since they can disappear after an abandoned step.
+   */
+  private void expire(CheckedDirectory directory) throws InterruptedException {
+    String bucket = directory.root().substring(0, directory.root().indexOf('/', 1));
+    String prefix = bucket + "/expiring/" + Long.toHexString(directory.random().nextLong());
+    String replaced = prefix + "-a";
+    String expired = prefix + "-b";
+    Content newer = directory.randomContent(1 << 10);
+    s3.putTagged(replaced, Content.EMPTY, EXPIRING);
+    s3.setLifecycle(bucket, LIFECYCLE);
+    s3.put(replaced, newer, true);
+    s3.putTagged(expired, Content.EMPTY, EXPIRING);
+    Violation.unless(
+        Waiting.until(EXPIRY_LIMIT, () -> find(expired).isEmpty()),
+        expired + " has not expired within " + EXPIRY_LIMIT.toSeconds() + " s");
+    Violation.unless(
+        find(replaced).equals(Optional.of(newer)),
+        replaced + " was lost to the expiry of an older object");
+    s3.delete(replaced);
+  }
+
+  private Optional<Content> find(String path) {
+    return Tolerated.get(() -> s3.read(path), ErrorCode.NOT_FOUND);
   }
 
   private void list(CheckedDirectory directory) throws InterruptedException {
