@@ -1,4 +1,7 @@
-"""Runs boto3, rclone, pyarrow and the SDK for JavaScript against real gateways. The argument is the source tree."""
+"""Runs boto3, rclone, pyarrow, the SDK for JavaScript and Chromium against real gateways.
+
+The argument is the source tree.
+"""
 
 import concurrent.futures
 import contextlib
@@ -170,6 +173,10 @@ class Clients(unittest.TestCase):
 
     def test_default_settings_of_the_sdk_for_javascript(self):
         subprocess.run(["node", SOURCE / "s3/src/test/js/sdk.js", endpoint], check=True)
+
+    def test_a_web_page_in_chromium(self):
+        public = next(serve("s3", "--listen", "127.0.0.1:0", "--allow-anonymous"))["endpoint"]
+        subprocess.run(["node", SOURCE / "s3/src/test/js/browser.js", public], check=True)
 
     def test_default_presigned_url_of_boto3(self):
         plain.create_bucket(Bucket="presigned")
