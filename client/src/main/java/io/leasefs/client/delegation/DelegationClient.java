@@ -233,9 +233,7 @@ public final class DelegationClient {
         in -> {
           Node node = in.trees.require(file, lastPath);
           if (!in.locks.decides(node, name)) {
-            CompletableFuture<Optional<LockRange>> result = new CompletableFuture<>();
-            monitor.later(() -> Futures.pass(setAfterProbe(in, node, lastPath, wanted), result));
-            return result;
+            return setAfterProbe(in, node, lastPath, wanted);
           }
           Optional<LockRange> conflict = in.locks.set(node, wanted);
           in.lockChanged();
@@ -251,12 +249,27 @@ public final class DelegationClient {
       DelegationSession session, Node node, FilePath lastPath, LocalLocks.Held wanted) {
     RangeSession locks = wanted.session();
     SessionId id = session.id.id();
-    return locks
-        .conflictDelegated(id, wanted.name(), WHOLE_FILE)
+    CompletableFuture<Optional<Optional<LockRange>>> atMaster = new CompletableFuture<>();
+    session.returnAfter(atMaster);
+    monitor.later(
+        () ->
+            Futures.pass(
+                locks
+                    .conflictDelegated(id, wanted.name(), WHOLE_FILE)
+                    .thenCompose(
+                        other ->
+                            other.isEmpty()
+                                ? CompletableFuture.completedFuture(
+                                    Optional.<Optional<LockRange>>empty())
+                                : locks
+                                    .setDelegated(id, wanted.name(), wanted.range())
+                                    .thenApply(Optional::of)),
+                atMaster));
+    return atMaster
         .thenCompose(
-            other -> {
-              if (other.isPresent()) {
-                return locks.setDelegated(id, wanted.name(), wanted.range());
+            answer -> {
+              if (answer.isPresent()) {
+                return CompletableFuture.completedFuture(answer.get());
               }
               monitor.run(
                   () -> {

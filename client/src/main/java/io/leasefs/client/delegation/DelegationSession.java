@@ -45,6 +45,7 @@ final class DelegationSession {
   private boolean ended;
   private boolean commitScheduled;
   private CompletableFuture<Void> writersDone = CompletableFuture.completedFuture(null);
+  private CompletableFuture<Void> lockRequests = CompletableFuture.completedFuture(null);
   private CompletableFuture<Void> locksChanged = new CompletableFuture<>();
 
   DelegationSession(
@@ -163,7 +164,8 @@ final class DelegationSession {
     monitor.later(() -> holder.dropListeners.forEach(listener -> listener.accept(ids)));
     lockChanged();
 
-    CompletableFuture<Void> before = CompletableFuture.allOf(holder.returning, flushed());
+    CompletableFuture<Void> before =
+        CompletableFuture.allOf(holder.returning, lockRequests, flushed());
     CompletableFuture<Void> earlierWriters = writersDone;
     CompletableFuture<Void> returned = new CompletableFuture<>();
     CompletableFuture<Void> finished = new CompletableFuture<>();
@@ -178,6 +180,11 @@ final class DelegationSession {
                   .thenCompose(done -> earlierWriters),
               finished);
         });
+  }
+
+  /** A request that recalls nothing is safe only while its file is delegated. */
+  void returnAfter(CompletableFuture<?> request) {
+    lockRequests = CompletableFuture.allOf(lockRequests, request).exceptionally(failure -> null);
   }
 
   /** Completes when the whole journal has been sent, or lost. */

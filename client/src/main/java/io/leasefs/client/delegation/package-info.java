@@ -1,5 +1,5 @@
 /**
- * The holder's side of delegations (protocol, section 14): a copy of the delegated trees, the
+ * The holder's side of delegations (protocol, section 15): a copy of the delegated trees, the
  * journal of changes that the cluster does not have yet, and locally granted locks. Never blocks.
  */
 @NullMarked

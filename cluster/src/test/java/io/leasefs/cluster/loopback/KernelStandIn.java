@@ -3,6 +3,7 @@ package io.leasefs.cluster.loopback;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.client.CacheOptions;
+import io.leasefs.client.Delegations;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.fuse.fs.ClusterFileSystem;
@@ -34,6 +35,7 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
   final List<Long> invalidatedAttributes = new CopyOnWriteArrayList<>();
   final List<Long> invalidatedContent = new CopyOnWriteArrayList<>();
   final ClusterFileSystem fs;
+  final Delegations delegations;
   private final LeaseFs client;
 
   KernelStandIn(InProcessCluster cluster) {
@@ -45,13 +47,8 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
         LeaseFs.connect(
             LeaseFsConfig.of(List.of(cluster.masterAddress()))
                 .withCache(CacheOptions.named("mount")));
-    fs =
-        new ClusterFileSystem(
-            client,
-            client.useDelegations("mount", writeBack),
-            client.stat("/"),
-            Optional.empty(),
-            this);
+    delegations = client.useDelegations("mount", writeBack);
+    fs = new ClusterFileSystem(client, delegations, client.stat("/"), Optional.empty(), this);
   }
 
   @Override
@@ -108,6 +105,11 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
   void close(OpenFile file) {
     fs.flush(file.handle(), PROCESS);
     fs.release(file.handle());
+  }
+
+  /** The number of lookups that were not answered under a shared lease or a delegation. */
+  long lookups() {
+    return client.cacheStatistics().misses();
   }
 
   /** Returns the error number of a request that must fail. */
