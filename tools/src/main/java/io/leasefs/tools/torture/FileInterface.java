@@ -1,5 +1,10 @@
 package io.leasefs.tools.torture;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import com.google.common.base.Throwables;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -31,18 +36,28 @@ final class FileInterface implements FileView {
   private final FileCalls calls;
   private final Optional<Frontend> mount;
 
-  private FileInterface(String name, FileCalls calls, Optional<Frontend> mount) {
+  /** Whether each change is followed by a sync of its directory. */
+  private final boolean syncs;
+
+  private FileInterface(String name, FileCalls calls, Optional<Frontend> mount, boolean syncs) {
+    this.syncs = syncs;
     this.name = name;
     this.calls = calls;
     this.mount = mount;
   }
 
-  static FileInterface ofMount(Frontend mount, FileCalls calls) {
-    return new FileInterface(mount.name(), calls, Optional.of(mount));
+  /** A change through a write-back mount counts only once it has been synced. */
+  static FileInterface ofMount(Frontend mount, FileCalls calls, boolean writeBack) {
+    return new FileInterface(mount.name(), calls, Optional.of(mount), writeBack);
   }
 
   static FileInterface ofNio(FileSystem files) {
-    return new FileInterface("nio", new PathCalls(files), Optional.empty());
+    return new FileInterface("nio", new PathCalls(files), Optional.empty(), false);
+  }
+
+  /** The same interface, whose changes a write-back mount may lose after they have returned. */
+  FileInterface withoutSyncs() {
+    return new FileInterface(name, calls, mount, false);
   }
 
   @Override
@@ -85,21 +100,57 @@ final class FileInterface implements FileView {
   void rename(String from, String to) {
     Route route = route();
     route.run(() -> calls.rename(route.path(from), route.path(to)));
+    syncParent(route, to);
   }
 
   void delete(String path) {
     Route route = route();
     route.run(() -> calls.delete(route.path(path)));
+    syncParent(route, path);
   }
 
   Handle open(String path, StandardOpenOption... options) {
     Route route = route();
-    return new Handle(route, route.call(() -> calls.open(route.path(path), Set.of(options))));
+    Set<StandardOpenOption> all = Set.of(options);
+    long id = route.call(() -> calls.open(route.path(path), all));
+    boolean writes = all.contains(WRITE) || all.contains(APPEND);
+    Handle file = new Handle(route, id, writes ? () -> syncParent(route, path) : () -> {});
+    if (all.contains(CREATE_NEW)) {
+      try {
+        syncParent(route, path);
+      } catch (LeaseFsException unknown) {
+        try (file) {
+          throw unknown;
+        }
+      }
+    }
+    return file;
   }
 
   Handle openDirectory(String path) {
     Route route = route();
-    return new Handle(route, route.call(() -> calls.openDirectory(route.path(path))));
+    return new Handle(route, route.call(() -> calls.openDirectory(route.path(path))), () -> {});
+  }
+
+  /** Goes to the process that has made the change, because no other knows of a loss. */
+  private void syncParent(Route route, String path) {
+    if (!syncs) {
+      return;
+    }
+    String parent = route.path(path.substring(0, path.lastIndexOf('/')));
+    try (Handle directory =
+        new Handle(route, route.call(() -> calls.open(parent, Set.of(READ))), () -> {})) {
+      directory.sync();
+    } catch (LeaseFsException e) {
+      throw unknownIfRejected(e);
+    }
+  }
+
+  /** For a call that reports on earlier changes, some of which may have been applied. */
+  private static LeaseFsException unknownIfRejected(LeaseFsException error) {
+    return Outcome.of(error.code()) == Outcome.REJECTED
+        ? new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, String.valueOf(error.getMessage()))
+        : error;
   }
 
   private Route route() {
@@ -165,9 +216,11 @@ final class FileInterface implements FileView {
   final class Handle implements AutoCloseable {
     private final Route route;
     private final long id;
+    private final Runnable afterChange;
     private boolean closed;
 
-    private Handle(Route route, long id) {
+    private Handle(Route route, long id, Runnable afterChange) {
+      this.afterChange = afterChange;
       this.route = route;
       this.id = id;
     }
@@ -190,6 +243,7 @@ final class FileInterface implements FileView {
 
     void truncate(long length) {
       route.run(() -> calls.truncate(id, length));
+      afterChange.run();
     }
 
     boolean tryLock() {
@@ -210,10 +264,9 @@ final class FileInterface implements FileView {
       try {
         route.run(() -> calls.close(id));
       } catch (LeaseFsException e) {
-        throw Outcome.of(e.code()) == Outcome.REJECTED
-            ? new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, String.valueOf(e.getMessage()))
-            : e;
+        throw unknownIfRejected(e);
       }
+      afterChange.run();
     }
 
     @Override

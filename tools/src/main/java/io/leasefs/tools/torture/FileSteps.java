@@ -72,6 +72,11 @@ final class FileSteps {
     return step("lock", this::handOverLock);
   }
 
+  /** For a mount. */
+  Step burstStep() {
+    return step("burst", directory -> new Burst(files.withoutSyncs(), directory).run(rival));
+  }
+
   private Step step(String operation, Workload.Action action) {
     return new Step(files.name() + "-" + operation, action);
   }

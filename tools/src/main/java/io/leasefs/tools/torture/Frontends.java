@@ -34,6 +34,8 @@ public final class Frontends implements AutoCloseable {
   /** Given by name, because its module depends on this one. */
   private static final String MAIN_CLASS = "io.leasefs.cluster.LeaseFsMain";
 
+  private static final String WRITE_BACK_MOUNT = "mount1";
+
   private static final String WITHOUT_MOUNTS = "pass --no-mounts to run without them";
 
   private final MiniCluster cluster;
@@ -91,6 +93,9 @@ public final class Frontends implements AutoCloseable {
     Path point = Files.createTempDirectory("leasefs-torture-" + name + "-").toRealPath();
     ProcessBuilder command =
         command("mount", point.toString(), "--timeout", timeout.toSeconds() + "s");
+    if (name.equals(WRITE_BACK_MOUNT)) {
+      command.command().add("--write-back");
+    }
     return new GuardedProcess(name, command, point.toString(), Optional.of(point), log(name));
   }
 
@@ -129,7 +134,10 @@ public final class Frontends implements AutoCloseable {
 
   List<FileInterface> mountInterfaces() {
     return mounts.stream()
-        .map(mount -> FileInterface.ofMount(mount, agent.orElseThrow().calls()))
+        .map(
+            mount ->
+                FileInterface.ofMount(
+                    mount, agent.orElseThrow().calls(), mount.name().equals(WRITE_BACK_MOUNT)))
         .toList();
   }
 

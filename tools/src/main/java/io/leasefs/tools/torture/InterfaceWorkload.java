@@ -21,6 +21,7 @@ record InterfaceWorkload(String name, List<Step> steps, List<FileView> views) im
       FileSteps ofMount = new FileSteps(mounts.get(i), mounts.get((i + 1) % mounts.size()));
       steps.addAll(ofMount.steps());
       steps.add(ofMount.lockStep());
+      steps.add(ofMount.burstStep());
     }
     steps.addAll(new FileSteps(nio, mounts.isEmpty() ? nio : mounts.getFirst()).steps());
     List<FileView> views = new ArrayList<>(mounts);
