@@ -543,7 +543,10 @@ public final class LeaseFs implements AutoCloseable {
    */
   public FileStatus mkdir(String path, boolean parents, int mode) {
     return masters.change(
-        "mkdir", path, (master, id, parsed) -> master.mkdir(id, parsed, parents, mode));
+        "mkdir",
+        path,
+        new PathChange.Mkdir(parents, mode),
+        (master, id, parsed) -> master.mkdir(id, parsed, parents, mode));
   }
 
   /**
@@ -552,17 +555,22 @@ public final class LeaseFs implements AutoCloseable {
    * @param replace whether an existing target file is moved to the trash instead of failing
    */
   public FileStatus rename(String from, String to, boolean replace) {
-    FilePath source = FilePath.parse(from);
     FilePath target = FilePath.parse(to);
     return masters.change(
-        "rename " + from, (master, id) -> master.rename(id, source, target, replace));
+        "rename",
+        from,
+        new PathChange.Rename(target, replace),
+        (master, id, source) -> master.rename(id, source, target, replace));
   }
 
   /** Moves a file or directory atomically, with one of HDFS's rules for an existing target. */
   public FileStatus rename(String from, String to, RenameMode mode) {
-    FilePath source = FilePath.parse(from);
     FilePath target = FilePath.parse(to);
-    return masters.change("rename " + from, (master, id) -> master.move(id, source, target, mode));
+    return masters.change(
+        "rename",
+        from,
+        new PathChange.Rename(target, mode),
+        (master, id, source) -> master.move(id, source, target, mode));
   }
 
   /** Moves a file or an empty directory to the trash. */
@@ -577,8 +585,7 @@ public final class LeaseFs implements AutoCloseable {
    * @param skipTrash whether to delete permanently
    */
   public void delete(String path, boolean recursive, boolean skipTrash) {
-    masters.change(
-        "delete", path, (master, id, parsed) -> master.delete(id, parsed, recursive, skipTrash));
+    masters.delete(path, recursive, skipTrash);
   }
 
   /**
@@ -599,6 +606,8 @@ public final class LeaseFs implements AutoCloseable {
     return masters.change(
         "set attributes of",
         path,
+        new PathChange.SetAttributes(
+            attributes.replication(), attributes.mode(), attributes.modifiedMillis()),
         (master, id, parsed) -> master.setAttributes(id, parsed, attributes));
   }
 
@@ -703,11 +712,12 @@ public final class LeaseFs implements AutoCloseable {
    * may change the owner, and the owner may choose among their own groups.
    */
   public FileStatus setOwner(String path, @Nullable String owner, @Nullable String group) {
+    var change = new PathChange.SetOwner(Optional.ofNullable(owner), Optional.ofNullable(group));
     return masters.change(
         "set owner of",
         path,
-        (master, id, parsed) ->
-            master.setOwner(id, parsed, Optional.ofNullable(owner), Optional.ofNullable(group)));
+        change,
+        (master, id, parsed) -> master.setOwner(id, parsed, change.owner(), change.group()));
   }
 
   /**

@@ -102,7 +102,39 @@ public final class MasterCalls {
 
   public PathChange.Result changePath(String path, PathChange change) {
     requireFileDetails();
-    return change("change", path, (master, id, parsed) -> master.changePath(id, parsed, change));
+    FilePath parsed = FilePath.parse(path);
+    beforeRequest();
+    return Waits.change(
+        router.changePath(
+            "change " + path,
+            change.at(parsed),
+            status -> new PathChange.Result(status.orElseThrow(), Optional.empty()),
+            (master, id) -> master.changePath(id, parsed, change)));
+  }
+
+  /** Sends a change that {@code ordinary} makes if there are no cache leases to release. */
+  public FileStatus change(
+      String what, String path, PathChange change, PathRequest<FileStatus> ordinary) {
+    FilePath parsed = FilePath.parse(path);
+    beforeRequest();
+    return Waits.change(
+        router.changePath(
+            what + " " + path,
+            change.at(parsed),
+            Optional::orElseThrow,
+            (master, id) -> ordinary.send(master, id, parsed)));
+  }
+
+  public void delete(String path, boolean recursive, boolean skipTrash) {
+    FilePath parsed = FilePath.parse(path);
+    beforeRequest();
+    Waits.change(
+        router.changePath(
+            "delete " + path,
+            new PathChange.Delete(recursive, skipTrash, false).at(parsed),
+            status -> true,
+            (master, id) ->
+                master.delete(id, parsed, recursive, skipTrash).thenApply(done -> true)));
   }
 
   /** Returns empty, having changed nothing, if a master is too old for atomic groups. */

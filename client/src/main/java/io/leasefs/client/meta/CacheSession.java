@@ -1,16 +1,23 @@
 package io.leasefs.client.meta;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The entries cached under one session. Thread-safe; a hit takes no lock. */
@@ -58,6 +65,11 @@ final class CacheSession {
   private final Map<String, Entry> entries = new ConcurrentHashMap<>();
   private final Map<String, Directory> directories = new ConcurrentHashMap<>();
   private volatile Time renewed;
+
+  // Guarded by this.
+  private final NavigableSet<String> sortedPaths = new TreeSet<>();
+  private final Map<FileId, FilePath> pathsById = new HashMap<>();
+  private long releases;
   private int names;
   private long revocations;
   private boolean ended;
@@ -66,6 +78,7 @@ final class CacheSession {
       Caching.Session id, int maxNames, Clock clock, Time requested, Consumer<FilePath> dropped) {
     this.maxNames = maxNames;
     this.id = id;
+    this.releases = id.releases();
     this.dropped = dropped;
     this.clock = clock;
     this.renewed = requested;
@@ -111,27 +124,68 @@ final class CacheSession {
         && Math.abs(clock.wallMillis() - since.wallMillis()) < id.ttlNanos() / 1_000_000 / 10 * 9;
   }
 
-  /** Keeps a leased reply, unless its revocation may have arrived first. */
-  synchronized boolean put(FilePath path, Caching.Lookup reply, boolean located, long now) {
+  /** The session as a request for leases must name it. */
+  synchronized Caching.Session asking() {
+    return new Caching.Session(id.id(), id.client(), id.ttlNanos(), releases);
+  }
+
+  /** Drops the entries that are in the way of these changes. Returns null if there are none. */
+  synchronized Caching.@Nullable Release release(List<SmallFiles.Change> changes) {
+    AffectedPaths affected = new AffectedPaths(changes, pathsById);
+    List<FilePath> released =
+        Stream.concat(affected.modified.stream(), affected.replaced.stream().flatMap(this::tree))
+            .filter(path -> entries.containsKey(path.text()))
+            .distinct()
+            .limit(Caching.Release.MAX_PATHS)
+            .toList();
+    if (releases == 0 || released.isEmpty()) {
+      return null;
+    }
+    released.forEach(this::remove);
+    releases++;
+    return new Caching.Release(asking(), released, List.copyOf(affected.modified));
+  }
+
+  private Stream<FilePath> tree(FilePath top) {
+    Set<String> below = sortedPaths.subSet(top.text() + '/', top.text() + (char) ('/' + 1));
+    return Stream.concat(
+        Stream.of(top), below.stream().limit(Caching.Release.MAX_PATHS).map(FilePath::new));
+  }
+
+  /** Keeps the leased lookups in the reply to a change. */
+  synchronized void put(Caching.Release release, List<Caching.Lookup> lookups) {
+    for (int i = 0; i < lookups.size(); i++) {
+      put(release.session(), release.wanted().get(i), lookups.get(i), false);
+    }
+  }
+
+  /** Keeps a leased reply, unless its lease may have been revoked or released since. */
+  synchronized boolean put(
+      Caching.Session asked, FilePath path, Caching.Lookup reply, boolean located) {
+    if (asked.releases() < releases) {
+      return false;
+    }
     if (!reply.leased() || ended || revocations > reply.revocations()) {
       return false;
     }
     if (located || !entries.containsKey(path.text())) {
-      entries.put(path.text(), new Entry(reply.found(), located, now));
+      entries.put(path.text(), new Entry(reply.found(), located, clock.nanos()));
+      sortedPaths.add(path.text());
+      reply.found().ifPresent(found -> pathsById.put(found.file(), path));
     }
     return true;
   }
 
   /** Keeps the leased parts of a page that was requested with this name and limit. */
-  synchronized void put(Caching.Listing reply, String after, int limit, long now) {
+  synchronized void put(Caching.Session asked, Caching.Listing reply, String after, int limit) {
     List<FileStatus> page = new ArrayList<>();
     for (Caching.Lookup entry : reply.entries()) {
       FileLayout found = entry.found().orElseThrow();
       page.add(found.status());
-      put(found.status().path(), entry, !found.chunks().isEmpty(), now);
+      put(asked, found.status().path(), entry, !found.chunks().isEmpty());
     }
     FilePath path = reply.directory().found().orElseThrow().status().path();
-    if (put(path, reply.directory(), false, now)) {
+    if (put(asked, path, reply.directory(), false)) {
       Directory directory = directories.computeIfAbsent(path.text(), text -> new Directory());
       CachedListing longer = directory.listing.with(after, page, page.size() < limit);
       int added = longer.entries().size() - directory.listing.entries().size();
@@ -167,7 +221,11 @@ final class CacheSession {
   synchronized void remove(FilePath path) {
     Directory directory = directories.remove(path.text());
     names -= directory == null ? 0 : directory.listing.entries().size();
-    entries.remove(path.text());
+    Entry entry = entries.remove(path.text());
+    if (entry != null) {
+      sortedPaths.remove(path.text());
+      entry.found().ifPresent(found -> pathsById.remove(found.file(), path));
+    }
     dropped.accept(path);
   }
 

@@ -64,6 +64,7 @@ public final class MetadataCache {
     this.router = router;
     this.name = name;
     this.maxEntries = maxEntries;
+    router.releaseWith(new OwnChanges(() -> current));
   }
 
   /** The cached status of an existing path; null otherwise. Does not parse the path. */
@@ -173,12 +174,13 @@ public final class MetadataCache {
     if (session == null || listable(session, path).isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
+    Caching.Session asked = session.asking();
     return router
-        .ask("list " + path, master -> master.cacheList(session.id, path, after, limit))
+        .ask("list " + path, master -> master.cacheList(asked, path, after, limit))
         .handle(
             (reply, thrown) -> {
               if (thrown == null) {
-                session.put(reply, after, limit, edges.clock().nanos());
+                session.put(asked, reply, after, limit);
                 return Optional.of(reply);
               }
               LeaseFsException failure = Futures.failureOf(thrown);
@@ -306,13 +308,14 @@ public final class MetadataCache {
 
   private CompletableFuture<Optional<FileLayout>> fetch(
       String what, CacheSession session, FilePath path, int maxChunks) {
+    Caching.Session asked = session.asking();
     return router
-        .ask(what, master -> master.cacheLookup(session.id, path, maxChunks))
+        .ask(what, master -> master.cacheLookup(asked, path, maxChunks))
         .thenApply(
             reply -> {
               // A listing would not bring the chunks that a known entry has always lacked.
               Entry known = session.get(path.text());
-              if (session.put(path, reply, maxChunks > 0, edges.clock().nanos())
+              if (session.put(asked, path, reply, maxChunks > 0)
                   && reply.found().isPresent()
                   && (known == null || known.located())) {
                 session.countLookup(path);

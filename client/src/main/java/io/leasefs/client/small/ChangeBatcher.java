@@ -121,7 +121,7 @@ final class ChangeBatcher {
     Batch batch = new Batch(changes, reservations, endSession);
 
     Futures.onDone(
-        router.change("write", (master, id) -> master.writeFiles(id, batch)),
+        router.writeFiles("write", batch),
         result -> serial.execute(() -> answered(entries, result)),
         failure -> serial.execute(() -> failed(entries, failure)));
   }

@@ -246,8 +246,7 @@ public final class SmallFileClient {
 
   private CompletableFuture<Optional<List<FileStatus>>> apply(
       String what, Batch batch, int attempt) {
-    CompletableFuture<BatchResult> sent =
-        router.change(what, (master, id) -> master.writeFiles(id, batch));
+    CompletableFuture<BatchResult> sent = router.writeFiles(what, batch);
     return sent.thenApply(Optional::of)
         .exceptionallyCompose(
             failure ->

@@ -3,6 +3,7 @@ package io.leasefs.client.meta;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.NanoTimeClock;
 import io.leasefs.common.model.ClientId;
@@ -32,9 +33,9 @@ class CacheSessionTest {
             path -> {});
     FilePath path = new FilePath("/a");
     session.apply(new Caching.Renewal(false, true, List.of(path)), now);
-    session.put(path, new Caching.Lookup(Optional.empty(), true, 0), false, 0);
+    session.put(session.asking(), path, new Caching.Lookup(Optional.empty(), true, 0), false);
     assertThat(session.get("/a")).isNull();
-    session.put(path, new Caching.Lookup(Optional.empty(), true, 1), false, 0);
+    session.put(session.asking(), path, new Caching.Lookup(Optional.empty(), true, 1), false);
     assertThat(session.get("/a")).isNotNull();
   }
 
@@ -42,13 +43,13 @@ class CacheSessionTest {
   void pagesJoinIntoOneListingOfBoundedLength() {
     CacheSession session = session(3);
     FilePath directory = new FilePath("/d");
-    session.put(listing("/d", "c"), "b", 2, 0);
+    session.put(session.asking(), listing("/d", "c"), "b", 2);
     assertThat(session.listing(directory).entries()).isEmpty();
-    session.put(listing("/d", "a", "b"), "", 2, 0);
+    session.put(session.asking(), listing("/d", "a", "b"), "", 2);
     assertThat(session.page(directory, "a", 1, true)).hasSize(1);
     assertThat(session.page(directory, "a", 2, true)).isNull();
     assertThat(session.listing(directory).lacks("z")).isFalse();
-    session.put(listing("/d", "c"), "b", 2, 0);
+    session.put(session.asking(), listing("/d", "c"), "b", 2);
     assertThat(session.page(directory, "", 9, true)).hasSize(3);
     assertThat(session.listing(directory).lacks("z")).isTrue();
 
@@ -56,16 +57,36 @@ class CacheSessionTest {
     assertThat(session.page(directory, "", 9, true)).isNull();
     assertThat(session.page(directory, "", 9, false)).hasSize(3);
 
-    session.put(listing("/e", "a"), "", 2, 0);
+    session.put(session.asking(), listing("/e", "a"), "", 2);
     assertThat(session.page(new FilePath("/e"), "", 9, false)).isNull();
     session.remove(directory);
-    session.put(listing("/e", "a"), "", 2, 0);
+    session.put(session.asking(), listing("/e", "a"), "", 2);
     assertThat(session.page(new FilePath("/e"), "", 9, false)).hasSize(1);
+  }
+
+  @Test
+  void aChangeReleasesWhatItAffectsAndOutdatesEarlierLookups() {
+    CacheSession session = session(9);
+    Caching.Session before = session.asking();
+    session.put(before, listing("/d", "a", "a.txt"), "", 9);
+    session.put(before, listing("/d/a", "x"), "", 9);
+    FilePath byId = FilePath.ofId(new FileId("/d".hashCode())).child("a");
+    assertThat(session.release(List.of(new PathChange.Hold(true).at(byId)))).isNull();
+
+    Caching.Release release =
+        session.release(List.of(new PathChange.Delete(true, true, false).at(byId)));
+    assertThat(release.released()).map(FilePath::text).containsExactly("/d", "/d/a", "/d/a/x");
+    assertThat(release.wanted()).map(FilePath::text).containsExactly("/d");
+    assertThat(session.size()).isEqualTo(1);
+    assertThat(session.put(before, new FilePath("/d"), leased("/d"), false)).isFalse();
+    session.put(release, List.of(leased("/d")));
+    assertThat(session.get("/d")).isNotNull();
   }
 
   private static CacheSession session(int maxNames) {
     Clock clock = new NanoTimeClock();
-    Caching.Session id = new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE);
+    Caching.Session id =
+        new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE, 1);
     return new CacheSession(id, maxNames, clock, CacheSession.Time.now(clock), path -> {});
   }
 
@@ -89,7 +110,11 @@ class CacheSessionTest {
     Caching.Session id = new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE);
     CacheSession session = new CacheSession(id, 100, clock, now, path -> dropped.add(path.text()));
     for (String path : List.of("/revoked", "/forgotten", "/kept")) {
-      session.put(new FilePath(path), new Caching.Lookup(Optional.empty(), true, 0), false, 0);
+      session.put(
+          session.asking(),
+          new FilePath(path),
+          new Caching.Lookup(Optional.empty(), true, 0),
+          false);
     }
     session.apply(new Caching.Renewal(false, true, List.of(new FilePath("/revoked"))), now);
     session.remove(new FilePath("/forgotten"));

@@ -2,6 +2,7 @@ package io.leasefs.cluster.loopback;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.client.BulkWriter;
@@ -12,8 +13,10 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.edge.RemoteNetwork;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -23,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -39,7 +43,8 @@ class CachedListingTest {
 
   private final List<String> calls = new CopyOnWriteArrayList<>();
   private final RemoteNetwork network = new RemoteNetwork(10_000_000_000L, false, Optional.empty());
-  private Set<String> unsupported = Set.of();
+  private final AtomicLong acknowledged = new AtomicLong();
+  private volatile Set<String> unsupported = Set.of();
 
   @BeforeAll
   static void start() throws Exception {
@@ -139,6 +144,42 @@ class CachedListingTest {
     }
   }
 
+  @Test
+  void aChangeRevokesOnlyOtherClientsLeasesAndBringsTheNewAttributes() {
+    writer.mkdir("/own");
+    try (LeaseFs author = caching(100)) {
+      String byId = FilePath.ofId(author.stat("/own").id()).text();
+      assertThat(author.exists("/own/a")).isFalse();
+      calls.clear();
+      author.mkdir(byId + "/a");
+      assertThat(author.stat("/own/a")).isEqualTo(writer.stat("/own/a"));
+      author.setMode("/own/a", 0700);
+      assertThat(author.stat("/own/a").mode()).isEqualTo(0700);
+      author.rename("/own/a", "/own/b", false);
+      assertThat(author.stat("/own/b")).isEqualTo(writer.stat("/own/b"));
+      author.delete("/own/b");
+      assertThat(
+              author.tryAtomically(
+                  List.of(new PathChange.Mkdir(false, 0755).at(new FilePath("/own/c")))))
+          .isPresent();
+      assertThat(author.stat("/own/c")).isEqualTo(writer.stat("/own/c"));
+      assertThat(author.stat("/own")).isEqualTo(writer.stat("/own"));
+      assertThat(calls).containsOnly("cacheChangePath", "cacheWriteFiles");
+      assertThat(acknowledged).hasValue(0);
+
+      assertThatThrownBy(() -> author.delete("/own")).hasMessageContaining("not empty");
+      assertThat(author.stat("/own")).isEqualTo(writer.stat("/own"));
+      assertThat(author.stat("/own/c").mode()).isEqualTo(0755);
+      writer.setMode("/own/c", 0711);
+      assertThat(acknowledged).hasValue(1);
+      assertThat(author.stat("/own/c").mode()).isEqualTo(0711);
+
+      unsupported = Set.of("cacheChangePath");
+      author.setMode("/own/c", 0700);
+      assertThat(author.stat("/own/c").mode()).isEqualTo(0700);
+    }
+  }
+
   /** Creates files that hold their own paths. */
   private static List<String> fill(String directory) {
     writer.mkdir(directory);
@@ -173,6 +214,9 @@ class CachedListingTest {
               String name = method.getName();
               if (!BACKGROUND.contains(name) && !name.startsWith("renew")) {
                 calls.add(name);
+              }
+              if (name.equals("renewCacheSession")) {
+                acknowledged.set((Long) arguments[1]);
               }
               if (unsupported.contains(name)) {
                 return CompletableFuture.failedFuture(

@@ -175,6 +175,13 @@ class OwnershipTest {
     withCacheSessions("RenewCacheSession", (api, session) -> api.renewCacheSession(session, 0));
     withCacheSessions("CloseCacheSession", MasterApi::closeCacheSession);
     withCacheSessions("CacheList", (api, session) -> api.cacheList(session, FilePath.ROOT, "", 1));
+    withCacheSessions(
+        "CacheChangePath", (api, session) -> cacheChangePath(api, next(OTHER_ID), session));
+    withCacheSessions(
+        "CacheWriteFiles", (api, session) -> cacheWriteFiles(api, next(OTHER_ID), session));
+    var unknown = new Caching.Session(new SessionId(1), OTHER_ID, 1);
+    withRequestId("CacheChangePath", id -> cacheChangePath(master, id, unknown));
+    withRequestId("CacheWriteFiles", id -> cacheWriteFiles(master, id, unknown));
     withCacheSessions("Delegate", (api, session) -> api.delegate(session, FilePath.ROOT));
     withCacheSessions("CacheLookup", (api, session) -> api.cacheLookup(session, FilePath.ROOT, 0));
   }
@@ -397,6 +404,23 @@ class OwnershipTest {
   private void add(
       String rpc, String object, ErrorCode refusal, Supplier<CompletableFuture<?>> call) {
     attempts.add(new Attempt(rpc, object, refusal, call));
+  }
+
+  private static CompletableFuture<?> cacheChangePath(
+      MasterApi api, RequestId id, Caching.Session session) {
+    return api.cacheChangePath(
+        id,
+        PATH,
+        new PathChange.Mkdir(false, 0755),
+        new Caching.Release(session, List.of(), List.of()));
+  }
+
+  private static CompletableFuture<?> cacheWriteFiles(
+      MasterApi api, RequestId id, Caching.Session session) {
+    return api.cacheWriteFiles(
+        id,
+        new SmallFiles.Batch(List.of(), List.of(), false),
+        new Caching.Release(session, List.of(), List.of()));
   }
 
   private void withRequestId(String rpc, Function<RequestId, CompletableFuture<?>> call) {

@@ -28,8 +28,16 @@ public final class Caching {
    * A cache session, valid only at the leader that opened it.
    *
    * @param ttlNanos counted from when the request that opened or renewed the session was sent
+   * @param releases the number of the client's latest {@link Release}. After a request with this
+   *     number, the master ignores releases up to it. It begins at 1, and is 0 if the master does
+   *     not accept releases.
    */
-  public record Session(SessionId id, ClientId client, long ttlNanos) {
+  public record Session(SessionId id, ClientId client, long ttlNanos, long releases) {
+    /** A session without releases. */
+    public Session(SessionId id, ClientId client, long ttlNanos) {
+      this(id, client, ttlNanos, 0);
+    }
+
     /** The longest that the master delays the reply to a renewal. */
     public long pollNanos() {
       return Math.min(ttlNanos / 3, MAX_POLL_NANOS);
@@ -78,6 +86,42 @@ public final class Caching {
     /** The statuses of the entries. */
     public List<FileStatus> statuses() {
       return entries.stream().map(entry -> entry.found().orElseThrow().status()).toList();
+    }
+  }
+
+  /**
+   * Accompanies a change, so that the master need not revoke its author's leases. The author must
+   * not cache the reply to any request that it sent with a lower number.
+   *
+   * @param released the paths that the author has dropped
+   * @param wanted the paths to look up after the change
+   */
+  public record Release(Session session, List<FilePath> released, List<FilePath> wanted) {
+    /** The master ignores further paths in each list. */
+    public static final int MAX_PATHS = 64;
+
+    public Release {
+      released = released.stream().limit(MAX_PATHS).toList();
+      wanted = wanted.stream().limit(MAX_PATHS).toList();
+    }
+  }
+
+  /**
+   * The reply to a change of a path with a release.
+   *
+   * @param status empty after a deletion
+   * @param lookups one for each wanted path, or none. Only leased ones are sure to be current.
+   */
+  public record PathChanged(Optional<FileStatus> status, List<Lookup> lookups) {
+    public PathChanged {
+      lookups = List.copyOf(lookups);
+    }
+  }
+
+  /** The reply to a batch with a release. Its lookups are like those of {@link PathChanged}. */
+  public record FilesWritten(SmallFiles.BatchResult result, List<Lookup> lookups) {
+    public FilesWritten {
+      lookups = List.copyOf(lookups);
     }
   }
 

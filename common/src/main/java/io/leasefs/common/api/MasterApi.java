@@ -448,6 +448,18 @@ public interface MasterApi extends LockApi, SnapshotApi {
     return Caching.unsupported();
   }
 
+  /** Creates, renames or deletes a path, or sets its attributes, after releasing cache leases. */
+  default CompletableFuture<Caching.PathChanged> cacheChangePath(
+      RequestId id, FilePath path, PathChange change, Caching.Release release) {
+    return Caching.unsupported();
+  }
+
+  /** Like {@link #writeFiles}, after releasing cache leases. */
+  default CompletableFuture<Caching.FilesWritten> cacheWriteFiles(
+      RequestId id, SmallFiles.Batch batch, Caching.Release release) {
+    return Caching.unsupported();
+  }
+
   /** Opens a session for delegations, which is renewed and closed like a cache session. */
   default CompletableFuture<Delegating.Session> openDelegationSession(
       ClientId client, String name) {

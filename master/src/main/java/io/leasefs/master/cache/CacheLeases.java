@@ -356,7 +356,7 @@ public final class CacheLeases implements ProposalGate {
         new Operation.OpenCacheSession(context.role().term(), client, name, ttl, caller),
         maxLeases,
         reply,
-        entry -> reply.complete(new Caching.Session(entry.session(), client, ttl)));
+        entry -> reply.complete(new Caching.Session(entry.session(), client, ttl, 1)));
   }
 
   /** Opens a session of delegations. It has the TTL of a lock, because its holder grants locks. */
@@ -486,6 +486,14 @@ public final class CacheLeases implements ProposalGate {
     }
   }
 
+  /** Ends shared leases that the author of a change has dropped. */
+  public void release(Caching.Release release) {
+    Holder holder = findActive(release.session());
+    if (holder != null && !holder.session().delegates()) {
+      table.release(holder, release.session().releases(), release.released());
+    }
+  }
+
   /** Leases the result of a lookup, which was read from this view, if nothing can change it. */
   public Caching.Lookup lease(
       Caching.Session session, StateView view, FilePath path, Optional<FileLayout> found) {
@@ -498,6 +506,7 @@ public final class CacheLeases implements ProposalGate {
       boolean held = table.isDelegatedTo(holder, canonical) && view.isPlain(canonical);
       return new Caching.Lookup(found, held, holder.revocations());
     }
+    table.release(holder, session.releases(), List.of()); // A late release must not end this lease.
     boolean leased =
         view.isCacheable(path)
             && !pending.mayChange(view, path, found.map(FileLayout::status))

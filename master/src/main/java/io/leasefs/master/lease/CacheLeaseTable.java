@@ -67,6 +67,7 @@ public final class CacheLeaseTable {
 
     private long acknowledged;
     private long sent;
+    private long releases;
     private long endNanos;
     private boolean ending;
 
@@ -353,6 +354,14 @@ public final class CacheLeaseTable {
     }
     extend(holder, now);
     return true;
+  }
+
+  /** Ends leases that their holder has dropped, unless a later request has overtaken this one. */
+  public void release(Holder holder, long number, List<FilePath> paths) {
+    if (number > holder.releases) {
+      holder.releases = number;
+      paths.stream().filter(holder.granted::remove).forEach(path -> drop(holder, path));
+    }
   }
 
   /** The revocations for the reply to a renewal; none if a later renewal has overtaken it. */

@@ -3,6 +3,7 @@ package io.leasefs.master.service;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -59,6 +60,36 @@ final class CacheLookups {
           List<FileStatus> page =
               view.list(path, after, Math.clamp(limit, 1, Caching.Listing.MAX_ENTRIES));
           return new Caching.Listing(lease.apply(directory), page.stream().map(lease).toList());
+        });
+  }
+
+  /**
+   * Looks up what the author of an applied change wants. This neither recalls nor confirms the
+   * leadership, because only leased results are used, and a later leader waits for those.
+   */
+  CompletableFuture<List<Caching.Lookup>> afterChange(
+      Caching.Release release, Optional<Identity> caller) {
+    return loop.urgently(
+        (leader, reply) -> {
+          Function<StateView, List<Caching.Lookup>> reads =
+              view ->
+                  release.wanted().stream()
+                      .map(
+                          path ->
+                              Tolerated.get(
+                                      () ->
+                                          leader
+                                              .caches()
+                                              .lease(
+                                                  release.session(),
+                                                  view,
+                                                  path,
+                                                  find(view, path, 0, caller)),
+                                      ErrorCode.values())
+                                  .orElse(new Caching.Lookup(Optional.empty(), false, 0)))
+                      .toList();
+          // The gate has queued the task that lets these paths be leased again.
+          leader.context().background(reply, () -> reply.complete(leader.context().read(reads)));
         });
   }
 

@@ -59,6 +59,7 @@ public final class ClientService implements MasterApi {
   private final ControlSettings settings;
   private final StateReads state;
   private final CacheLookups cacheLookups;
+  private final CacheReleases cacheReleases;
   private final SmallFileService smallFiles;
   private final EditService edits;
   private final ExclusiveWriterService exclusiveWriters;
@@ -91,6 +92,7 @@ public final class ClientService implements MasterApi {
     this.ownership = new Ownership(state);
     Layouts layouts = new Layouts(side);
     this.cacheLookups = new CacheLookups(loop, layouts);
+    this.cacheReleases = new CacheReleases(loop, cacheLookups, ownership);
     this.exclusiveWriters = new ExclusiveWriterService(loop, layouts);
     this.changes = new ChangeService(loop, wallMillis);
     this.edits = new EditService(loop, layouts);
@@ -371,6 +373,19 @@ public final class ClientService implements MasterApi {
       Caching.Session session, FilePath directory, String after, int limit) {
     ownership.checkSession(session.id());
     return cacheLookups.list(session, directory, after, limit, Caller.current());
+  }
+
+  @Override
+  public CompletableFuture<Caching.PathChanged> cacheChangePath(
+      RequestId id, FilePath path, PathChange change, Caching.Release release) {
+    return cacheReleases.around(
+        release, () -> changes.changeCached(id, path, change), Caching.PathChanged::new);
+  }
+
+  @Override
+  public CompletableFuture<Caching.FilesWritten> cacheWriteFiles(
+      RequestId id, SmallFiles.Batch batch, Caching.Release release) {
+    return cacheReleases.around(release, () -> writeFiles(id, batch), Caching.FilesWritten::new);
   }
 
   @Override

@@ -6,11 +6,14 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RequestId;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.runtime.Swarm;
@@ -19,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -173,14 +177,40 @@ public final class CacheWorkload {
     var attributes =
         new MasterApi.Attributes(
             Optional.empty(), Optional.of(random.nextInt(0777)), Optional.empty());
+    PathChange.At mkdir = new PathChange.Mkdir(true, 0755).at(path);
     return switch (random.nextInt(9)) {
-      case 0, 1 -> router.change("rename", (master, id) -> master.rename(id, path, other, true));
-      case 2 -> router.change("delete", (master, id) -> master.delete(id, path, true, false));
+      case 0, 1 ->
+          change(
+              new PathChange.Rename(other, true).at(path),
+              (master, id) -> master.rename(id, path, other, true));
+      case 2 ->
+          change(
+              new PathChange.Delete(true, false, false).at(path),
+              (master, id) -> master.delete(id, path, true, false));
       case 3 -> router.change("restore", (master, id) -> master.restore(id, path));
-      case 4 -> router.change("chmod", (master, id) -> master.setAttributes(id, path, attributes));
+      case 4 ->
+          change(
+              new PathChange.SetAttributes(Optional.empty(), attributes.mode(), Optional.empty())
+                  .at(path),
+              (master, id) -> master.setAttributes(id, path, attributes));
       case 5 -> put(path.parent().child(FilePath.HIDDEN_PREFIX + random.nextInt(1_000)), other);
-      default -> router.change("mkdir", (master, id) -> master.mkdir(id, path, true, 0755));
+      case 6 -> router.writeFiles("mkdir", new SmallFiles.Batch(List.of(mkdir), List.of(), false));
+      default -> change(mkdir, (master, id) -> master.mkdir(id, path, true, 0755));
     };
+  }
+
+  /** Lookups follow at once, so that they race with the release of this client's own leases. */
+  private CompletableFuture<?> change(
+      PathChange.At change, BiFunction<MasterApi, RequestId, CompletableFuture<?>> ordinary) {
+    lookUp(change.path().parent());
+    CompletableFuture<Boolean> changed =
+        router.changePath(
+            "change",
+            change,
+            _ -> true,
+            (master, id) -> ordinary.apply(master, id).thenApply(_ -> true));
+    lookUp(change.path());
+    return changed.whenComplete((_, _) -> READ.forEach(this::verify));
   }
 
   /** If publishing fails, the hidden file stays until this client's session expires. */

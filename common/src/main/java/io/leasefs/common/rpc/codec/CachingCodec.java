@@ -5,11 +5,14 @@ import io.leasefs.common.api.Delegating;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.proto.v1.CacheChangePathResponse;
 import io.leasefs.proto.v1.CacheHolderProto;
 import io.leasefs.proto.v1.CacheListingProto;
 import io.leasefs.proto.v1.CacheLookupProto;
+import io.leasefs.proto.v1.CacheReleaseProto;
 import io.leasefs.proto.v1.CacheRenewalProto;
 import io.leasefs.proto.v1.CacheSessionProto;
+import io.leasefs.proto.v1.CacheWriteFilesResponse;
 import io.leasefs.proto.v1.DelegationSessionProto;
 import java.util.Optional;
 
@@ -22,12 +25,16 @@ public final class CachingCodec {
         .setId(from.id().value())
         .setClient(ProtoCodec.toProto(from.client()))
         .setTtlNanos(from.ttlNanos())
+        .setReleases(from.releases())
         .build();
   }
 
   public static Caching.Session toModel(CacheSessionProto from) {
     return new Caching.Session(
-        new SessionId(from.getId()), ProtoCodec.toModel(from.getClient()), from.getTtlNanos());
+        new SessionId(from.getId()),
+        ProtoCodec.toModel(from.getClient()),
+        from.getTtlNanos(),
+        from.getReleases());
   }
 
   public static CacheRenewalProto toProto(Caching.Renewal from) {
@@ -86,6 +93,46 @@ public final class CachingCodec {
     return new Caching.Listing(
         toModel(from.getDirectory()),
         ProtoCodec.each(from.getEntriesList(), CachingCodec::toModel));
+  }
+
+  public static CacheReleaseProto toProto(Caching.Release from) {
+    return CacheReleaseProto.newBuilder()
+        .setSession(toProto(from.session()))
+        .addAllReleased(ProtoCodec.each(from.released(), FilePath::text))
+        .addAllWanted(ProtoCodec.each(from.wanted(), FilePath::text))
+        .build();
+  }
+
+  public static Caching.Release toModel(CacheReleaseProto from) {
+    return new Caching.Release(
+        toModel(from.getSession()),
+        ProtoCodec.each(from.getReleasedList(), FilePath::new),
+        ProtoCodec.each(from.getWantedList(), FilePath::new));
+  }
+
+  public static CacheChangePathResponse toProto(Caching.PathChanged from) {
+    CacheChangePathResponse.Builder to = CacheChangePathResponse.newBuilder();
+    from.status().ifPresent(status -> to.setStatus(ProtoCodec.toProto(status)));
+    return to.addAllLookups(ProtoCodec.each(from.lookups(), CachingCodec::toProto)).build();
+  }
+
+  public static Caching.PathChanged toModel(CacheChangePathResponse from) {
+    return new Caching.PathChanged(
+        from.hasStatus() ? Optional.of(ProtoCodec.toModel(from.getStatus())) : Optional.empty(),
+        ProtoCodec.each(from.getLookupsList(), CachingCodec::toModel));
+  }
+
+  public static CacheWriteFilesResponse toProto(Caching.FilesWritten from) {
+    return CacheWriteFilesResponse.newBuilder()
+        .setResult(SmallFilesCodec.toProto(from.result()))
+        .addAllLookups(ProtoCodec.each(from.lookups(), CachingCodec::toProto))
+        .build();
+  }
+
+  public static Caching.FilesWritten toModel(CacheWriteFilesResponse from) {
+    return new Caching.FilesWritten(
+        SmallFilesCodec.toModel(from.getResult()),
+        ProtoCodec.each(from.getLookupsList(), CachingCodec::toModel));
   }
 
   public static CacheLookupProto toProto(Caching.Lookup from) {

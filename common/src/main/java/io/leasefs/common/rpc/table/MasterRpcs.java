@@ -32,9 +32,11 @@ import io.leasefs.common.rpc.codec.SmallFilesCodec;
 import io.leasefs.common.rpc.codec.TokenCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.AddChunkRequest;
+import io.leasefs.proto.v1.CacheChangePathRequest;
 import io.leasefs.proto.v1.CacheListRequest;
 import io.leasefs.proto.v1.CacheLookupRequest;
 import io.leasefs.proto.v1.CacheSessionProto;
+import io.leasefs.proto.v1.CacheWriteFilesRequest;
 import io.leasefs.proto.v1.ChangePathRequest;
 import io.leasefs.proto.v1.ChangePathResponse;
 import io.leasefs.proto.v1.CheckAccessRequest;
@@ -1006,6 +1008,58 @@ public interface MasterRpcs extends MasterApi {
             .setPath(directory.text())
             .setAfter(after)
             .setLimit(limit)
+            .build());
+  }
+
+  Rpc<CacheChangePathRequest, Caching.PathChanged> CACHE_CHANGE_PATH =
+      TABLE.add(
+          MasterServiceGrpc.getCacheChangePathMethod(),
+          Access.CLIENTS.withAudit(),
+          (master, request) ->
+              master.cacheChangePath(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  PathChangeCodec.toModel(request.getChange()),
+                  CachingCodec.toModel(request.getRelease())),
+          CachingCodec::toProto,
+          CachingCodec::toModel);
+
+  @Override
+  default CompletableFuture<Caching.PathChanged> cacheChangePath(
+      RequestId id, FilePath path, PathChange change, Caching.Release release) {
+    return CACHE_CHANGE_PATH.call(
+        calls(),
+        CacheChangePathRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setPath(path.text())
+            .setChange(PathChangeCodec.toProto(change))
+            .setRelease(CachingCodec.toProto(release))
+            .build());
+  }
+
+  Rpc<CacheWriteFilesRequest, Caching.FilesWritten> CACHE_WRITE_FILES =
+      TABLE.add(
+          MasterServiceGrpc.getCacheWriteFilesMethod(),
+          Access.CLIENTS.withAudit(),
+          (master, request) ->
+              master.cacheWriteFiles(
+                  ProtoCodec.toModel(request.getWrite().getId()),
+                  SmallFilesCodec.toModel(request.getWrite().getBatch()),
+                  CachingCodec.toModel(request.getRelease())),
+          CachingCodec::toProto,
+          CachingCodec::toModel);
+
+  @Override
+  default CompletableFuture<Caching.FilesWritten> cacheWriteFiles(
+      RequestId id, SmallFiles.Batch batch, Caching.Release release) {
+    return CACHE_WRITE_FILES.call(
+        calls(),
+        CacheWriteFilesRequest.newBuilder()
+            .setWrite(
+                WriteFilesRequest.newBuilder()
+                    .setId(ProtoCodec.toProto(id))
+                    .setBatch(SmallFilesCodec.toProto(batch)))
+            .setRelease(CachingCodec.toProto(release))
             .build());
   }
 

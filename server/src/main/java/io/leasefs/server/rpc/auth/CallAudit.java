@@ -12,6 +12,10 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.rpc.codec.Methods;
 import io.leasefs.common.rpc.codec.StatusMapper;
 import io.leasefs.common.security.Identity;
+import io.leasefs.proto.v1.CacheChangePathResponse;
+import io.leasefs.proto.v1.CacheReleaseProto;
+import io.leasefs.proto.v1.CacheWriteFilesRequest;
+import io.leasefs.proto.v1.CacheWriteFilesResponse;
 import io.leasefs.proto.v1.FileBatchProto;
 import io.leasefs.proto.v1.FileStatusProto;
 import io.leasefs.proto.v1.OpenFileProto;
@@ -62,13 +66,18 @@ final class CallAudit {
   void received(Object message) {
     if (call.getMethodDescriptor().getType().clientSendsOneMessage()
         && message instanceof Message only) {
-      request = only;
+      request = only instanceof CacheWriteFilesRequest cached ? cached.getWrite() : only;
     }
   }
 
   void sent(Object message) {
     if (call.getMethodDescriptor().getType().serverSendsOneMessage()) {
-      response = message;
+      response =
+          switch (message) {
+            case CacheWriteFilesResponse cached -> cached.getResult();
+            case CacheChangePathResponse cached -> cached.getStatus();
+            default -> message;
+          };
     }
   }
 
@@ -142,7 +151,7 @@ final class CallAudit {
             caller, address, Methods.name(call.getMethodDescriptor()), arguments, result, reason));
   }
 
-  /** Leaves out file data, access tokens and request ids. */
+  /** Leaves out file data, access tokens, request ids and released cache leases. */
   private static Map<String, Object> fields(Message message) {
     Map<String, Object> fields = new LinkedHashMap<>();
     for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
@@ -150,7 +159,9 @@ final class CallAudit {
       boolean absent = field.hasPresence() && !message.hasField(field);
       boolean secret =
           field.getType() == FieldDescriptor.Type.BYTES || field.getName().equals("access_token");
-      if (!absent && !secret && !(value instanceof RequestIdProto)) {
+      if (!absent
+          && !secret
+          && !(value instanceof RequestIdProto || value instanceof CacheReleaseProto)) {
         fields.put(field.getJsonName(), plain(value));
       }
     }
