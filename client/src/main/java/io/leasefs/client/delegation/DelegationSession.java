@@ -21,6 +21,9 @@ import java.util.function.Function;
 final class DelegationSession {
   private static final long IDLE_NANOS = 10_000_000_000L;
 
+  private static final long TICK_NANOS = 200_000_000L;
+  private static final int MAX_DIRTY_TICKS = 4;
+
   /** How long a recall waits for the writers of files, which can also go on without delegation. */
   private static final long WRITERS_NANOS = 500_000_000L;
 
@@ -150,9 +153,7 @@ final class DelegationSession {
   /** Stops using a delegation, and starts to send what only this client knows of it. */
   void drop(Node root) {
     List<Node> nodes = trees.below(root);
-    contents.dirtyFiles().stream()
-        .filter(file -> file.isWithin(root))
-        .forEach(file -> contents.commit(file, false));
+    contents.commitWithin(root);
     List<LocalLocks.Held> held = new ArrayList<>();
     for (Node node : nodes) {
       contents.discard(node);
@@ -271,10 +272,12 @@ final class DelegationSession {
     if (!commitScheduled) {
       commitScheduled = true;
       monitor.after(
-          TimeUnit.SECONDS.toNanos(1),
+          TICK_NANOS,
           () -> {
             commitScheduled = false;
-            contents.dirtyFiles().forEach(file -> contents.commit(file, false));
+            if (contents.tick(MAX_DIRTY_TICKS)) {
+              commitSoon();
+            }
           });
     }
   }

@@ -44,6 +44,9 @@ final class FileContents {
     /** The journal entry of the last version, and the state before it. */
     long sequence;
 
+    /** The number of ticks since it became dirty. */
+    int ticks;
+
     boolean createdBefore;
     long storedBefore;
 
@@ -159,12 +162,30 @@ final class FileContents {
     return true;
   }
 
+  /**
+   * Commits the files that have been dirty for this many ticks. Returns whether others are left.
+   */
+  boolean tick(int maxTicks) {
+    for (Content content : List.copyOf(dirty.values())) {
+      if (++content.ticks >= maxTicks) {
+        commit(content.node, false);
+      }
+    }
+    return !dirty.isEmpty();
+  }
+
+  /** Commits the dirty files at or below a node. */
+  void commitWithin(Node top) {
+    dirtyFiles().stream().filter(file -> file.isWithin(top)).forEach(file -> commit(file, false));
+  }
+
   /** Adds the file's current version to the journal, unless it is there. */
   void commit(Node file, boolean sync) {
     Content content = dirty.remove(file);
     if (content == null) {
       return;
     }
+    content.ticks = 0;
     boolean wasSynced = content.synced;
     boolean replaced = content.sequence > 0 && journal.withdraw(content.sequence);
     if (!replaced) {

@@ -185,7 +185,7 @@ final class TreeChanges {
     }
     if (node.isDirectory()) {
       // Their creation would undo the new time, or lack the old permissions.
-      contents.dirtyFiles().forEach(file -> contents.commit(file, false));
+      contents.commitWithin(node);
     }
     // An empty file cannot be handed to a writer with extended attributes.
     boolean merges = contents.isUnsent(node) && xattrs.equals(node.xattrs);
