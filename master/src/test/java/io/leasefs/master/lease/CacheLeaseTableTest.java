@@ -66,6 +66,21 @@ class CacheLeaseTableTest {
     assertThat(table.send(holder, 0)).containsExactly(A.child("0"), A.child("1"));
   }
 
+  @Test
+  void aReleaseEndsLeasesWithoutRevocationsUnlessItIsLate() {
+    Holder holder = open(1, 10);
+    table.grant(holder, A);
+    table.release(holder, 2, List.of(A));
+    assertThat(table.leaseCount()).isZero();
+    assertThat(holder.revocations()).isZero();
+
+    table.grant(holder, A);
+    table.release(holder, 2, List.of(A));
+    table.release(holder, 4, List.of());
+    table.release(holder, 3, List.of(A));
+    assertThat(table.leaseCount()).isEqualTo(1);
+  }
+
   private Holder open(int id, int maxLeases) {
     return table.open(
         new CacheSessionEntry(new SessionId(id), new ClientId(0, id), "test", TTL), maxLeases, 0);
