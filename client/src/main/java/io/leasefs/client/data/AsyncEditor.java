@@ -264,11 +264,11 @@ public final class AsyncEditor {
   public CompletableFuture<Void> close(Optional<Long> writtenMillis) {
     session.stop();
     boolean interrupted = !lastChange.isDone();
-    long deadline = now() + timeoutNanos;
+    long startNanos = now();
     CompletableFuture<Void> closed =
         endSession(opening, writtenMillis)
             // The file is closed, so a failed lookup must not fail the call.
-            .thenCompose(status -> awaitSealed(status, deadline, 1).exceptionally(gone -> null));
+            .thenCompose(status -> awaitSealed(status, startNanos).exceptionally(gone -> null));
     return FileErrors.withPath(path(), closed)
         .whenComplete(
             (done, failure) -> {
@@ -294,8 +294,10 @@ public final class AsyncEditor {
                     id, opened, open.openNumber(), Optional.empty(), Optional.empty(), true));
   }
 
-  private CompletableFuture<Void> awaitSealed(FileStatus status, long deadline, int round) {
-    if (status.openWriters() > 0 || status.chunkCount() == 0 || now() >= deadline) {
+  /** Pauses stay below a quarter of the time waited, so that the close ends soon after the seal. */
+  private CompletableFuture<Void> awaitSealed(FileStatus status, long startNanos) {
+    long waited = now() - startNanos;
+    if (status.openWriters() > 0 || status.chunkCount() == 0 || waited >= timeoutNanos) {
       return CompletableFuture.completedFuture(null);
     }
     return router
@@ -305,15 +307,15 @@ public final class AsyncEditor {
                 layout.chunks().stream()
                         .allMatch(last -> last.withoutPlaceholder().seal().isPresent())
                     ? CompletableFuture.completedFuture(null)
-                    : pause(round)
-                        .thenCompose(done -> awaitSealed(layout.status(), deadline, round + 1)));
+                    : pause(Math.min(PAUSES.maxPauseNanos(), Math.max(PAUSES.firstPauseNanos(), waited / 4)))
+                        .thenCompose(done -> awaitSealed(layout.status(), startNanos)));
   }
 
-  private CompletableFuture<Void> pause(int round) {
+  private CompletableFuture<Void> pause(long nanos) {
     CompletableFuture<Void> over = new CompletableFuture<>();
     edges
         .scheduler()
-        .after(PAUSES.pauseNanos(round, edges.random().nextLong()), () -> over.complete(null));
+        .after(nanos, () -> over.complete(null));
     return over;
   }
 
@@ -498,7 +500,8 @@ public final class AsyncEditor {
             new LeaseFsException(
                 ErrorCode.TIMED_OUT, "waited " + timeoutNanos / 1_000_000 + " ms for " + awaited));
       } else {
-        Futures.onDone(pause(++rounds), done -> locateAlone(), this::fail);
+        long nanos = PAUSES.pauseNanos(++rounds, edges.random().nextLong());
+        Futures.onDone(pause(nanos), done -> locateAlone(), this::fail);
       }
     }
 
