@@ -307,15 +307,16 @@ public final class AsyncEditor {
                 layout.chunks().stream()
                         .allMatch(last -> last.withoutPlaceholder().seal().isPresent())
                     ? CompletableFuture.completedFuture(null)
-                    : pause(Math.min(PAUSES.maxPauseNanos(), Math.max(PAUSES.firstPauseNanos(), waited / 4)))
+                    : pause(
+                            Math.min(
+                                PAUSES.maxPauseNanos(),
+                                Math.max(PAUSES.firstPauseNanos(), waited / 4)))
                         .thenCompose(done -> awaitSealed(layout.status(), startNanos)));
   }
 
   private CompletableFuture<Void> pause(long nanos) {
     CompletableFuture<Void> over = new CompletableFuture<>();
-    edges
-        .scheduler()
-        .after(nanos, () -> over.complete(null));
+    edges.scheduler().after(nanos, () -> over.complete(null));
     return over;
   }
 

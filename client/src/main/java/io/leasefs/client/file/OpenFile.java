@@ -17,6 +17,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -61,6 +62,10 @@ public final class OpenFile {
   private final DelegatedFiles delegated;
   private final StepQueue steps = new StepQueue(this::stepEnded);
   private final AtomicLong generation = new AtomicLong();
+
+  /** Set from a loss until the extents in flight have ended, so that the listener is told once. */
+  private final AtomicBoolean losing = new AtomicBoolean();
+
   private volatile BooleanSupplier mayWrite = () -> true;
   private volatile int keepers;
 
@@ -486,10 +491,10 @@ public final class OpenFile {
     }
     if (failure != null) {
       dropped.forEach(later -> later.fail(failure, true));
-      if (!extent.writers.isEmpty()) {
+      if (!extent.writers.isEmpty() && !losing.getAndSet(true)) {
         listener.lost(id, failure);
       }
-      Futures.ignore(finishWrites());
+      Futures.ignore(Steps.whenOver(finishWrites()).thenRun(() -> losing.set(false)));
     }
   }
 
