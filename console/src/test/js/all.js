@@ -99,6 +99,7 @@ describe("a mini-cluster", () => {
     ]);
     await page.goto(origin);
     await page.getByRole("row", { name: /scheduler .* host-a:8080/ }).waitFor();
+    await page.locator(".clients .lease", { hasText: "scheduler" }).waitFor();
     await shown(/B moved/);
     // The restored files share their chunks with the trash, which still owns them.
     await shown(/^2\d\.\d MiB in all replicas/);

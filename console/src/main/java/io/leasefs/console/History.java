@@ -6,7 +6,6 @@ import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.rpc.table.StatisticsRpcs;
 import io.leasefs.server.admin.AdminRequest;
 import io.leasefs.server.threads.TimerThread;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,13 +33,16 @@ final class History implements AutoCloseable {
   private final Leader leader;
   private final LongSupplier wallMillis;
   private final LongSupplier replicaBytes;
+  private final Supplier<Usage> usage;
   private final Samples samples = new Samples();
   private final TimerThread timer = new TimerThread("console-history");
   private volatile long intervalMillis = MIN_INTERVAL_MILLIS;
   private long watchedMillis; // guarded by this
   private boolean running; // guarded by this
 
-  History(Leader leader, LongSupplier wallMillis, LongSupplier replicaBytes) {
+  History(
+      Leader leader, LongSupplier wallMillis, LongSupplier replicaBytes, Supplier<Usage> usage) {
+    this.usage = usage;
     this.replicaBytes = replicaBytes;
     this.leader = leader;
     this.wallMillis = wallMillis;
@@ -90,7 +93,6 @@ final class History implements AutoCloseable {
 
   private void sample() {
     String cluster = await(leader.admin().status()).clusterId();
-    Usage usage = await(leader.files().usage(FilePath.ROOT));
     List<NodeStatus> nodes = await(leader.admin().nodes());
     long now = wallMillis.getAsLong();
     List<CompletableFuture<Samples.Reading>> readings =
@@ -100,7 +102,7 @@ final class History implements AutoCloseable {
             .toList();
     samples.add(
         now,
-        usage,
+        usage.get(),
         replicaBytes.getAsLong(),
         readings.stream().map(CompletableFuture::join).toList());
     intervalMillis =

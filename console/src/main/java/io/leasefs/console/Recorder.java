@@ -46,6 +46,7 @@ final class Recorder implements AutoCloseable {
   private final ArrayDeque<ClusterEvent> newest = new ArrayDeque<>();
   private final SequencedSet<ChunkHandle> failed = new LinkedHashSet<>();
   private LeaseHistory history = new LeaseHistory();
+  private ClientLanes clients = new ClientLanes();
   private long term;
   private volatile long watchedMillis;
 
@@ -102,6 +103,7 @@ final class Recorder implements AutoCloseable {
 
   private void reset() {
     history = new LeaseHistory();
+    clients = new ClientLanes();
     newest.clear();
     failed.clear();
   }
@@ -109,6 +111,7 @@ final class Recorder implements AutoCloseable {
   private void add(ClusterEvent event) {
     history.add(event).ifPresent(outage -> failed.addFirst(outage.before().chunk()));
     revocations.add(event);
+    clients.add(event);
     if (failed.size() > FAILED_CHUNKS) {
       failed.removeLast();
     }
@@ -126,6 +129,10 @@ final class Recorder implements AutoCloseable {
 
   synchronized List<Tenure> tenures(ChunkHandle chunk) {
     return history.tenures(chunk);
+  }
+
+  synchronized List<ClientLanes.Row> clientLanes(long sinceMillis) {
+    return clients.since(sinceMillis);
   }
 
   /** The latest events, newest first. */

@@ -6,6 +6,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.master.cache.CacheMetrics;
 import io.leasefs.master.leader.HeapLimit;
@@ -269,6 +270,7 @@ public final class MasterMain {
                 state.read(
                     view ->
                         view.servers().stream().mapToLong(one -> view.bytesAt(one.server())).sum()),
+            () -> state.read(view -> view.usageWithOpenChunks(FilePath.ROOT)),
             mine.terms(),
             process.config().get(ServerKeys.ALLOW_FAULTS),
             ConsoleAccess.of(process.config(), admin));

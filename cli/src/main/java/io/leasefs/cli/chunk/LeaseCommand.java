@@ -7,9 +7,11 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.EventRows;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi.ChunkStatus;
 import io.leasefs.common.api.AdminApi.LeaseStatus;
+import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
@@ -20,6 +22,7 @@ import io.leasefs.common.model.ServerId;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -27,7 +30,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs lease ls|get|watch|timeline|transfer|revoke}. */
 @Command(
-    description = "Show and move chunk leases.",
+    description = "Show leases, and move those of chunks.",
     subcommands = {
       LeaseCommand.Ls.class,
       LeaseCommand.Get.class,
@@ -41,6 +44,7 @@ import picocli.CommandLine.Parameters;
 
         A lease makes one chunkserver the primary of a chunk for a limited time. The primary
         orders all writes to it. Only chunks that are being written have a lease.
+        Clients hold other leases: delegations of directories, locks and cache leases.
 
         Examples:
           leasefs lease ls
@@ -83,8 +87,13 @@ final class LeaseCommand extends CommandGroup {
       description = "List the leases that are held.",
       footer = {
         "",
+        "A second table shows the delegations, locks and cache leases that clients hold. Their",
+        "state is 'wanted' if others wait, and 'inherited' if an earlier leader granted them.",
+        "JSON and names list them only with --clients.",
+        "",
         "Examples:",
         "  leasefs lease ls",
+        "  leasefs lease ls --clients --json",
         "  leasefs lease ls --node cs2 --expiring 5s"
       })
   static final class Ls extends BaseCommand {
@@ -97,9 +106,38 @@ final class LeaseCommand extends CommandGroup {
         description = "Only leases that expire within this time unless renewed.")
     private @Nullable String expiring;
 
+    @Option(names = "--clients", description = "Only the leases that clients hold.")
+    private boolean clients;
+
     @Override
     protected int run() {
       long limit = expiring == null ? Long.MAX_VALUE : Quantities.parseDuration(expiring);
+      Predicate<ClientLease> shown = lease -> lease.remainingNanos() <= limit;
+      ClientLease.Kind[] kinds = ClientLease.Kind.values();
+      if (clients && node != null) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "--clients and --node exclude each other",
+            "use one of them");
+      }
+      if (clients) {
+        ClientLeaseRows.print(
+            out(), ClientLeaseRows.fetch(this, kinds).stream().filter(shown).toList());
+        return ExitCode.DONE;
+      }
+      listChunks(limit);
+      if (node == null && !out().isJson() && out().format() != OutputFormat.NAME) {
+        List<ClientLease> held =
+            ClientLeaseRows.fetchIfSupported(this, kinds).stream().filter(shown).toList();
+        if (!held.isEmpty()) {
+          out().line("");
+          ClientLeaseRows.print(out(), held);
+        }
+      }
+      return ExitCode.DONE;
+    }
+
+    private void listChunks(long limit) {
       Listing listing =
           out().listing("CHUNK", ">VERSION", "PRIMARY", ">LEFT", "PATH", "+TOKEN", "+SESSION");
       Optional<ServerId> holder = Optional.ofNullable(node).map(ServerId::new);
@@ -118,7 +156,6 @@ final class LeaseCommand extends CommandGroup {
         }
       }
       listing.finish();
-      return ExitCode.DONE;
     }
   }
 
@@ -186,7 +223,9 @@ final class LeaseCommand extends CommandGroup {
   static final class Watch extends BaseCommand {
     private static final long FOLLOW_NANOS = 10_000_000_000L;
 
-    @Option(names = "--all", description = "Watch all chunks (the default without a chunk).")
+    @Option(
+        names = "--all",
+        description = "Watch all chunks and clients (the default without a chunk).")
     private boolean all;
 
     @Parameters(paramLabel = "CHUNK", arity = "0..1", description = "Handle, PATH#INDEX, or PATH.")
@@ -203,7 +242,8 @@ final class LeaseCommand extends CommandGroup {
           after = Math.max(after, event.number());
           boolean about =
               event.chunk().isPresent()
-                  && (wanted.isEmpty() || wanted.contains(event.chunk().get()));
+                  ? wanted.isEmpty() || wanted.contains(event.chunk().get())
+                  : (chunk == null || all) && event.kind().concernsClientLease();
           if (about) {
             out().event(EventRows.json(event), EventRows.line(event));
           }

@@ -8,6 +8,7 @@ import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -36,7 +37,8 @@ final class WhyCommand extends BaseCommand {
         chunk.startsWith("/")
             ? await(client().admin().cacheHolders(FilePath.parse(chunk)))
             : List.of();
-    List<ChunkHandle> handles = chunks(holders);
+    List<ChunkHandle> handles =
+        holders.stream().anyMatch(this::forbidsLookup) ? List.of() : chunks(holders);
     Listing listing = out().listing("", "", "").withoutHeader();
     holders.stream().filter(WhyCommand::blocks).forEach(holder -> add(listing, holder));
     for (ChunkHandle handle : handles) {
@@ -65,17 +67,62 @@ final class WhyCommand extends BaseCommand {
                       + Quantities.count(handles.size(), "chunk", "chunks")
                       + " can be read and written, and replication is complete");
     }
-    for (Caching.Holder holder : holders) {
-      if (!blocks(holder) && !out().isJson()) {
-        out()
-            .line(
-                Printable.of(holder.name())
-                    + " holds "
-                    + Quantities.count(holder.leases(), "cache lease", "cache leases")
-                    + " at, above or below this path");
-      }
+    if (!out().isJson() && chunk.startsWith("/")) {
+      holders.stream().filter(holder -> !blocks(holder)).forEach(this::describe);
+      describeLocks(FilePath.parse(chunk));
     }
     return ExitCode.DONE;
+  }
+
+  /** A lookup would wait for this holder, or recall a directory, which has no chunks. */
+  private boolean forbidsLookup(Caching.Holder holder) {
+    return holder.delegates()
+        && (holder.inherited()
+            || holder
+                .directory()
+                .filter(directory -> blocks(holder) || directory.equals(FilePath.parse(chunk)))
+                .isPresent());
+  }
+
+  private void describe(Caching.Holder holder) {
+    String what =
+        holder
+            .directory()
+            .map(
+                directory ->
+                    forbidsLookup(holder)
+                        ? " holds the delegation of "
+                            + directory
+                            + "; another client's access recalls it"
+                        : " held the delegation of "
+                            + directory
+                            + ", which this command has recalled")
+            .orElse(
+                " holds "
+                    + count(holder, holder.leases())
+                    + (holder.delegates() ? " below this path" : " at, above or below this path"));
+    out().line(Printable.of(holder.name() + what));
+  }
+
+  private void describeLocks(FilePath file) {
+    for (ClientLease lock : ClientLeaseRows.fetchIfSupported(this, ClientLease.Kind.RANGE_LOCK)) {
+      if (lock.path().filter(file::equals).isPresent()) {
+        out()
+            .line(
+                Printable.of(lock.holder())
+                    + " has locked "
+                    + Quantities.count(lock.count(), "range", "ranges")
+                    + " of this file (expires in "
+                    + Quantities.duration(lock.remainingNanos())
+                    + " unless renewed)");
+      }
+    }
+  }
+
+  private static String count(Caching.Holder holder, int leases) {
+    return holder.delegates()
+        ? Quantities.count(leases, "delegation", "delegations")
+        : Quantities.count(leases, "cache lease", "cache leases");
   }
 
   /** A directory or a missing path is an error unless there are cache holders to name. */
@@ -99,14 +146,18 @@ final class WhyCommand extends BaseCommand {
 
   private void add(Listing listing, Caching.Holder holder) {
     String what =
-        "changes wait for "
+        (holder.delegates() ? "lookups and changes wait for " : "changes wait for ")
             + holder.name()
             + " (client "
             + holder.client()
             + ") to give up "
             + (holder.inherited()
-                ? "its cache leases from the previous leader"
-                : Quantities.count(holder.revoked(), "cache lease", "cache leases"));
+                ? (holder.delegates() ? "its delegations" : "its cache leases")
+                    + " from the previous leader"
+                : holder
+                    .directory()
+                    .map(directory -> "the delegation of " + directory)
+                    .orElse(count(holder, holder.revoked())));
     listing.add(
         chunk,
         Json.object(

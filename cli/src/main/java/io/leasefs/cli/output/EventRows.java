@@ -34,7 +34,7 @@ public final class EventRows {
     }
     event.subject().ifPresent(subject -> text.append(" node=").append(subject));
     if (!event.fields().isEmpty()) {
-      text.append(' ').append(HumanValues.inline(event.fields()));
+      text.append(' ').append(Printable.of(HumanValues.inline(event.fields())));
     }
     return text.toString();
   }

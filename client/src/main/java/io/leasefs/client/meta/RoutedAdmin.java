@@ -3,6 +3,7 @@ package io.leasefs.client.meta;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
@@ -147,6 +148,11 @@ public final class RoutedAdmin implements AdminApi {
   @Override
   public CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
     return ask("cache leases of " + path, 0, admin -> admin.cacheHolders(path));
+  }
+
+  @Override
+  public CompletableFuture<List<ClientLease>> clientLeases(ClientLease.Kind kind, String after) {
+    return ask("leases of clients", 0, admin -> admin.clientLeases(kind, after));
   }
 
   @Override

@@ -63,12 +63,32 @@ class MetadataCacheTest {
       assertThatThrownBy(() -> reader.open("/b")).hasMessageContaining("is a directory");
       assertThat(cluster.shell().run("why", "/b").mustBe(0).out())
           .contains("web-1 holds 2 cache leases", "'leasefs fsck' checks the files");
+      assertThat(cluster.shell().run("lease", "ls").mustBe(0).out())
+          .containsPattern("cache +web-1 +held");
+      assertThat(cluster.shell().run("lease", "ls", "--json").mustBe(0).out())
+          .doesNotContain("web-1");
       reader.delete("/b/f");
       assertThat(reader.find("/b/f")).isEmpty();
       assertThat(reader.stat("/b")).isEqualTo(writer.stat("/b"));
     }
     assertThat(LeaseFs.join(writer.admin().cacheHolders(FilePath.ROOT))).isEmpty();
     cluster.shell().run("why", "/b").mustBe(4);
+  }
+
+  @Test
+  void operatorsSeeADelegationWithoutRecallingIt() {
+    writer.mkdir("/held");
+    try (LeaseFs holder = cluster.client()) {
+      var delegations = holder.useDelegations("mount-1", false);
+      var directory = holder.stat("/held");
+      new Waiting("a delegation", 20_000_000_000L)
+          .until(() -> delegations.createDirectory(directory, "a", 0755, "", "").isPresent());
+
+      assertThat(cluster.shell().run("why", "/held").mustBe(0).out())
+          .contains("mount-1 holds the delegation of /held");
+      assertThat(cluster.shell().run("lease", "ls", "--clients", "-o", "jsonl").mustBe(0).out())
+          .contains("\"path\":\"/held\"", "\"state\":\"held\"");
+    }
   }
 
   @Test

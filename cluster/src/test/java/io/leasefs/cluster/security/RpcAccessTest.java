@@ -70,6 +70,7 @@ class RpcAccessTest {
       ua-m AdminService Status Nodes
       -a-m AdminService Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
       -a-m AdminService DeleteQuarantined AcceptMixedFiles CacheHolders Rebalance MoveLease
+      -a-m AdminService ClientLeases
       ua-m MastersService ListMasters
       -a-m MastersService AddMaster RemoveMaster TransferLeader CreateBackup ReadBackup
       uacm IdentityService WhoAmI

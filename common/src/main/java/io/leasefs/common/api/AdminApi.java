@@ -322,6 +322,14 @@ public interface AdminApi {
     return CompletableFuture.completedFuture(List.of());
   }
 
+  /**
+   * Lists a page of what clients hold, in the order of names. Rows without a name are all in the
+   * first page. A page with fewer than {@link ClientLease#PAGE} rows is the last.
+   */
+  default CompletableFuture<List<ClientLease>> clientLeases(ClientLease.Kind kind, String after) {
+    return CompletableFuture.completedFuture(List.of());
+  }
+
   /** Starts, stops or reports on moving replicas from fuller to emptier chunkservers. */
   default CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
     return CompletableFuture.failedFuture(

@@ -132,6 +132,8 @@ public final class Caching {
    * @param revoked those whose revocation it has not acknowledged
    * @param inherited its session is from an earlier leader, so it may cover any path
    * @param remainingNanos until its session expires, unless renewed
+   * @param delegates its leases are delegations, for which lookups wait too
+   * @param directory its delegation that contains the path, if any
    */
   public record Holder(
       ClientId client,
@@ -139,7 +141,20 @@ public final class Caching {
       int leases,
       int revoked,
       boolean inherited,
-      long remainingNanos) {}
+      long remainingNanos,
+      boolean delegates,
+      Optional<FilePath> directory) {
+    /** A holder of shared leases. */
+    public Holder(
+        ClientId client,
+        String name,
+        int leases,
+        int revoked,
+        boolean inherited,
+        long remainingNanos) {
+      this(client, name, leases, revoked, inherited, remainingNanos, false, Optional.empty());
+    }
+  }
 
   static <T> CompletableFuture<T> unsupported() {
     return CompletableFuture.failedFuture(

@@ -14,6 +14,8 @@ public final class EventText {
 
   private static String what(ClusterEvent event) {
     String node = event.subject().map(ServerId::name).orElse("a server");
+    String name = event.fields().getOrDefault("name", "");
+    String holder = event.fields().getOrDefault("holder", "a client");
     return switch (event.kind()) {
       case SERVER_REGISTERED -> node + " registered";
       case SERVER_SILENT -> node + " stopped sending heartbeats";
@@ -39,7 +41,7 @@ public final class EventText {
       case SNAPSHOT_BEGUN ->
           operation(event) + " started; open chunks to seal: " + event.fields().get("openChunks");
       case SNAPSHOT_SEALING ->
-          event.subject().map(holder -> "revoking the lease of " + holder).orElse("sealing")
+          event.subject().map(primary -> "revoking the lease of " + primary).orElse("sealing")
               + " for "
               + event.fields().get("path");
       case SNAPSHOT_DONE ->
@@ -49,6 +51,20 @@ public final class EventText {
                   : " failed: " + event.fields().get("result"));
       case CHUNK_COPIED ->
           "copied from the shared chunk " + event.fields().get("source") + " for a write";
+      case DELEGATION_GRANTED -> name + " is delegated to " + holder;
+      case DELEGATION_RECALLED -> "recalling " + name + " from " + holder;
+      case DELEGATION_RETURNED -> holder + " returned " + name;
+      case DELEGATION_EXPIRED ->
+          "the delegation "
+              + (name.isEmpty() ? "session of " : "of " + name + " to ")
+              + holder
+              + " expired";
+      case LOCK_GRANTED -> "lock " + name + " granted to " + holder;
+      case LOCK_RELEASED -> holder + " no longer holds lock " + name;
+      case LOCK_EXPIRED -> "lock " + name + " of " + holder + " expired";
+      case CACHE_SESSION_OPENED -> holder + " started caching metadata";
+      case CACHE_SESSION_CLOSED -> holder + " stopped caching metadata";
+      case CACHE_SESSION_EXPIRED -> "the cache leases of " + holder + " expired";
       default -> event.kind() + " " + event.fields();
     };
   }

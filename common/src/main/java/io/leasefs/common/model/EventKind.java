@@ -37,5 +37,21 @@ public enum EventKind {
   SNAPSHOT_BEGUN,
   SNAPSHOT_SEALING,
   SNAPSHOT_DONE,
-  CHUNK_COPIED
+  CHUNK_COPIED,
+  // Likewise, with a request of their own.
+  DELEGATION_GRANTED,
+  DELEGATION_RECALLED,
+  DELEGATION_RETURNED,
+  DELEGATION_EXPIRED,
+  LOCK_GRANTED,
+  LOCK_RELEASED,
+  LOCK_EXPIRED,
+  CACHE_SESSION_OPENED,
+  CACHE_SESSION_CLOSED,
+  CACHE_SESSION_EXPIRED;
+
+  /** Whether it is about a delegation, a lock or a cache session. */
+  public boolean concernsClientLease() {
+    return compareTo(DELEGATION_GRANTED) >= 0;
+  }
 }

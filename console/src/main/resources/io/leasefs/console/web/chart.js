@@ -1,12 +1,13 @@
 /** Draws leases, renewals, expiry times and gaps on a time axis. */
 /** @import { ComponentChild } from "./preact.js" */
-/** @import { Bar, Gap, Lane, Overview, Writer } from "./types.js" */
+/** @import { Bar, ClientLane, Gap, Lane, Overview, Writer } from "./types.js" */
 import { h } from "./preact.js";
 import { baseName, duration, printable, time } from "./format.js";
 import { link } from "./store.js";
 import { color, div, serverName, span } from "./widgets.js";
 
 const MAX_TICKS = 250;
+const CLIENT_KINDS = { DELEGATION: "Delegation", LOCK: "Lock", CACHE: "Cache" };
 
 /** Places elements by time. It reaches a little more than one lease duration into the future. */
 export class Axis {
@@ -156,4 +157,33 @@ export function compactRow(axis, { path, bars, gaps }) {
     bars.map((bar) => revocation(axis, bar)),
     gaps.map((gap) => gapMark(axis, gap)),
   );
+}
+
+/**
+ * A delegated directory, a lock or a client's cache, in a single row.
+ * @type {(axis: Axis, lane: ClientLane) => ComponentChild}
+ */
+function clientRow(axis, { kind, name, bars }) {
+  const what = printable(name);
+  const marks = bars.map(({ holder, from, recalled, to, expired }) => {
+    const end = to ? `${expired ? "expired" : "ended"} ${time(to)}` : "still held";
+    const label = kind === "CACHE" ? what : `${what}: ${printable(holder)}`;
+    const title = `${label}, granted ${time(from)}, ${end}`;
+    return [
+      axis.range(`lease ${color(holder)}`, from, to ?? axis.now, label, title),
+      recalled &&
+        axis.range("recalled", recalled, to ?? axis.now, "", `recalled ${time(recalled)}`),
+      expired && to && axis.range("expired", to, to, "", `expired ${time(to)}`),
+    ];
+  });
+  return row("compact", h("span", { title: what }, CLIENT_KINDS[kind]), marks);
+}
+
+/**
+ * What clients hold. It has its own grid, because there may be no chunk lease above it.
+ * @type {(axis: Axis, lanes: ClientLane[]) => ComponentChild}
+ */
+export function clientChart(axis, lanes) {
+  const rows = lanes.map((lane) => clientRow(axis, lane));
+  return div("chart clients", div("backdrop", grid(axis)), rows);
 }

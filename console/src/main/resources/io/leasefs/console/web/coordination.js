@@ -94,6 +94,7 @@ export function cacheCard() {
     .slice(0, MAX_ROWS)
     .map((holder) => [
       printable(holder.name || holder.client),
+      holder.delegates ? "delegations" : "shared",
       holder.inherited ? "unknown" : number(holder.leases),
       number(holder.revoked),
     ]);
@@ -102,7 +103,7 @@ export function cacheCard() {
     div("tools", h("button", { onClick: loadCacheHolders }, "Refresh")),
     alert(state.cacheError) ||
       (rows.length
-        ? table(["Client", "Leases", "Being revoked"], rows)
+        ? table(["Client", "Kind", "Leases", "Being revoked"], rows)
         : div("note", "No client is caching metadata.")),
     holders.length > MAX_ROWS && div("note", `The ${MAX_ROWS} clients with the most leases.`),
   );

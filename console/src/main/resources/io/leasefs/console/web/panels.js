@@ -27,6 +27,12 @@ const EVENT_TONES = {
   SNAPSHOT_BEGUN: "info",
   SNAPSHOT_SEALING: "warn",
   SNAPSHOT_DONE: "info",
+  DELEGATION_GRANTED: "good",
+  DELEGATION_RECALLED: "warn",
+  DELEGATION_EXPIRED: "bad",
+  LOCK_GRANTED: "good",
+  LOCK_EXPIRED: "bad",
+  CACHE_SESSION_EXPIRED: "warn",
 };
 
 /**

@@ -2,7 +2,7 @@
 /** @import { ComponentChild } from "./preact.js" */
 /** @import { Bar, Lane, Overview, Server, Writer } from "./types.js" */
 import { h } from "./preact.js";
-import { Axis, compactRow, detailChart } from "./chart.js";
+import { Axis, clientChart, compactRow, detailChart } from "./chart.js";
 import { count, duration, printable } from "./format.js";
 import { takeSnapshot } from "./snapshots.js";
 import { act, link, mayChange, refresh, route, state, update } from "./store.js";
@@ -15,6 +15,15 @@ const LEGEND = {
   remainder: "Time left on the lease",
   gap: "No primary",
 };
+const CLIENT_LEGEND = { lease: "Held by a client", recalled: "Being recalled", expired: "Expired" };
+
+/** @param {Record<string, string>} marks */
+function legend(marks) {
+  const keys = Object.entries(marks).map(([name, text]) =>
+    span("key", span(`swatch-${name}`), text),
+  );
+  return div("legend", keys);
+}
 
 /**
  * Shows a gap as soon as the holder is unresponsive, before the master has begun the failover.
@@ -129,7 +138,7 @@ function emptyChart({ allowFaults }) {
   const next = allowFaults
     ? "Start the sample writer, then kill its primary and watch the lease move."
     : "A lease appears here when a file is written. Servers started with --allow-faults add buttons to try a failover.";
-  return div("empty", h("strong", null, "No leases in this period"), next);
+  return div("empty", h("strong", null, "No chunk leases in this period"), next);
 }
 
 /** @type {(overview: Overview, now: number) => ComponentChild} */
@@ -144,9 +153,7 @@ export function timelineCard(overview, now) {
   const [lane, ...others] = lanes;
   const path =
     lane && h("a", { class: "path", href: link({ files: lane.path }) }, printable(lane.path));
-  const legend = Object.entries(LEGEND).map(([name, text]) =>
-    span("key", span(`swatch-${name}`), text),
-  );
+  const { clientLanes } = overview;
   return card(
     "Lease timeline",
     [path, viewControls()],
@@ -155,9 +162,10 @@ export function timelineCard(overview, now) {
           h("p", { class: "summary" }, summary(lane, axis)),
           detailChart(axis, lane, overview),
           others.map((other) => compactRow(axis, other)),
-          div("legend", legend),
+          legend(LEGEND),
         ]
       : emptyChart(overview),
+    clientLanes.length > 0 && [clientChart(axis, clientLanes), legend(CLIENT_LEGEND)],
     alert(state.actionError),
     overview.allowFaults && failoverControls(overview.writer),
   );

@@ -8,6 +8,7 @@ export interface Overview {
   status: Status;
   nodes: Server[];
   lanes: Lane[];
+  clientLanes: ClientLane[];
   renewals: Record<string, number[]>;
   events: { millis: number; kind: string; text: string }[];
   writer?: Writer;
@@ -243,6 +244,13 @@ export interface CacheHolder {
   leases: number;
   revoked: number;
   inherited: boolean;
+  delegates: boolean;
+}
+
+export interface ClientLane {
+  kind: "DELEGATION" | "LOCK" | "CACHE";
+  name: string;
+  bars: { holder: string; from: number; recalled?: number; to?: number; expired: boolean }[];
 }
 
 // The rest exists only in the browser.

@@ -1,6 +1,7 @@
 package io.leasefs.master.cache;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -78,6 +79,7 @@ public final class CacheLeases implements ProposalGate {
   private final Map<Holder, List<Waiter>> waiting = new LinkedHashMap<>();
 
   private final DelegationGrants grants;
+  private final CacheEvents events;
 
   /** The term in which this serves; 0 before it starts. */
   private volatile long term;
@@ -88,10 +90,11 @@ public final class CacheLeases implements ProposalGate {
   private long revocations;
   private long delayedChanges;
   private long expiredSessions;
-  private volatile CacheStats stats = new CacheStats(0, 0, 0, 0, 0, 0);
+  private volatile CacheStats stats = CacheStats.NONE;
 
   public CacheLeases(LeaderContext context) {
     this.context = context;
+    this.events = new CacheEvents(context);
     this.table =
         new CacheLeaseTable(
             context.settings.terms(),
@@ -99,7 +102,8 @@ public final class CacheLeases implements ProposalGate {
             holder -> {
               revocations++;
               toNotify.add(holder);
-            });
+            },
+            events);
     this.grants = new DelegationGrants(context, this, table, List.of(pending, recalling));
   }
 
@@ -423,7 +427,7 @@ public final class CacheLeases implements ProposalGate {
             reply.completeExceptionally(context.notServing()); // A later leader has ended it.
             return;
           }
-          table.open(entry, maxLeases, context.clock.nanos());
+          events.opened(table.open(entry, maxLeases, context.clock.nanos()));
           scheduleExpiry();
           publish();
           opened.accept(entry);
@@ -482,6 +486,7 @@ public final class CacheLeases implements ProposalGate {
   public void closeSession(Caching.Session session) {
     Holder holder = find(session);
     if (holder != null && !holder.isEnding()) {
+      events.closed(holder);
       end(List.of(holder), false);
     }
   }
@@ -517,6 +522,14 @@ public final class CacheLeases implements ProposalGate {
 
   public List<Caching.Holder> holders(FilePath path) {
     return table.describe(path, context.clock.nanos());
+  }
+
+  public List<ClientLease> listDelegations(String after) {
+    return table.listDelegations(after, context.clock.nanos());
+  }
+
+  public List<ClientLease> listShared() {
+    return table.listShared(context.clock.nanos());
   }
 
   /** Any thread. */
@@ -563,6 +576,7 @@ public final class CacheLeases implements ProposalGate {
     List<Holder> expired = table.expired(now - excused);
     for (Holder holder : expired) {
       expiredSessions++;
+      events.expired(holder);
       logger.info(
           "cache session expired client={} waitingChanges={}",
           holder.session().client(),
@@ -623,6 +637,7 @@ public final class CacheLeases implements ProposalGate {
             waitingChanges,
             revocations,
             delayedChanges,
-            expiredSessions);
+            expiredSessions,
+            events.stats());
   }
 }

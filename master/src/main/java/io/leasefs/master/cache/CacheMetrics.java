@@ -28,6 +28,30 @@ public final class CacheMetrics {
         "expired.sessions",
         "Cache sessions that expired",
         CacheStats::expiredSessions);
+    gauge(
+        registry,
+        stats,
+        "delegations",
+        "Directories that are delegated",
+        all -> all.delegations().held());
+    counter(
+        registry,
+        stats,
+        "delegation.grants",
+        "Delegations granted",
+        all -> all.delegations().grants());
+    counter(
+        registry,
+        stats,
+        "delegation.recalls",
+        "Delegations recalled",
+        all -> all.delegations().recalls());
+    counter(
+        registry,
+        stats,
+        "delegation.expired.sessions",
+        "Holders of delegations that were fenced",
+        all -> all.delegations().expiredSessions());
   }
 
   private static void gauge(

@@ -1,6 +1,7 @@
 package io.leasefs.master.lease;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
@@ -17,6 +18,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SequencedSet;
 import java.util.Set;
@@ -24,6 +26,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +55,15 @@ public final class CacheLeaseTable {
     boolean subtree() {
       return depth != Depth.PATH;
     }
+  }
+
+  /** Learns what happens to delegations. It must not change the table. */
+  public interface DelegationListener {
+    default void granted(Holder holder, FilePath directory) {}
+
+    default void recalled(Holder holder, FilePath directory) {}
+
+    default void ended(Holder holder, FilePath directory) {}
   }
 
   /** One cache session. */
@@ -85,6 +97,11 @@ public final class CacheLeaseTable {
       return ending;
     }
 
+    /** The paths of its leases, revoked or not. */
+    public List<FilePath> paths() {
+      return Stream.concat(granted.stream(), revoked.stream()).toList();
+    }
+
     /** The number of revocations in this session so far. */
     public long revocations() {
       return acknowledged + revoked.size();
@@ -105,6 +122,7 @@ public final class CacheLeaseTable {
   private final LeaseTerms terms;
   private final long maxBytes;
   private final Consumer<Holder> onRevocation;
+  private final DelegationListener listener;
   private long bytes;
   private long delegatedBytes;
   private int leases;
@@ -115,7 +133,9 @@ public final class CacheLeaseTable {
    * @param maxBytes the memory for shared leases, and as much again for delegations
    * @param onRevocation must not call back into the table
    */
-  public CacheLeaseTable(LeaseTerms terms, long maxBytes, Consumer<Holder> onRevocation) {
+  public CacheLeaseTable(
+      LeaseTerms terms, long maxBytes, Consumer<Holder> onRevocation, DelegationListener listener) {
+    this.listener = listener;
     this.terms = terms;
     this.maxBytes = maxBytes;
     this.onRevocation = onRevocation;
@@ -210,6 +230,7 @@ public final class CacheLeaseTable {
     for (String text : replaced) {
       holder.granted.remove(new FilePath(text));
       delegatedBytes -= bytesOf(new FilePath(text));
+      listener.ended(holder, new FilePath(text));
       if (!text.equals(directory.text())) {
         delegated.remove(text);
       }
@@ -219,6 +240,7 @@ public final class CacheLeaseTable {
     }
     holder.granted.add(directory);
     delegatedBytes += bytesOf(directory);
+    listener.granted(holder, directory);
     return true;
   }
 
@@ -312,6 +334,9 @@ public final class CacheLeaseTable {
     if (holder.granted.remove(path)) {
       holder.revoked.add(path);
       onRevocation.accept(holder);
+      if (holder.session.delegates()) {
+        listener.recalled(holder, path);
+      }
     }
   }
 
@@ -415,10 +440,65 @@ public final class CacheLeaseTable {
                 held,
                 revoked,
                 isInherited(holder),
-                holder.ending ? 0 : Math.max(0, holder.endNanos - now)));
+                remainingNanos(holder, now),
+                holder.session.delegates(),
+                holder.session.delegates()
+                    ? holder.paths().stream().filter(path::isWithin).findFirst()
+                    : Optional.empty()));
       }
     }
     return found;
+  }
+
+  /** A page of delegations. The first also has the inherited sessions. */
+  public List<ClientLease> listDelegations(String after, long now) {
+    Stream<ClientLease> sessions =
+        inherited.stream()
+            .filter(holder -> after.isEmpty() && holder.session.delegates())
+            .map(holder -> row(holder, Optional.empty(), 0, true, now));
+    Stream<ClientLease> page =
+        delegated.tailMap(after, false).entrySet().stream()
+            .limit(ClientLease.PAGE)
+            .map(
+                one -> {
+                  FilePath path = new FilePath(one.getKey());
+                  Holder holder = one.getValue();
+                  return row(holder, Optional.of(path), 1, holder.revoked.contains(path), now);
+                });
+    return Stream.concat(sessions, page).toList();
+  }
+
+  /** One row for each session of shared leases. */
+  public List<ClientLease> listShared(long now) {
+    return holders.values().stream()
+        .filter(holder -> !holder.session.delegates())
+        .map(
+            holder ->
+                row(
+                    holder,
+                    Optional.empty(),
+                    holder.granted.size() + holder.revoked.size(),
+                    !holder.revoked.isEmpty(),
+                    now))
+        .toList();
+  }
+
+  private ClientLease row(
+      Holder holder, Optional<FilePath> path, int count, boolean wanted, long now) {
+    ClientLease.State known = wanted ? ClientLease.State.WANTED : ClientLease.State.HELD;
+    return new ClientLease(
+        holder.session.delegates() ? ClientLease.Kind.DELEGATION : ClientLease.Kind.CACHE,
+        path.map(FilePath::text).orElse(""),
+        path,
+        holder.session.name(),
+        holder.session.session(),
+        count,
+        isInherited(holder) ? ClientLease.State.INHERITED : known,
+        remainingNanos(holder, now));
+  }
+
+  private static long remainingNanos(Holder holder, long now) {
+    return holder.ending ? 0 : Math.max(0, holder.endNanos - now);
   }
 
   /** The entries below a directory in a map keyed by path text. */
@@ -446,6 +526,7 @@ public final class CacheLeaseTable {
     if (holder.session.delegates()) {
       delegated.remove(path.text());
       delegatedBytes -= bytesOf(path);
+      listener.ended(holder, path);
       return;
     }
     byPath.computeIfPresent(

@@ -1,5 +1,6 @@
 package io.leasefs.master.lock;
 
+import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.LockApi.LockStatus;
@@ -44,6 +45,7 @@ public final class LockManager {
 
   private final LeaderContext context;
   private final LockExpiry expiry;
+  private final LockEvents events;
   private final WaitingRequests<ClaimId, Long> acquirers = new WaitingRequests<>();
   private final WaitingRequests<String, Optional<LockStatus>> observers = new WaitingRequests<>();
   private final WaitingRequests<String, Optional<LockRange>> rangeTests = new WaitingRequests<>();
@@ -52,6 +54,7 @@ public final class LockManager {
 
   public LockManager(LeaderContext context) {
     this.context = context;
+    this.events = new LockEvents(context);
     this.expiry = new LockExpiry(context.settings.terms());
   }
 
@@ -215,6 +218,13 @@ public final class LockManager {
     whenCurrent(reply, () -> reply.complete(read(page)));
   }
 
+  /** Reads a listing for operators. */
+  public List<ClientLease> describe(Function<LockListing, List<ClientLease>> page) {
+    long now = context.clock.nanos();
+    return context.read(
+        view -> page.apply(new LockListing(view, session -> expiry.remainingNanos(session, now))));
+  }
+
   /** A refused request is logged too, so that a delayed copy of it cannot take the lock later. */
   public void setRange(RangeRequest request, CompletableFuture<Optional<LockRange>> reply) {
     String name = request.name();
@@ -339,6 +349,7 @@ public final class LockManager {
         failed,
         (committed, failure) -> {
           if (committed != null && committed.result().isApplied()) {
+            events.applied(changes, due, committed.ordinal());
             applied(changes, requests);
             return;
           }

@@ -21,6 +21,9 @@ public final class LockMetrics {
     Gauge.builder("leasefs.master.locks.sessions", state, reading(LockTable::sessionCount))
         .description("Open lock sessions")
         .register(registry);
+    Gauge.builder("leasefs.master.locks.ranges", state, reading(locks -> locks.ranges().count()))
+        .description("Locked ranges")
+        .register(registry);
     FunctionCounter.builder("leasefs.master.locks.grants", state, reading(LockTable::grantCount))
         .description("Lock grants since the cluster was created")
         .register(registry);

@@ -2,6 +2,7 @@ package io.leasefs.master.service;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
@@ -187,6 +188,18 @@ public final class AdminService implements AdminApi {
   @Override
   public CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
     return query(leader -> leader.caches().holders(path));
+  }
+
+  @Override
+  public CompletableFuture<List<ClientLease>> clientLeases(ClientLease.Kind kind, String after) {
+    return query(
+        leader ->
+            switch (kind) {
+              case DELEGATION -> leader.caches().listDelegations(after);
+              case LOCK -> leader.locks().describe(listing -> listing.locks(after));
+              case RANGE_LOCK -> leader.locks().describe(listing -> listing.ranges(after));
+              case CACHE -> after.isEmpty() ? leader.caches().listShared() : List.of();
+            });
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -67,6 +68,18 @@ public final class RangeLockTable {
 
   public int count(String name) {
     return owners(name).values().stream().mapToInt(List::size).sum();
+  }
+
+  /** The names that have ranges, in order. */
+  public Iterable<String> namesAfter(String after) {
+    return Collections.unmodifiableSet(byName.tailMap(after, false).keySet());
+  }
+
+  /** The number of ranges of a name that each session holds. */
+  public Map<SessionId, Integer> countsBySession(String name) {
+    Map<SessionId, Integer> counts = new TreeMap<>();
+    owners(name).forEach((owner, held) -> counts.merge(owner.session(), held.size(), Integer::sum));
+    return counts;
   }
 
   /** Sets a range unless it has a conflict. */

@@ -18,7 +18,8 @@ class CacheLeaseTableTest {
   private static final LeaseTerms TERMS = LeaseTerms.ofTtl(TTL);
   private static final FilePath A = new FilePath("/a");
 
-  private final CacheLeaseTable table = new CacheLeaseTable(TERMS, 5_000, _ -> {});
+  private final CacheLeaseTable table =
+      new CacheLeaseTable(TERMS, 5_000, _ -> {}, new CacheLeaseTable.DelegationListener() {});
 
   @Test
   void aSubtreeExcludesSiblingsWithTheSamePrefix() {

@@ -7,6 +7,7 @@ import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ServerId;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Adds pages to a master's admin port. Implementations are found with {@link
@@ -18,6 +19,7 @@ public interface MasterPlugin {
    *
    * @param wallMillis the clock that its events are stamped with
    * @param replicaBytes the size of all replicas of all sealed chunks, by this master's log
+   * @param usage that of the root, by this master's log; unlike a lookup, it recalls no delegation
    */
   record Host(
       ServerId self,
@@ -27,6 +29,7 @@ public interface MasterPlugin {
       BooleanSupplier leading,
       LongSupplier wallMillis,
       LongSupplier replicaBytes,
+      Supplier<MasterApi.Usage> usage,
       LeaseTerms terms,
       boolean allowFaults,
       ConsoleAccess access) {}

@@ -30,6 +30,7 @@ import picocli.CommandLine.Parameters;
       MasterDemoCommand.class,
       DemoCommand.Secondary.class,
       LockDemoCommand.class,
+      DelegationDemoCommand.class,
       SnapshotDemoCommand.class,
       DemoCommand.Verify.class
     },

@@ -9,11 +9,9 @@ import io.leasefs.client.LockOptions;
 import io.leasefs.client.RecordAppender;
 import io.leasefs.common.api.LockApi.LockStatus;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -37,23 +35,18 @@ public final class LockDemo {
   public DemoResult run() throws IOException, InterruptedException {
     LeaseFs bob = stage.connect();
     var _ = bob.touch(FILE, CreateOptions.DEFAULT, System.currentTimeMillis());
-    Process alice = startHolder();
-    // A frozen process would not notice that its input has ended.
-    Thread cleanup = new Thread(alice::destroyForcibly);
-    Runtime.getRuntime().addShutdownHook(cleanup);
-    try {
+    try (var alice = new HolderProcess(stage, HOLDER_MAIN, LOCK, FILE, ttl.toString())) {
       return play(alice, bob);
-    } finally {
-      alice.destroyForcibly();
     }
   }
 
-  private DemoResult play(Process alice, LeaseFs bob) throws IOException, InterruptedException {
-    long firstToken = Long.parseLong(reply(alice));
+  private DemoResult play(HolderProcess alice, LeaseFs bob)
+      throws IOException, InterruptedException {
+    long firstToken = Long.parseLong(alice.reply());
     checks.safety(
-        append(alice, "alice 1").equals("OK"), "Alice could not write while she held the lock.");
+        alice.ask("alice 1").equals("OK"), "Alice could not write while she held the lock.");
     stage.say("Alice holds the lock with token " + firstToken + " and appends to " + FILE + ".");
-    signal(alice, "STOP");
+    alice.freeze();
     long frozenNanos = System.nanoTime();
     long promisedNanos = bob.locks().get(LOCK).map(LockStatus::remainingNanos).orElse(0L);
     checks.speed(promisedNanos > 0, "Alice lost the lock before she was frozen.");
@@ -77,14 +70,14 @@ public final class LockDemo {
       var _ = file.append(StandardCharsets.UTF_8.encode("bob 1\n"));
       stage.say(
           "Alice's lock has expired. Bob holds it with token " + secondToken + " and appends.");
-      signal(alice, "CONT");
-      lateWrite = append(alice, "alice 2");
+      alice.resume();
+      lateWrite = alice.ask("alice 2");
       stage.say("Alice resumes and appends with her old token. The result is " + lateWrite + ".");
       var _ = file.append(StandardCharsets.UTF_8.encode("bob 2\n"));
     }
     checks.safety(lateWrite.equals(ErrorCode.FENCED.name()), "Alice's late write was not fenced.");
-    alice.outputWriter().close();
-    checks.safety(reply(alice).equals("false"), "Alice's client still reports the lock as held.");
+    alice.endInput();
+    checks.safety(alice.reply().equals("false"), "Alice's client still reports the lock as held.");
     List<String> lines = readLines(bob);
     checks.safety(
         lines.equals(List.of("alice 1", "bob 1", "bob 2")), "The file has the wrong content.");
@@ -111,54 +104,6 @@ public final class LockDemo {
   private static List<String> readLines(LeaseFs client) throws IOException {
     try (InputStream in = client.newInputStream(FILE)) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
-    }
-  }
-
-  private Process startHolder() throws IOException {
-    return new ProcessBuilder(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-XX:TieredStopAtLevel=1",
-            "-XX:+UseSerialGC",
-            "-Xlog:disable",
-            "--enable-native-access=ALL-UNNAMED",
-            "-cp",
-            System.getProperty("java.class.path"),
-            HOLDER_MAIN,
-            stage.cluster().masterAddress().toString(),
-            LOCK,
-            FILE,
-            ttl.toString(),
-            stage
-                .cluster()
-                .clientConfig()
-                .credentials()
-                .map(files -> String.valueOf(files.ca().getParent()))
-                .orElse(""))
-        .redirectError(stage.cluster().folder().resolve("log/holder.log").toFile())
-        .start();
-  }
-
-  private static String append(Process holder, String line) throws IOException {
-    holder.outputWriter().append(line).append('\n').flush();
-    return reply(holder);
-  }
-
-  private static String reply(Process holder) throws IOException {
-    String line = holder.inputReader().readLine();
-    if (line == null) {
-      throw new LeaseFsException(
-          ErrorCode.INTERNAL,
-          "the lock holder's process ended early",
-          "run with --keep and see log/holder.log");
-    }
-    return line;
-  }
-
-  private static void signal(Process process, String signal)
-      throws IOException, InterruptedException {
-    if (new ProcessBuilder("sh", "-c", "kill -" + signal + " " + process.pid()).start().waitFor()
-        != 0) {
-      throw new IOException("cannot send SIG" + signal + " to the lock holder");
     }
   }
 }

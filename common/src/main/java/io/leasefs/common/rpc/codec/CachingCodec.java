@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -13,11 +14,19 @@ import io.leasefs.proto.v1.CacheReleaseProto;
 import io.leasefs.proto.v1.CacheRenewalProto;
 import io.leasefs.proto.v1.CacheSessionProto;
 import io.leasefs.proto.v1.CacheWriteFilesResponse;
+import io.leasefs.proto.v1.ClientLeaseKindProto;
+import io.leasefs.proto.v1.ClientLeaseProto;
+import io.leasefs.proto.v1.ClientLeaseStateProto;
 import io.leasefs.proto.v1.DelegationSessionProto;
 import java.util.Optional;
 
 /** Converts the messages of {@link Caching}. */
 public final class CachingCodec {
+  private static final EnumTable<ClientLease.Kind, ClientLeaseKindProto> KIND =
+      new EnumTable<>(ClientLease.Kind.class, ClientLeaseKindProto.class, "CLIENT_LEASE_KIND_");
+  private static final EnumTable<ClientLease.State, ClientLeaseStateProto> STATE =
+      new EnumTable<>(ClientLease.State.class, ClientLeaseStateProto.class, "CLIENT_LEASE_STATE_");
+
   private CachingCodec() {}
 
   public static CacheSessionProto toProto(Caching.Session from) {
@@ -58,6 +67,8 @@ public final class CachingCodec {
         .setRevoked(from.revoked())
         .setInherited(from.inherited())
         .setRemainingNanos(from.remainingNanos())
+        .setDelegates(from.delegates())
+        .setDirectory(from.directory().map(FilePath::text).orElse(""))
         .build();
   }
 
@@ -68,7 +79,46 @@ public final class CachingCodec {
         from.getLeases(),
         from.getRevoked(),
         from.getInherited(),
+        from.getRemainingNanos(),
+        from.getDelegates(),
+        optionalPath(from.getDirectory()));
+  }
+
+  public static ClientLeaseKindProto toProto(ClientLease.Kind from) {
+    return KIND.toProto(from);
+  }
+
+  public static ClientLease.Kind toModel(ClientLeaseKindProto from) {
+    return KIND.toModel(from);
+  }
+
+  public static ClientLeaseProto toProto(ClientLease from) {
+    return ClientLeaseProto.newBuilder()
+        .setKind(toProto(from.kind()))
+        .setName(from.name())
+        .setPath(from.path().map(FilePath::text).orElse(""))
+        .setHolder(from.holder())
+        .setSession(from.session().value())
+        .setCount(from.count())
+        .setState(STATE.toProto(from.state()))
+        .setRemainingNanos(from.remainingNanos())
+        .build();
+  }
+
+  public static ClientLease toModel(ClientLeaseProto from) {
+    return new ClientLease(
+        toModel(from.getKind()),
+        from.getName(),
+        optionalPath(from.getPath()),
+        from.getHolder(),
+        new SessionId(from.getSession()),
+        from.getCount(),
+        STATE.toModel(from.getState()),
         from.getRemainingNanos());
+  }
+
+  private static Optional<FilePath> optionalPath(String text) {
+    return text.isEmpty() ? Optional.empty() : Optional.of(new FilePath(text));
   }
 
   public static DelegationSessionProto toProto(Delegating.Session from) {

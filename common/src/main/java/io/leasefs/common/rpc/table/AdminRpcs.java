@@ -4,6 +4,7 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
@@ -26,6 +27,8 @@ import io.leasefs.proto.v1.CacheHoldersResponse;
 import io.leasefs.proto.v1.CheckRequest;
 import io.leasefs.proto.v1.CheckResponse;
 import io.leasefs.proto.v1.ChunkRequest;
+import io.leasefs.proto.v1.ClientLeasesRequest;
+import io.leasefs.proto.v1.ClientLeasesResponse;
 import io.leasefs.proto.v1.DeleteQuarantinedRequest;
 import io.leasefs.proto.v1.DrainRequest;
 import io.leasefs.proto.v1.EventsRequest;
@@ -200,9 +203,7 @@ public interface AdminRpcs extends AdminApi {
           AdminServiceGrpc.getEventsMethod(),
           Access.ADMINS,
           (admin, request) ->
-              admin
-                  .events(request.getAfter(), request.getLimit(), request.getWaitNanos())
-                  .thenApply(events -> knownTo(request, events)),
+              knownEvents(admin, request, request.getAfter(), request.getWaitNanos()),
           events ->
               EventsResponse.newBuilder().addAllEvents(each(events, ProtoCodec::toProto)).build(),
           response -> each(response.getEventsList(), ProtoCodec::toModel));
@@ -216,16 +217,42 @@ public interface AdminRpcs extends AdminApi {
             .setLimit(limit)
             .setWaitNanos(waitNanos)
             .setSnapshotEvents(true)
+            .setClientLeaseEvents(true)
             .build(),
         waitNanos);
   }
 
-  private static List<ClusterEvent> knownTo(EventsRequest request, List<ClusterEvent> events) {
-    return request.getSnapshotEvents()
-        ? events
-        : events.stream()
-            .filter(event -> event.kind().compareTo(EventKind.SNAPSHOT_BEGUN) < 0)
-            .toList();
+  /**
+   * Skips pages of unknown kinds, past which an older caller could not advance. Each further wait
+   * is shorter, so that the caller neither spins nor misses its deadline.
+   */
+  private static CompletableFuture<List<ClusterEvent>> knownEvents(
+      AdminApi admin, EventsRequest request, long after, long waitNanos) {
+    return admin
+        .events(after, request.getLimit(), waitNanos)
+        .thenCompose(
+            events -> {
+              List<ClusterEvent> known =
+                  events.stream().filter(event -> knows(request, event.kind())).toList();
+              return known.isEmpty() && !events.isEmpty()
+                  ? skip(admin, request, events.get(events.size() - 1).number(), waitNanos / 8)
+                  : CompletableFuture.completedFuture(known);
+            });
+  }
+
+  /** Continues in large pages, so that a small limit cannot make the recursion deep. */
+  private static CompletableFuture<List<ClusterEvent>> skip(
+      AdminApi admin, EventsRequest request, long after, long waitNanos) {
+    EventsRequest large = request.toBuilder().setLimit(Integer.MAX_VALUE).build();
+    return knownEvents(admin, large, after, waitNanos)
+        .thenApply(known -> known.stream().limit(Math.max(1, request.getLimit())).toList());
+  }
+
+  private static boolean knows(EventsRequest request, EventKind kind) {
+    if (kind.concernsClientLease()) {
+      return request.getClientLeaseEvents();
+    }
+    return request.getSnapshotEvents() || kind.compareTo(EventKind.SNAPSHOT_BEGUN) < 0;
   }
 
   Rpc<CheckRequest, List<Finding>> CHECK =
@@ -336,6 +363,28 @@ public interface AdminRpcs extends AdminApi {
   default CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
     return CACHE_HOLDERS.call(
         calls(), CacheHoldersRequest.newBuilder().setPath(path.text()).build());
+  }
+
+  Rpc<ClientLeasesRequest, List<ClientLease>> CLIENT_LEASES =
+      TABLE.add(
+          AdminServiceGrpc.getClientLeasesMethod(),
+          Access.ADMINS,
+          (admin, request) ->
+              admin.clientLeases(CachingCodec.toModel(request.getKind()), request.getAfter()),
+          leases ->
+              ClientLeasesResponse.newBuilder()
+                  .addAllLeases(each(leases, CachingCodec::toProto))
+                  .build(),
+          response -> each(response.getLeasesList(), CachingCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<ClientLease>> clientLeases(ClientLease.Kind kind, String after) {
+    return CLIENT_LEASES.call(
+        calls(),
+        ClientLeasesRequest.newBuilder()
+            .setKind(CachingCodec.toProto(kind))
+            .setAfter(after)
+            .build());
   }
 
   Rpc<RebalanceRequest, Rebalance.Report> REBALANCE =

@@ -1,0 +1,117 @@
+package io.leasefs.console;
+
+import io.leasefs.common.model.ClusterEvent;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+
+/** The timeline's rows for delegations, locks and cache sessions, from events. Not thread-safe. */
+final class ClientLanes {
+  static final int MAX_KEPT = 1_000;
+  static final int MAX_BARS = 50;
+
+  /** For each kind. */
+  static final int MAX_SHOWN = 4;
+
+  enum Kind {
+    DELEGATION,
+    LOCK,
+    CACHE
+  }
+
+  /** One tenure. It is {@code expired} if its holder stopped renewing it. */
+  record Bar(
+      String holder, long from, Optional<Long> recalled, Optional<Long> to, boolean expired) {}
+
+  /** {@code name} is that of a directory, a lock or a caching client. */
+  record Row(Kind kind, String name, List<Bar> bars) {}
+
+  /** Several clients may have one name, so a cache has a row for each session. */
+  private record Key(Kind kind, String id) {}
+
+  /** The least recently active first. */
+  private final SequencedMap<Key, Row> rows = new LinkedHashMap<>();
+
+  void add(ClusterEvent event) {
+    switch (event.kind()) {
+      case DELEGATION_GRANTED -> begin(Kind.DELEGATION, event);
+      case DELEGATION_RECALLED -> recall(event);
+      case DELEGATION_RETURNED -> end(key(Kind.DELEGATION, event), event, false);
+      case DELEGATION_EXPIRED -> end(key(Kind.DELEGATION, event), event, true);
+      case LOCK_GRANTED -> begin(Kind.LOCK, event);
+      case LOCK_RELEASED -> end(key(Kind.LOCK, event), event, false);
+      case LOCK_EXPIRED -> end(key(Kind.LOCK, event), event, true);
+      case CACHE_SESSION_OPENED -> begin(Kind.CACHE, event);
+      case CACHE_SESSION_CLOSED -> end(key(Kind.CACHE, event), event, false);
+      case CACHE_SESSION_EXPIRED -> end(key(Kind.CACHE, event), event, true);
+      // A new leader records no end for an earlier grant.
+      case MASTER_READY -> List.copyOf(rows.keySet()).forEach(key -> end(key, event, false));
+      default -> {}
+    }
+  }
+
+  /** The most recently active rows of each kind that reach into this period. */
+  List<Row> since(long millis) {
+    List<Row> shown = new ArrayList<>();
+    for (Kind kind : Kind.values()) {
+      rows.reversed().values().stream()
+          .filter(row -> row.kind() == kind && row.bars().getLast().to().orElse(millis) >= millis)
+          .limit(MAX_SHOWN)
+          .sorted(Comparator.comparing(Row::name))
+          .forEach(row -> shown.add(new Row(kind, row.name(), List.copyOf(row.bars()))));
+    }
+    return shown;
+  }
+
+  private void begin(Kind kind, ClusterEvent event) {
+    Map<String, String> fields = event.fields();
+    String holder = fields.getOrDefault("holder", "");
+    Key key = key(kind, event);
+    Row row =
+        rows.getOrDefault(
+            key, new Row(kind, fields.getOrDefault("name", holder), new ArrayList<>()));
+    row.bars().add(new Bar(holder, event.wallMillis(), Optional.empty(), Optional.empty(), false));
+    if (row.bars().size() > MAX_BARS) {
+      row.bars().removeFirst();
+    }
+    rows.putLast(key, row);
+    if (rows.size() > MAX_KEPT) {
+      rows.pollFirstEntry();
+    }
+  }
+
+  private void recall(ClusterEvent event) {
+    Key key = key(Kind.DELEGATION, event);
+    Optional<Long> now = Optional.of(event.wallMillis());
+    open(key).ifPresent(bar -> set(key, new Bar(bar.holder(), bar.from(), now, bar.to(), false)));
+  }
+
+  private void end(Key key, ClusterEvent event, boolean expired) {
+    Optional<Long> now = Optional.of(event.wallMillis());
+    open(key)
+        .ifPresent(
+            bar -> set(key, new Bar(bar.holder(), bar.from(), bar.recalled(), now, expired)));
+  }
+
+  private Optional<Bar> open(Key key) {
+    return Optional.ofNullable(rows.get(key))
+        .map(row -> row.bars().getLast())
+        .filter(bar -> bar.to().isEmpty());
+  }
+
+  private void set(Key key, Bar last) {
+    Row row = rows.remove(key);
+    if (row != null) {
+      row.bars().set(row.bars().size() - 1, last);
+      rows.put(key, row);
+    }
+  }
+
+  private static Key key(Kind kind, ClusterEvent event) {
+    return new Key(kind, event.fields().getOrDefault(kind == Kind.CACHE ? "session" : "name", ""));
+  }
+}

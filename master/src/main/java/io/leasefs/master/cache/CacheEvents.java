@@ -1,0 +1,88 @@
+package io.leasefs.master.cache;
+
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.lease.CacheLeaseTable;
+import io.leasefs.master.lease.CacheLeaseTable.Holder;
+import io.leasefs.master.term.ClientLeaseEvents;
+import io.leasefs.master.term.ClientLeaseEvents.Subject;
+import io.leasefs.master.term.LeaderContext;
+
+/**
+ * Records and counts what happens to delegations and to sessions of shared leases. A single shared
+ * lease has no events. Control loop only.
+ */
+final class CacheEvents implements CacheLeaseTable.DelegationListener {
+  private final ClientLeaseEvents delegations;
+  private final ClientLeaseEvents sessions;
+  private int held;
+  private long grants;
+  private long recalls;
+  private long expiries;
+
+  CacheEvents(LeaderContext context) {
+    this.delegations = new ClientLeaseEvents(context);
+    this.sessions = new ClientLeaseEvents(context);
+  }
+
+  @Override
+  public void granted(Holder holder, FilePath directory) {
+    held++;
+    grants++;
+    delegations.granted(
+        EventKind.DELEGATION_GRANTED, subject(holder, directory), holder.session().name());
+  }
+
+  @Override
+  public void recalled(Holder holder, FilePath directory) {
+    recalls++;
+    delegations.changed(EventKind.DELEGATION_RECALLED, subject(holder, directory));
+  }
+
+  @Override
+  public void ended(Holder holder, FilePath directory) {
+    held--;
+    delegations.ended(EventKind.DELEGATION_RETURNED, subject(holder, directory));
+  }
+
+  void opened(Holder holder) {
+    if (!holder.session().delegates()) {
+      sessions.granted(EventKind.CACHE_SESSION_OPENED, subject(holder), holder.session().name());
+    }
+  }
+
+  void closed(Holder holder) {
+    sessions.ended(EventKind.CACHE_SESSION_CLOSED, subject(holder));
+  }
+
+  /** Every expiry has at least one event, because others may have waited for it. */
+  void expired(Holder holder) {
+    String name = holder.session().name();
+    if (!holder.session().delegates()) {
+      if (!sessions.ended(EventKind.CACHE_SESSION_EXPIRED, subject(holder))) {
+        sessions.record(EventKind.CACHE_SESSION_EXPIRED, subject(holder), name);
+      }
+      return;
+    }
+    expiries++;
+    boolean recorded = false;
+    for (FilePath directory : holder.paths()) {
+      recorded |= delegations.ended(EventKind.DELEGATION_EXPIRED, subject(holder, directory));
+    }
+    if (!recorded) {
+      delegations.record(EventKind.DELEGATION_EXPIRED, subject(holder), name);
+    }
+  }
+
+  CacheStats.Delegations stats() {
+    return new CacheStats.Delegations(held, grants, recalls, expiries);
+  }
+
+  private static Subject subject(Holder holder) {
+    return new Subject(holder.session().session(), "");
+  }
+
+  private static Subject subject(Holder holder, FilePath directory) {
+    return new Subject(holder.session().session(), directory.text());
+  }
+}

@@ -1,0 +1,77 @@
+package io.leasefs.master.lock;
+
+import io.leasefs.common.model.EventKind;
+import io.leasefs.master.log.LockChange;
+import io.leasefs.master.state.LockTable;
+import io.leasefs.master.term.ClientLeaseEvents;
+import io.leasefs.master.term.ClientLeaseEvents.Subject;
+import io.leasefs.master.term.LeaderContext;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Records the grants and ends of named locks. Range locks have no events. Control loop only. */
+final class LockEvents {
+  private final LeaderContext context;
+  private final ClientLeaseEvents events;
+
+  /** The holders whose grants were recorded. */
+  private final Map<String, LockTable.Claim> followed = new LinkedHashMap<>();
+
+  LockEvents(LeaderContext context) {
+    this.context = context;
+    this.events = new ClientLeaseEvents(context);
+  }
+
+  /**
+   * Records the effects of a log entry.
+   *
+   * @param due those of its changes that the passing of time has caused
+   */
+  void applied(List<LockChange> changes, List<LockChange> due, long ordinal) {
+    for (LockChange change : changes) {
+      switch (change) {
+        case LockChange.Acquire c -> check(c.request().name(), due, ordinal);
+        case LockChange.Release c -> check(c.name(), due, ordinal);
+        case LockChange.Revoke c -> check(c.name(), due, ordinal);
+        case LockChange.EndSession c ->
+            followed.values().stream()
+                .filter(claim -> claim.id().session().equals(c.session()))
+                .toList()
+                .forEach(claim -> check(claim.name(), due, ordinal));
+        case LockChange.SetRange _, LockChange.Elapsed _ -> {}
+      }
+    }
+  }
+
+  /** The state may be ahead of the entry, whose grants have its ordinal as their token. */
+  private void check(String name, List<LockChange> due, long ordinal) {
+    Optional<LockTable.Claim> holder = context.read(view -> view.locks().holder(name));
+    LockTable.Claim before = followed.get(name);
+    if (before != null) {
+      if (holder.filter(claim -> claim.token() == before.token()).isPresent()) {
+        return;
+      }
+      followed.remove(name);
+      boolean expired = due.contains(new LockChange.EndSession(before.id().session()));
+      events.ended(expired ? EventKind.LOCK_EXPIRED : EventKind.LOCK_RELEASED, subject(before));
+    }
+    holder.filter(claim -> claim.token() == ordinal).ifPresent(this::granted);
+  }
+
+  private void granted(LockTable.Claim claim) {
+    String owner =
+        context
+            .read(view -> view.locks().session(claim.id().session()))
+            .map(LockTable.Session::owner)
+            .orElse("");
+    if (events.granted(EventKind.LOCK_GRANTED, subject(claim), owner)) {
+      followed.put(claim.name(), claim);
+    }
+  }
+
+  private static Subject subject(LockTable.Claim claim) {
+    return new Subject(claim.id().session(), claim.name());
+  }
+}

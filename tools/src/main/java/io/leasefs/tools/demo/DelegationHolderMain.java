@@ -1,0 +1,70 @@
+package io.leasefs.tools.demo;
+
+import io.leasefs.client.Delegations;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * The process that {@code demo delegation} freezes. An input line is the path of a directory to
+ * create, or "sync " and that of a parent. It prints DELEGATED, DIRECT, OK or an error code.
+ */
+public final class DelegationHolderMain {
+  private final LeaseFs client;
+  private final Delegations delegations;
+
+  /** Looking one up again would recall its delegation. */
+  private final Map<String, FileStatus> parents = new HashMap<>();
+
+  private DelegationHolderMain(LeaseFs client) {
+    this.client = client;
+    this.delegations = client.useDelegations("alice", true);
+  }
+
+  public static void main(String[] arguments) throws IOException {
+    var holder = new DelegationHolderMain(HolderProcess.connect(arguments[0], arguments[1]));
+    BufferedReader input =
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    for (String line = input.readLine(); line != null; line = input.readLine()) {
+      try {
+        System.out.println(
+            line.startsWith("sync ")
+                ? holder.sync(line.substring("sync ".length()))
+                : holder.create(FilePath.parse(line)));
+      } catch (LeaseFsException refused) {
+        System.out.println(rootCode(refused));
+      }
+    }
+  }
+
+  /** A lost change is reported with its cause. */
+  private static ErrorCode rootCode(LeaseFsException failure) {
+    return failure.getCause() instanceof LeaseFsException cause ? rootCode(cause) : failure.code();
+  }
+
+  private String create(FilePath path) {
+    FileStatus parent = parent(path.parent().text());
+    if (delegations.createDirectory(parent, path.name(), 0755, "", "").isPresent()) {
+      return "DELEGATED";
+    }
+    client.mkdir(path.text());
+    return "DIRECT";
+  }
+
+  private String sync(String directory) {
+    delegations.syncDirectory(parent(directory).id());
+    return "OK";
+  }
+
+  private FileStatus parent(String path) {
+    return parents.computeIfAbsent(path, client::stat);
+  }
+}
