@@ -72,21 +72,32 @@ class TagsAndAttributesTest {
         s3.createMultipartUpload(
                 it -> it.bucket(bucket).key("a").tagging(TEAM).checksumAlgorithm("CRC32"))
             .uploadId();
-    var part =
+    var first =
         s3.uploadPart(
             it -> it.bucket(bucket).key("a").uploadId(id).partNumber(1),
+            RequestBody.fromBytes(new byte[5 << 20]));
+    var part =
+        s3.uploadPart(
+            it -> it.bucket(bucket).key("a").uploadId(id).partNumber(2),
             RequestBody.fromString("text"));
-    CompletedPart listed = CompletedPart.builder().partNumber(1).eTag(part.eTag()).build();
+    List<CompletedPart> listed =
+        List.of(
+            CompletedPart.builder().partNumber(1).eTag(first.eTag()).build(),
+            CompletedPart.builder().partNumber(2).eTag(part.eTag()).build());
     other.completeMultipartUpload(
         it -> it.bucket(bucket).key("a").uploadId(id).multipartUpload(list -> list.parts(listed)));
 
     var attributes =
         s3.getObjectAttributes(
             it -> it.bucket(bucket).key("a").objectAttributes(ObjectAttributes.knownValues()));
-    assertThat(attributes.objectSize()).isEqualTo(4);
+    assertThat(attributes.objectSize()).isEqualTo((5 << 20) + 4);
     assertThat(attributes.objectParts().parts())
         .extracting(it -> it.size() + " " + it.checksumCRC32())
-        .containsExactly("4 " + part.checksumCRC32());
+        .containsExactly((5 << 20) + " " + first.checksumCRC32(), "4 " + part.checksumCRC32());
+    assertThat(
+            s3.headObject(it -> it.bucket(bucket).key("a").partNumber(2).checksumMode("ENABLED"))
+                .checksumCRC32())
+        .isEqualTo(part.checksumCRC32());
     assertThat(tags("a")).isEqualTo(TEAM.tagSet());
   }
 

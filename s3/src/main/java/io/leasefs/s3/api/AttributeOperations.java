@@ -63,10 +63,9 @@ final class AttributeOperations {
         .add("IsTruncated", limit > 0 && last < parts.size());
     for (int index = marker; index < last; index++) {
       xml.begin("Part").add("PartNumber", index + 1).add("Size", parts.get(index).length());
-      if (index < metadata.partChecksums().size() && metadata.checksum().isPresent()) {
-        xml.add(
-            metadata.checksum().get().algorithm().xmlName(), metadata.partChecksums().get(index));
-      }
+      metadata
+          .partChecksum(index + 1)
+          .ifPresent(part -> xml.add(part.algorithm().xmlName(), part.value()));
       xml.end();
     }
     xml.end();

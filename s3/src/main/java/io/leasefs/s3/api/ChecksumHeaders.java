@@ -7,6 +7,7 @@ import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.protocol.XmlElement;
 import io.leasefs.s3.protocol.XmlWriter;
+import io.leasefs.s3.store.ObjectMetadata;
 import io.leasefs.s3.store.StoredObject;
 import java.util.Arrays;
 import java.util.List;
@@ -78,6 +79,18 @@ final class ChecksumHeaders {
                     .header(checksum.algorithm().header(), checksum.value())
                     .header(TYPE, checksum.type()));
     return response;
+  }
+
+  /** Adds the checksum of one part, if it is known. */
+  static void addOfPart(S3Response response, StoredObject object, int number) {
+    ObjectMetadata metadata = object.metadata();
+    metadata
+        .partChecksum(number)
+        .ifPresent(
+            part ->
+                response
+                    .header(part.algorithm().header(), part.value())
+                    .header(TYPE, metadata.checksum().orElseThrow().type()));
   }
 
   static XmlWriter addWithType(XmlWriter xml, StoredObject object) {

@@ -57,9 +57,12 @@ final class ReadOperations {
     if (!parts.isEmpty()) {
       response.header("x-amz-mp-parts-count", parts.size());
     }
-    if ((range.isEmpty() || (byPart && parts.size() <= 1))
-        && request.header(ChecksumHeaders.MODE).filter("ENABLED"::equalsIgnoreCase).isPresent()) {
-      ChecksumHeaders.add(response, object);
+    if (request.header(ChecksumHeaders.MODE).filter("ENABLED"::equalsIgnoreCase).isPresent()) {
+      if (range.isEmpty() || (byPart && parts.size() <= 1)) {
+        ChecksumHeaders.add(response, object);
+      } else if (byPart) {
+        ChecksumHeaders.addOfPart(response, object, MultipartOperations.partNumber(request));
+      }
     }
     Tags tags = object.metadata().tags();
     if (!tags.isEmpty()

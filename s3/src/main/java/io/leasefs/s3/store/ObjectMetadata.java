@@ -43,6 +43,13 @@ public record ObjectMetadata(
     return new ObjectMetadata(etag, checksum, headers, parts, uploadId, partChecksums, replacement);
   }
 
+  /** The checksum of a part, counted from 1, if it is known. */
+  public Optional<Checksum> partChecksum(int number) {
+    return checksum
+        .filter(_ -> number <= partChecksums.size())
+        .map(whole -> new Checksum(whole.algorithm(), partChecksums.get(number - 1)));
+  }
+
   /** Returns the fields to store for a file with this content. */
   Fields toFields(String contentStamp) {
     Fields fields =
