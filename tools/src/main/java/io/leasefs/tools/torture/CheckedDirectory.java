@@ -299,9 +299,14 @@ final class CheckedDirectory {
   }
 
   private Observation checkFiles(LeaseFs reader) throws InterruptedException {
-    Observation observed = Waiting.retry(() -> observer(reader).observe(knownNames));
+    Observation observed =
+        Waiting.retry(
+            () ->
+                views.isEmpty()
+                    ? observer(reader).observe(knownNames)
+                    : observer(reader).observeWithoutTrash(knownNames));
     observed.checkLengths();
-    model.check(views.isEmpty() ? observed : observed.withoutTrash());
+    model.check(observed);
     knownNames.clear();
     knownNames.addAll(observed.contents().keySet());
     return observed;

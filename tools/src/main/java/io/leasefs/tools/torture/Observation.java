@@ -38,11 +38,6 @@ record Observation(
       long quotaFiles,
       long openChunkBytes) {}
 
-  Observation withoutTrash() {
-    return new Observation(
-        contents, statLengths, listedLengths, Map.of(), quota, totals, snapshots);
-  }
-
   /** Checks that reads, {@code stat} and listings agree. */
   void checkLengths() {
     Map<String, Long> read = Maps.transformValues(contents, content -> (long) content.length());

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Reads a workload's directory in every way that a client can. */
 final class Observer {
@@ -48,6 +49,15 @@ final class Observer {
    * @param knownNames are looked up even if no listing has them
    */
   Observation observe(Set<String> knownNames) {
+    return observe(knownNames, this::trash);
+  }
+
+  /** The other interfaces choose what goes to the trash, and may put a path there many times. */
+  Observation observeWithoutTrash(Set<String> knownNames) {
+    return observe(knownNames, Map::of);
+  }
+
+  private Observation observe(Set<String> knownNames, Supplier<Map<String, Long>> trash) {
     Map<String, Long> listed = new TreeMap<>();
     list().forEach((name, entry) -> listed.put(name, completeLength(entry)));
     Set<String> names = new TreeSet<>(knownNames);
@@ -70,7 +80,7 @@ final class Observer {
         List.of(
             totals("", all.usedBytes(), all.usedFiles() - 1, openChunkBytes),
             totals(Tree.SUBDIRECTORY + "/", sub.usedBytes(), sub.usedFiles(), openChunkBytes));
-    return new Observation(contents, stats, listed, trash(), sub.quota(), totals, snapshots());
+    return new Observation(contents, stats, listed, trash.get(), sub.quota(), totals, snapshots());
   }
 
   /** Reads a directory through another interface, which shows only the files at its top level. */
