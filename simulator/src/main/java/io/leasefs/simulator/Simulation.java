@@ -27,6 +27,8 @@ import io.leasefs.simulator.workload.CacheWorkload;
 import io.leasefs.simulator.workload.CellLedger;
 import io.leasefs.simulator.workload.CloneWorkload;
 import io.leasefs.simulator.workload.ConcatWorkload;
+import io.leasefs.simulator.workload.DelegationRules;
+import io.leasefs.simulator.workload.DelegationWorkload;
 import io.leasefs.simulator.workload.DeletionWorkload;
 import io.leasefs.simulator.workload.EditWorkload;
 import io.leasefs.simulator.workload.ExclusiveWorkload;
@@ -114,6 +116,7 @@ public final class Simulation {
   private static final long CLONES = 0x636c6f6e65730000L;
   private static final long OPEN_FILES = 0x6f70656e66696c65L;
   private static final long ATTRIBUTES = 0x7861747472730000L;
+  private static final long DELEGATIONS = 0x64656c6567617465L;
   private static final long RANGE_LOCKS = 0x72616e6765730000L;
 
   /** In some seeds, clients take this file over from each other with increasing fencing tokens. */
@@ -159,6 +162,7 @@ public final class Simulation {
 
   private final Set<FileId> conditionallyReplaced = new HashSet<>();
   private final @Nullable SnapshotRules snapshots;
+  private final DelegationRules delegations;
   private final SliceTime sliceTime;
   private final @Nullable RestoreWorkload restore;
   private int writers;
@@ -241,6 +245,10 @@ public final class Simulation {
       world.checks().observe(sliceTime);
       Random slicing = streamOf(SNAPSHOTS);
       world.masters().setCopySlice(slicing.nextBoolean() ? 0 : 2 + slicing.nextInt(30));
+    }
+    this.delegations = new DelegationRules(loop, swarm);
+    if (runs(Workload.DELEGATIONS)) {
+      world.checks().observe(delegations);
     }
     this.restore =
         runs(Workload.RESTORE)
@@ -667,6 +675,14 @@ public final class Simulation {
     }
     if (runs(Workload.OPEN_FILES) && position < 2) {
       client.run(new OpenFileWorkload(client.stack(), streamOf(OPEN_FILES), client::gaveUpOpening));
+    }
+    if (runs(Workload.DELEGATIONS) && position < 3) {
+      Random random = streamOf(DELEGATIONS);
+      for (DelegationWorkload.Mode mode : DelegationWorkload.modesOn(position, random)) {
+        client.run(
+            DelegationWorkload.create(
+                world, process, swarm, delegations, mode, new SplitMixRandom(random.nextLong())));
+      }
     }
     if (snapshots != null && position < 2) {
       client.run(new SnapshotWorkload(client.stack(), snapshots, streamOf(SNAPSHOTS)));

@@ -57,7 +57,12 @@ record PlantedBug(
 
   /** These run only for bugs that name them, so the seeds that find the others stay valid. */
   private static final Set<Workload> ON_REQUEST =
-      Set.of(Workload.SNAPSHOTS, Workload.ATTRIBUTES, Workload.RANGE_LOCKS, Workload.OPEN_FILES);
+      Set.of(
+          Workload.SNAPSHOTS,
+          Workload.ATTRIBUTES,
+          Workload.RANGE_LOCKS,
+          Workload.OPEN_FILES,
+          Workload.DELEGATIONS);
 
   /** All that there are, by name: the project's own, or those of {@code -Dplanted.folder}. */
   static List<PlantedBug> all() {

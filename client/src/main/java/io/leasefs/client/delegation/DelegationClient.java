@@ -88,6 +88,17 @@ public final class DelegationClient {
         });
   }
 
+  /** The directories whose delegations may be used now. Asking does not count as a use. */
+  public List<FilePath> directories() {
+    return monitor.callUnderLock(
+        () -> {
+          DelegationSession session = sessions.latest();
+          return session == null || session.remainingNanos() == 0
+              ? List.of()
+              : session.trees.rootsWithin(FilePath.ROOT).stream().map(Node::path).toList();
+        });
+  }
+
   /** The status of an inode. The path is where it was last seen. */
   public CompletableFuture<Optional<FileStatus>> status(FileId id, FilePath lastPath) {
     return lookUp(in -> in.trees.status(in.trees.require(id, lastPath)));
@@ -201,11 +212,14 @@ public final class DelegationClient {
 
   /** Completes once locks that this client has granted are still delegated, recorded or lost. */
   public CompletableFuture<Void> confirmLocks() {
-    return monitor.call(
-        () -> {
-          DelegationSession unused = sessions.current();
-          return holder.returning.copy();
-        });
+    CompletableFuture<Void> returning =
+        monitor.call(
+            () -> {
+              DelegationSession unused = sessions.current();
+              return holder.returning;
+            });
+    // The other delegations may end while one is being returned.
+    return returning.isDone() ? returning.copy() : returning.thenCompose(done -> confirmLocks());
   }
 
   /** Sends all changes. Fails, once, if a delayed change in or below this directory was lost. */

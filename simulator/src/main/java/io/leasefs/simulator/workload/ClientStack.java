@@ -20,10 +20,12 @@ import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.simulator.rules.SmallFileRules;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SimulatedProcess;
@@ -53,11 +55,16 @@ public final class ClientStack {
   }
 
   ClientStack(SimulatedWorld world, SimulatedProcess process, Swarm swarm, Network network) {
+    this(world, process, swarm, network, process);
+  }
+
+  ClientStack(
+      SimulatedWorld world, SimulatedProcess process, Swarm swarm, Network network, Clock clock) {
     this.process = process;
     this.swarm = swarm;
     EventLoop loop = process.host().loop();
     Random random = loop.random();
-    edges = new ClientEdges(process, process, process, new SmallFileRules(loop, network));
+    edges = new ClientEdges(clock, process, process, new SmallFileRules(loop, network));
     ClientId id = new ClientId(random.nextLong(), random.nextLong());
     router =
         new MasterRouter(
@@ -86,26 +93,34 @@ public final class ClientStack {
     return new SmallFileClient(edges, router, session, openFiles, limits);
   }
 
-  /** Has so few buffers, and streams so early, that short runs reach every path. */
   OpenFileTable newOpenFileTable(SmallFileClient smallFiles) {
+    return newOpenFileTable(newFileContext(smallFiles));
+  }
+
+  /** Has so few buffers, and streams so early, that short runs reach every path. */
+  FileContext newFileContext(SmallFileClient smallFiles) {
     StreamBuffers buffers =
         new StreamBuffers(
             new BoundedBufferPool(Frame.MAX_PAYLOAD, Frame.MAX_PAYLOAD, false),
             new BoundedBufferPool(SmallFiles.MAX_FILE_BYTES, SmallFiles.MAX_FILE_BYTES, false),
             new BoundedBufferPool(1, 1, false),
             new FramePermits(1, 0));
+    return new FileContext(
+        openFiles,
+        smallFiles,
+        () -> source,
+        safeReadMode(),
+        edges,
+        router,
+        buffers,
+        2,
+        100,
+        TIMEOUT_NANOS);
+  }
+
+  OpenFileTable newOpenFileTable(FileContext context) {
     return new OpenFileTable(
-        new FileContext(
-            openFiles,
-            smallFiles,
-            () -> source,
-            safeReadMode(),
-            edges,
-            router,
-            buffers,
-            2,
-            100,
-            TIMEOUT_NANOS),
+        context,
         new OpenFileTable.Listener() {
           @Override
           public void changed(FileId file) {}
@@ -137,7 +152,7 @@ public final class ClientStack {
             });
   }
 
-  CompletableFuture<?> mkdirs(FilePath path) {
+  CompletableFuture<FileStatus> mkdirs(FilePath path) {
     return router.change("mkdir " + path, (master, id) -> master.mkdir(id, path, true, 0755));
   }
 

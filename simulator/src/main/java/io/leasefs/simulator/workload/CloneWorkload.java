@@ -265,12 +265,6 @@ public final class CloneWorkload extends SteppedWorkload {
     return pause(40 * client.swarm.wireNanos());
   }
 
-  private CompletableFuture<?> pause(long maxNanos) {
-    CompletableFuture<Boolean> over = new CompletableFuture<>();
-    var _ = client.process.after(random.nextLong(maxNanos), () -> over.complete(true));
-    return over;
-  }
-
   private static CompletableFuture<Void> all(CompletableFuture<?> one, CompletableFuture<?> other) {
     return CompletableFuture.allOf(one, other);
   }

@@ -128,9 +128,10 @@ public final class RestoreWorkload {
     if (!interruptsLoad) {
       recordLastContents(newClient(), survivors);
     }
-    if (sharesChunks) {
-      files.forEach(file -> findDroppedChunk(saved, file));
-    }
+    // A holder replaces the chunk of a small file that it writes again.
+    files.stream()
+        .filter(file -> sharesChunks || file.path().isWithin(DelegationRules.ROOT))
+        .forEach(file -> findDroppedChunk(saved, file));
     if (loop.isOver()) {
       return;
     }

@@ -37,6 +37,11 @@ abstract class SteppedWorkload {
 
   protected abstract CompletableFuture<?> step();
 
+  /** Runs after the last step. */
+  protected CompletableFuture<?> end() {
+    return CompletableFuture.completedFuture(true);
+  }
+
   final void begin() {
     await(prepare());
   }
@@ -58,6 +63,13 @@ abstract class SteppedWorkload {
     return Long.toString(random.nextLong(1L << 62));
   }
 
+  /** Waits for a random time below the limit. */
+  protected final CompletableFuture<Boolean> pause(long maxNanos) {
+    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    var _ = client.process.after(random.nextLong(maxNanos), () -> over.complete(true));
+    return over;
+  }
+
   private void await(CompletableFuture<?> step) {
     Futures.onDone(step, _ -> pause(), this::failed);
   }
@@ -68,13 +80,21 @@ abstract class SteppedWorkload {
   }
 
   private void next() {
-    done = stepsLeft-- <= 0;
-    if (!done) {
+    if (stepsLeft-- > 0) {
       await(step());
+    } else {
+      Futures.onDone(end().whenComplete((_, _) -> done = true), _ -> {}, this::report);
     }
   }
 
   private void failed(LeaseFsException failure) {
+    report(failure);
+    if (!client.process.host().loop().isEnding()) {
+      pause();
+    }
+  }
+
+  private void report(LeaseFsException failure) {
     Host host = client.process.host();
     if (host.loop().isEnding()) {
       return; // the client was killed inside a paused task
@@ -84,7 +104,6 @@ abstract class SteppedWorkload {
         && !expected.contains(failure.code())) {
       host.loop().violated(name, "a step failed with " + failure.code() + ": " + failure);
     }
-    pause();
   }
 
   @Override

@@ -33,7 +33,9 @@ public enum Workload {
   /** Shared and range locks. They run in the seeds that draw {@link #LOCKS}. */
   RANGE_LOCKS(1),
   /** Buffered writes through the open files of the mount and NIO. */
-  OPEN_FILES(4);
+  OPEN_FILES(4),
+  /** Mounts that work under delegations, in both modes. */
+  DELEGATIONS(4);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 
