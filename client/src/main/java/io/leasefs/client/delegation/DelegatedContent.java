@@ -187,7 +187,7 @@ final class DelegatedContent implements DelegatedFiles {
                 offset == Descriptor.APPEND
                     ? node.length + bytes
                     : Math.max(node.length, offset + bytes);
-            node.modified(writtenMillis);
+            node.modified(Math.max(node.changedMillis, writtenMillis)); // They come in any order.
             node.contentVersion = FileDetails.UNSETTLED;
           }
         });

@@ -123,7 +123,7 @@ final class DelegatedTrees {
       }
     }
     if (node == null || !node.id.equals(id)) {
-      throw Miss.OUTSIDE;
+      throw Miss.outside();
     }
     return node;
   }

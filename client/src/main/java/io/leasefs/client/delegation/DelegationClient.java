@@ -307,7 +307,7 @@ public final class DelegationClient {
         in -> {
           Node node = in.trees.known(file);
           if (node == null || !in.locks.decides(node, name)) {
-            throw Miss.OUTSIDE;
+            throw Miss.outside();
           }
           Optional<LockRange> conflict =
               in.locks.conflict(node, new LocalLocks.Held(locks, name, range));

@@ -18,8 +18,6 @@ final class Miss extends RuntimeException {
     MASTER
   }
 
-  static final Miss OUTSIDE = new Miss(Need.DELEGATION, null);
-
   final Need need;
   private final transient @Nullable Node node;
 
@@ -27,6 +25,10 @@ final class Miss extends RuntimeException {
     super(null, null, false, false);
     this.need = need;
     this.node = node;
+  }
+
+  static Miss outside() {
+    return new Miss(Need.DELEGATION, null);
   }
 
   Node node() {
