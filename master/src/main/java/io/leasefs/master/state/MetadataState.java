@@ -375,7 +375,11 @@ public final class MetadataState extends StateView {
     namespace.invariant(
         file -> {
           for (int i = 0; i < file.chunks.length; i++) {
-            ChunkEntry chunk = chunks.get(new ChunkHandle(file.chunks[i]));
+            ChunkHandle handle = new ChunkHandle(file.chunks[i]);
+            ChunkEntry chunk = chunks.find(handle);
+            if (chunk == null) {
+              throw new IllegalStateException("file " + file.id + " has unknown chunk " + handle);
+            }
             held[0]++;
             ChunkReference reference = new ChunkReference(new FileId(file.id), i);
             check(
