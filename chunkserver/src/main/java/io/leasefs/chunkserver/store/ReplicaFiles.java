@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.store;
 
+import io.leasefs.chunkserver.store.journal.BufferedDataFile;
+import java.util.concurrent.Semaphore;
 import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.chunkserver.store.chunk.ActionQueue;
 import io.leasefs.chunkserver.store.chunk.ChunkFile;
@@ -30,12 +32,16 @@ import org.jspecify.annotations.Nullable;
  * disk.
  */
 final class ReplicaFiles {
+  /** The memory for small appends that have not reached their data files yet. */
+  private static final int MAX_BUFFERED_BYTES = 16 << 20;
+
   private final ChunkStore.Dependencies with;
   private final Disk disk;
   private final DescriptorCache openFiles;
   private final DiskRecord record;
   private final ForceQueue forces;
   private final BufferPool scratchPool = BufferPool.direct(64 << 10, 64);
+  private final Semaphore bufferPermits = new Semaphore(MAX_BUFFERED_BYTES / BufferedDataFile.BUFFER_BYTES);
 
   ReplicaFiles(ChunkStore.Dependencies with, DescriptorCache openFiles, DiskRecord record) {
     this.with = with;
@@ -185,7 +191,6 @@ final class ReplicaFiles {
         disk,
         openFiles,
         header(image),
-        data,
         journal,
         content,
         standing(image),
@@ -203,6 +208,7 @@ final class ReplicaFiles {
             with.scheduler(),
             with.clock(),
             scratchPool,
+            bufferPermits,
             damaged,
             () -> record.markFailedNow(image.spec().handle()));
     return new StoredChunk(image, file, queue);

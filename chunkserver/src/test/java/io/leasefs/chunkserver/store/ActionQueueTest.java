@@ -108,6 +108,90 @@ class ActionQueueTest {
     assertThat(fixture.events).containsExactly(new ReplicaEvent.DiskDone(3));
   }
 
+  /** Appends and commits records of 1,000 bytes, one at a time. */
+  private void appendSeries(StoredChunk chunk, int count) {
+    for (int i = 0; i < count; i++) {
+      long id = 2 * model.lastSerial() + 1;
+      fixture.submit(chunk, append(id, 1000, false));
+      fixture.submit(chunk, new Commit(id + 1, model.lastSerial(), model.length()));
+      fixture.runAll();
+    }
+  }
+
+  @Test
+  void smallAppendInASeriesIsOneWriteAndCanBeRead() throws IOException {
+    StoredChunk chunk = create(Durability.REPLICATED);
+    appendSeries(chunk, 3);
+    operations.clear();
+
+    appendSeries(chunk, 2);
+
+    assertThat(operations).containsExactly("WRITE journal", "WRITE journal");
+    assertThat(read(chunk)).isEqualTo(ByteBuffer.wrap(model.contentAt(5)));
+
+    appendSeries(chunk, 145);
+
+    assertThat(operations).filteredOn("WRITE data"::equals).hasSize(2);
+    assertThat(read(chunk)).isEqualTo(ByteBuffer.wrap(model.contentAt(150)));
+  }
+
+  @Test
+  void bufferedAppendsSurviveAKill() throws IOException {
+    appendSeries(create(Durability.REPLICATED), 100);
+    fixture.disk.killProcess();
+
+    StoredChunk again = fixture.chunk(fixture.open(), HANDLE);
+
+    assertThat(again.image().certainty()).isEqualTo(Certainty.CERTAIN);
+    assertThat(fixture.disk.bytes(DATA)).isEqualTo(model.contentAt(100));
+  }
+
+  @Test
+  void bufferedAppendsSurviveACompaction() throws IOException {
+    StoredChunk chunk = create(Durability.REPLICATED);
+    appendSeries(chunk, 10);
+    fixture.submit(chunk, new Compact(21, model.snapshotAt(10)));
+    fixture.runAll();
+    fixture.cutPower();
+
+    assertThat(read(fixture.chunk(fixture.open(), HANDLE)))
+        .isEqualTo(ByteBuffer.wrap(model.contentAt(10)));
+  }
+
+  @Test
+  void bufferedAppendsAreWrittenBeforeAnOverwriteOfThem() throws IOException {
+    StoredChunk chunk = create(Durability.REPLICATED);
+    appendSeries(chunk, 10);
+
+    fixture.submit(chunk, write(21, 9_500, 1000), new Commit(22, 11, model.length()));
+    fixture.runAll();
+
+    assertThat(fixture.disk.bytes(DATA)).isEqualTo(model.contentAt(11));
+  }
+
+  @Test
+  void backgroundFlushAndCleanStopWriteBufferedAppends() throws IOException {
+    StoredChunk chunk = create(Durability.REPLICATED);
+    ChunkStore opened = java.util.Objects.requireNonNull(store);
+    appendSeries(chunk, 10);
+    fixture.pass(5_000_000_000L);
+    opened.maintain();
+    fixture.runAll();
+    assertThat(fixture.disk.bytes(DATA)).isEqualTo(model.contentAt(10));
+
+    appendSeries(chunk, 10);
+    opened.stopClean();
+    fixture.cutPower();
+    assertThat(fixture.disk.bytes(DATA)).isEqualTo(model.contentAt(20));
+  }
+
+  @Test
+  void journalCopiesOfSmallAppendsCauseNoCompaction() throws IOException {
+    appendSeries(create(Durability.REPLICATED), 2_000);
+
+    assertThat(fixture.events).doesNotContain(new ReplicaEvent.CompactionWanted());
+  }
+
   @Test
   void smallSyncedAppendsThatGatheredShareOneForce() throws IOException {
     StoredChunk chunk = create(Durability.SYNCED);

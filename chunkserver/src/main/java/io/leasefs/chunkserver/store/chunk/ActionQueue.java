@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.store.chunk;
 
+import java.util.concurrent.Semaphore;
 import com.google.common.collect.Lists;
 import io.leasefs.chunkserver.pipeline.PayloadReferences;
 import io.leasefs.chunkserver.replica.ReplicaAction.Append;
@@ -82,6 +83,7 @@ public final class ActionQueue {
       Scheduler scheduler,
       Clock clock,
       BufferPool scratchPool,
+      Semaphore bufferPermits,
       boolean damaged,
       Runnable distrust) {
     this.file = file;
@@ -96,7 +98,7 @@ public final class ActionQueue {
     watermarks = new Watermarks(file, fsyncs, state, timers);
     overwrites = new Overwrites(file, fsyncs, state, timers);
     compactions = new Compactions(file, fsyncs, state);
-    writer = new BatchWriter(file, fsyncs, watermarks, overwrites, compactions, state);
+    writer = new BatchWriter(file, fsyncs, watermarks, overwrites, compactions, state, bufferPermits);
   }
 
   /** Sets the receiver of events. Call it before the first action. */
@@ -193,7 +195,13 @@ public final class ActionQueue {
    */
   public void beginFlush(Consumer<Extent> next) {
     fsyncs.dirty = false;
-    mail(() -> next.accept(watermarks.extent(true)));
+    mail(
+        () -> {
+          if (state.isRunning()) {
+            state.runOrFail(file::writeBuffered);
+          }
+          next.accept(watermarks.extent(true));
+        });
   }
 
   /** Notes that the whole disk was flushed after {@link #beginFlush}. */

@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.store.chunk;
 
+import java.util.concurrent.Semaphore;
 import io.leasefs.chunkserver.replica.ReplicaAction.Append;
 import io.leasefs.chunkserver.replica.ReplicaAction.Commit;
 import io.leasefs.chunkserver.replica.ReplicaAction.Compact;
@@ -42,6 +43,7 @@ final class BatchWriter {
   private final Overwrites overwrites;
   private final Compactions compactions;
   private final QueueState state;
+  private final Semaphore bufferPermits;
   private final boolean synced;
   private final ArrayDeque<Group> groups = new ArrayDeque<>();
 
@@ -57,13 +59,15 @@ final class BatchWriter {
       Watermarks watermarks,
       Overwrites overwrites,
       Compactions compactions,
-      QueueState state) {
+      QueueState state,
+      Semaphore bufferPermits) {
     this.file = file;
     this.fsyncs = fsyncs;
     this.watermarks = watermarks;
     this.overwrites = overwrites;
     this.compactions = compactions;
     this.state = state;
+    this.bufferPermits = bufferPermits;
     this.synced = file.header().spec().durability() == Durability.SYNCED;
   }
 
@@ -159,7 +163,7 @@ final class BatchWriter {
     private ChunkFile.Appender appender() throws IOException {
       if (appender == null) {
         watermarks.writeIfDue();
-        appender = file.new Appender(scratch);
+        appender = file.new Appender(scratch, bufferPermits);
         fsyncs.dirty = true;
       }
       return appender;

@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.store.chunk;
 
+import java.util.concurrent.Semaphore;
+import io.leasefs.chunkserver.store.journal.BufferedDataFile;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.chunkserver.store.directory.DescriptorCache;
@@ -49,6 +51,12 @@ public final class ChunkFile {
    */
   static final int SMALL_PAYLOAD = 16 << 10;
 
+  /** Up to this size, copying a payload into the journal is cheaper than a second file write. */
+  private static final int BUFFERED_PAYLOAD = 4 << 10;
+
+  /** Buffering starts after this many small appends in a row, because only a series gains by it. */
+  private static final int APPENDS_BEFORE_BUFFERING = 3;
+
   /** Payloads of at least this size come from streaming writes, and bypass the page cache. */
   static final int UNCACHED_PAYLOAD = 512 << 10;
 
@@ -56,7 +64,7 @@ public final class ChunkFile {
   private final DescriptorCache openFiles;
   private final JournalHeader header;
   private final ChunkNames names;
-  private final DiskFile data;
+  private final BufferedDataFile data;
   private Journal journal;
   private final ChunkContent content;
 
@@ -74,6 +82,12 @@ public final class ChunkFile {
   private boolean learner;
   private long lastSerial;
   private long tailLength;
+
+  /** The small appends since the last other mutation or background flush. */
+  private int smallAppends;
+
+  /** The payload bytes that were written to both files since the checkpoint. */
+  private long duplicatedBytes;
 
   /** The greatest committed length since the checkpoint. */
   private long maxCommittedLength;
@@ -106,7 +120,6 @@ public final class ChunkFile {
       Disk disk,
       DescriptorCache openFiles,
       JournalHeader header,
-      DiskFile data,
       Journal journal,
       ChunkContent content,
       Standing standing,
@@ -116,7 +129,7 @@ public final class ChunkFile {
     this.openFiles = openFiles;
     this.header = header;
     this.names = new ChunkNames(header.spec().handle());
-    this.data = data;
+    this.data = content.data();
     this.journal = journal;
     this.content = content;
     this.certainty = standing.certainty();
@@ -150,7 +163,7 @@ public final class ChunkFile {
 
   /** Whether the journal is worth compacting although the chunk is in use. */
   boolean journalIsLarge() {
-    return journal.end() > Math.max(tailLength, 16 * SMALL_JOURNAL);
+    return journal.end() - duplicatedBytes > Math.max(tailLength, 16 * SMALL_JOURNAL);
   }
 
   // ---------------------------------------------------------------- records
@@ -186,18 +199,17 @@ public final class ChunkFile {
     return Math.max(maxCommittedLength, tailLength);
   }
 
-  /** Batches journal records and their payloads. A payload is written before its record. */
+  /** Batches journal records and their payloads. A payload is written before its record, unless the record contains it. */
   final class Appender {
     private final Journal.Batch batch;
-    private final ByteBuffer scratch;
+    private final Semaphore bufferPermits;
     private final List<ByteBuffer> payloads = new ArrayList<>();
     private long payloadsAt;
     private long payloadsEnd;
-    private int encoded;
     private boolean wroteData;
 
-    Appender(ByteBuffer scratch) {
-      this.scratch = scratch;
+    Appender(ByteBuffer scratch, Semaphore bufferPermits) {
+      this.bufferPermits = bufferPermits;
       this.batch = journal.batch(scratch);
     }
 
@@ -218,19 +230,35 @@ public final class ChunkFile {
               ? Fragments.of(mutation.offset(), payload, mutation.checksums())
               : Fragments.NONE;
       boolean inPlace = fitsInPlace(mutation);
-      Place place = place(mutation, inPlace, syncExpected);
+      boolean buffered = tryBuffer(mutation, inPlace);
+      Place place = buffered ? Place.BOTH : place(mutation, inPlace, syncExpected);
       Mutated entry = new Mutated(mutation, place, content.serial(), fragments);
-      int size = JournalCodec.size(entry);
-      if (encoded + size > scratch.capacity()) {
+      if (!batch.hasRoomFor(entry)) {
         flush();
       }
-      encoded += size;
-      if (inPlace) {
+      if (inPlace && !buffered) {
         addPayload(mutation.offset(), payload);
         wroteData |= place == Place.DATA_FILE;
       }
       long position = batch.add(entry, payload);
       track(mutation, fragments, place, position);
+    }
+
+    /**
+     * Keeps the payload of a small append in memory, so that its record is the only write. Any
+     * other mutation empties the buffer, so a sealed chunk has a complete data file.
+     */
+    private boolean tryBuffer(Mutation mutation, boolean inPlace) throws IOException {
+      if (!inPlace || mutation.seals() || mutation.payloadBytes() > BUFFERED_PAYLOAD) {
+        writeBuffered();
+        return false;
+      }
+      if (smallAppends < APPENDS_BEFORE_BUFFERING) {
+        smallAppends++;
+        return false;
+      }
+      writePayloads();
+      return data.tryBuffer(mutation.payload(), mutation.offset(), bufferPermits);
     }
 
     private void addPayload(long offset, ByteBuffer payload) throws IOException {
@@ -259,11 +287,9 @@ public final class ChunkFile {
 
     /** Adds a record that is not a mutation. */
     void addOther(JournalRecord entry) throws IOException {
-      int size = JournalCodec.size(entry);
-      if (encoded + size > scratch.capacity()) {
+      if (!batch.hasRoomFor(entry)) {
         flush();
       }
-      encoded += size;
       var _ = batch.add(entry, NOTHING);
     }
 
@@ -271,8 +297,13 @@ public final class ChunkFile {
     void flush() throws IOException {
       writePayloads();
       batch.flush();
-      encoded = 0;
     }
+  }
+
+  /** Ends a series of small appends, and writes their buffered payload to the data file. */
+  public void writeBuffered() throws IOException {
+    smallAppends = 0;
+    data.flush();
   }
 
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
@@ -285,6 +316,7 @@ public final class ChunkFile {
             : Pending.IN_PLACE;
     pending.add(Pending.of(mutation, fragments, payloadAt));
     positions.add(position);
+    duplicatedBytes += place == Place.BOTH ? mutation.payloadBytes() : 0;
     lastSerial = mutation.serial();
     tailLength = mutation.chunkLength();
     if (mutation.kind() == MutationKind.TRUNCATE) {
@@ -577,6 +609,7 @@ public final class ChunkFile {
               + " is published in "
               + names.journal());
     }
+    data.flush();
     journal.file().force();
     applyOverwritesNow();
     data.force();
@@ -608,6 +641,7 @@ public final class ChunkFile {
     journal = next;
     base = snapshot.serial();
     positions = movedTo;
+    duplicatedBytes = 0;
     pending
         .clear(); // Changed only now, because the old journal stays in use if a step above fails.
     pending.addAll(moved);
