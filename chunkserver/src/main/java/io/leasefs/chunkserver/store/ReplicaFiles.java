@@ -1,7 +1,5 @@
 package io.leasefs.chunkserver.store;
 
-import io.leasefs.chunkserver.store.journal.BufferedDataFile;
-import java.util.concurrent.Semaphore;
 import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.chunkserver.store.chunk.ActionQueue;
 import io.leasefs.chunkserver.store.chunk.ChunkFile;
@@ -11,6 +9,7 @@ import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.chunkserver.store.directory.DescriptorCache;
 import io.leasefs.chunkserver.store.directory.DiskRecord;
 import io.leasefs.chunkserver.store.journal.BlockTable;
+import io.leasefs.chunkserver.store.journal.BufferedDataFile;
 import io.leasefs.chunkserver.store.journal.ChunkContent;
 import io.leasefs.chunkserver.store.journal.Journal;
 import io.leasefs.chunkserver.store.journal.JournalHeader;
@@ -25,6 +24,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.server.disk.ForceQueue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +41,8 @@ final class ReplicaFiles {
   private final DiskRecord record;
   private final ForceQueue forces;
   private final BufferPool scratchPool = BufferPool.direct(64 << 10, 64);
-  private final Semaphore bufferPermits = new Semaphore(MAX_BUFFERED_BYTES / BufferedDataFile.BUFFER_BYTES);
+  private final Semaphore bufferPermits =
+      new Semaphore(MAX_BUFFERED_BYTES / BufferedDataFile.BUFFER_BYTES);
 
   ReplicaFiles(ChunkStore.Dependencies with, DescriptorCache openFiles, DiskRecord record) {
     this.with = with;

@@ -13,6 +13,8 @@ import io.leasefs.chunkserver.replica.ReplicaAction.ReadBack;
 import io.leasefs.chunkserver.replica.ReplicaAction.StorePromise;
 import io.leasefs.chunkserver.replica.ReplicaAction.StoreStanding;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
+import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
+import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.chunk.Overwrites;
 import io.leasefs.chunkserver.store.journal.JournalCodec;
 import io.leasefs.common.api.Heartbeat.Certainty;
@@ -33,7 +35,9 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -172,7 +176,7 @@ class ActionQueueTest {
   @Test
   void backgroundFlushAndCleanStopWriteBufferedAppends() throws IOException {
     StoredChunk chunk = create(Durability.REPLICATED);
-    ChunkStore opened = java.util.Objects.requireNonNull(store);
+    ChunkStore opened = requireNonNull(store);
     appendSeries(chunk, 10);
     fixture.pass(5_000_000_000L);
     opened.maintain();
@@ -190,6 +194,78 @@ class ActionQueueTest {
     appendSeries(create(Durability.REPLICATED), 2_000);
 
     assertThat(fixture.events).doesNotContain(new ReplicaEvent.CompactionWanted());
+  }
+
+  private StoredChunk filledChunk() throws IOException {
+    ChunkStore opened = fixture.open();
+    store = opened;
+    var _ =
+        opened.create(
+            new ChunkSpec(HANDLE, new FileId(7), 1 << 20, Durability.REPLICATED),
+            new ReplicaId(0x51d),
+            Certainty.CERTAIN);
+    StoredChunk chunk = fixture.chunk(opened, HANDLE);
+    fixture.submit(chunk, append(1, 1 << 20, false), new Commit(2, 1, 1 << 20));
+    fixture.runAll();
+    return chunk;
+  }
+
+  /** Returns the disk operations of the compaction that follows a seal. */
+  private List<Operation> compactSealed(StoredChunk chunk, long id) {
+    Snapshot open = model.snapshotAt(1);
+    var seal = new SealPoint(1, open.lengthBytes(), Optional.of(chunk.checksum()));
+    List<Operation> done = new ArrayList<>();
+    fixture.disk.setHook((operation, _) -> done.add(operation));
+    fixture.submit(
+        chunk,
+        new Compact(
+            id,
+            new Snapshot(
+                1,
+                open.lengthBytes(),
+                open.history(),
+                List.of(),
+                List.of(),
+                0,
+                List.of(),
+                0,
+                Optional.of(seal))));
+    fixture.runAll();
+    return done;
+  }
+
+  @Test
+  void chunkThatAStreamFilledIsFsyncedLaterAndNotPackedBefore() throws IOException {
+    StoredChunk chunk = filledChunk();
+
+    assertThat(compactSealed(chunk, 3)).isEmpty();
+    assertThatThrownBy(() -> chunk.toRecord(chunk.image()))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("not been fsynced");
+
+    fixture.pass(100_000_000);
+    assertThat(fixture.events).contains(new ReplicaEvent.CompactionWanted());
+    assertThat(compactSealed(chunk, 4)).contains(Operation.FORCE);
+    assertThat(chunk.queue().isCompactionPostponed()).isFalse();
+  }
+
+  @Test
+  void fullChunkThatAClientSyncedIsFsyncedAtItsSeal() throws IOException {
+    StoredChunk chunk = filledChunk();
+    chunk.queue().sync(new CompletableFuture<>());
+    fixture.runAll();
+
+    assertThat(compactSealed(chunk, 3)).contains(Operation.FORCE);
+  }
+
+  @Test
+  void fullChunkThatWasFlushedIsFsyncedAtItsSeal() throws IOException {
+    StoredChunk chunk = filledChunk();
+    fixture.pass(5_000_000_000L);
+    requireNonNull(store).maintain();
+    fixture.runAll();
+
+    assertThat(compactSealed(chunk, 3)).contains(Operation.FORCE);
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.leasefs.chunkserver.store.chunk;
 
-import java.util.concurrent.Semaphore;
 import com.google.common.collect.Lists;
 import io.leasefs.chunkserver.pipeline.PayloadReferences;
 import io.leasefs.chunkserver.replica.ReplicaAction.Append;
@@ -24,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -97,8 +97,9 @@ public final class ActionQueue {
     fsyncs = new Fsyncs(forces, this::mail, state);
     watermarks = new Watermarks(file, fsyncs, state, timers);
     overwrites = new Overwrites(file, fsyncs, state, timers);
-    compactions = new Compactions(file, fsyncs, state);
-    writer = new BatchWriter(file, fsyncs, watermarks, overwrites, compactions, state, bufferPermits);
+    compactions = new Compactions(file, fsyncs, state, timers);
+    writer =
+        new BatchWriter(file, fsyncs, watermarks, overwrites, compactions, state, bufferPermits);
   }
 
   /** Sets the receiver of events. Call it before the first action. */
@@ -179,6 +180,11 @@ public final class ActionQueue {
     if (isQuiet(idleNanos)) {
       mail(compactions::whenIdle);
     }
+  }
+
+  /** Whether the compaction that makes a sealed chunk durable is still to come. */
+  public boolean isCompactionPostponed() {
+    return compactions.isPostponed();
   }
 
   /** The state of the files when an fsync starts, which is what that fsync makes durable. */

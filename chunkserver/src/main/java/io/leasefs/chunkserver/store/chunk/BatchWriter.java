@@ -1,6 +1,5 @@
 package io.leasefs.chunkserver.store.chunk;
 
-import java.util.concurrent.Semaphore;
 import io.leasefs.chunkserver.replica.ReplicaAction.Append;
 import io.leasefs.chunkserver.replica.ReplicaAction.Commit;
 import io.leasefs.chunkserver.replica.ReplicaAction.Compact;
@@ -19,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**

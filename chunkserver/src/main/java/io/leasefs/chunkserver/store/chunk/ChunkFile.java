@@ -1,11 +1,10 @@
 package io.leasefs.chunkserver.store.chunk;
 
-import java.util.concurrent.Semaphore;
-import io.leasefs.chunkserver.store.journal.BufferedDataFile;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.chunkserver.store.directory.DescriptorCache;
 import io.leasefs.chunkserver.store.journal.BlockTable;
+import io.leasefs.chunkserver.store.journal.BufferedDataFile;
 import io.leasefs.chunkserver.store.journal.ChunkContent;
 import io.leasefs.chunkserver.store.journal.CorruptBlockException;
 import io.leasefs.chunkserver.store.journal.Fragments;
@@ -35,6 +34,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.concurrent.Semaphore;
 
 /**
  * Writes the data file and journal of one chunk. Only the chunk's {@link ActionQueue}, or recovery
@@ -199,7 +199,10 @@ public final class ChunkFile {
     return Math.max(maxCommittedLength, tailLength);
   }
 
-  /** Batches journal records and their payloads. A payload is written before its record, unless the record contains it. */
+  /**
+   * Batches journal records and their payloads. A payload is written before its record, unless the
+   * record contains it.
+   */
   final class Appender {
     private final Journal.Batch batch;
     private final Semaphore bufferPermits;

@@ -524,8 +524,8 @@ public final class Recovery {
   }
 
   /**
-   * Whether the data file is too short for payload that was written to both files. The last
-   * small appends were only buffered for it, or it has lost data.
+   * Whether the data file is too short for payload that was written to both files. The last small
+   * appends were only buffered for it, or it has lost data.
    */
   private boolean isDataFileShort(DiskFile data) throws IOException {
     long size = data.size();
@@ -538,9 +538,9 @@ public final class Recovery {
   }
 
   /**
-   * Redoes, in order, the overwrites that may have been interrupted. Also rewrites the journal's copies of
-   * appends that the data file is too short for. After a power cut it rewrites all such copies,
-   * because only the journal may have been fsynced.
+   * Redoes, in order, the overwrites that may have been interrupted. Also rewrites the journal's
+   * copies of appends that the data file is too short for. After a power cut it rewrites all such
+   * copies, because only the journal may have been fsynced.
    */
   private void redo(DiskFile data, DiskFile journal) throws IOException {
     long intactBytes = powerCut || verifying ? 0 : data.size();
@@ -604,18 +604,10 @@ public final class Recovery {
     }
   }
 
-  private ChunkFile file(
-      Journal journal, ChunkContent content, Standing newStanding) {
+  private ChunkFile file(Journal journal, ChunkContent content, Standing newStanding) {
     ChunkFile file =
         new ChunkFile(
-            disk,
-            openFiles,
-            requireHeader(),
-            journal,
-            content,
-            newStanding,
-            promised,
-            snapshot);
+            disk, openFiles, requireHeader(), journal, content, newStanding, promised, snapshot);
     file.markDirectoryUnsynced();
     return file;
   }
