@@ -203,7 +203,6 @@ public final class ChunkStore {
       return;
     }
     try {
-      writeBufferedAppends();
       openFiles.forceAll();
     } catch (IOException e) {
       // Mark the unflushed replicas as failed, because an fsync after the restart would succeed and
@@ -217,18 +216,6 @@ public final class ChunkStore {
       }
     }
     record.write(true);
-  }
-
-  private void writeBufferedAppends() throws IOException {
-    for (StoredChunk chunk : chunks()) {
-      try {
-        if (!chunk.queue().isFailed()) {
-          chunk.file().writeBuffered();
-        }
-      } catch (TransientDiskException e) {
-        LOG.warn("appends stay in the journal chunk={} error={}", chunk.handle(), e.getMessage());
-      }
-    }
   }
 
   /** Checks the disk, and reports it as stalled if an operation has waited longer than given. */

@@ -9,7 +9,6 @@ import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.chunkserver.store.directory.DescriptorCache;
 import io.leasefs.chunkserver.store.directory.DiskRecord;
 import io.leasefs.chunkserver.store.journal.BlockTable;
-import io.leasefs.chunkserver.store.journal.BufferedDataFile;
 import io.leasefs.chunkserver.store.journal.ChunkContent;
 import io.leasefs.chunkserver.store.journal.Journal;
 import io.leasefs.chunkserver.store.journal.JournalHeader;
@@ -24,7 +23,6 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.server.disk.ForceQueue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,17 +30,12 @@ import org.jspecify.annotations.Nullable;
  * disk.
  */
 final class ReplicaFiles {
-  /** The memory for small appends that have not reached their data files yet. */
-  private static final int MAX_BUFFERED_BYTES = 16 << 20;
-
   private final ChunkStore.Dependencies with;
   private final Disk disk;
   private final DescriptorCache openFiles;
   private final DiskRecord record;
   private final ForceQueue forces;
   private final BufferPool scratchPool = BufferPool.direct(64 << 10, 64);
-  private final Semaphore bufferPermits =
-      new Semaphore(MAX_BUFFERED_BYTES / BufferedDataFile.BUFFER_BYTES);
 
   ReplicaFiles(ChunkStore.Dependencies with, DescriptorCache openFiles, DiskRecord record) {
     this.with = with;
@@ -192,6 +185,7 @@ final class ReplicaFiles {
         disk,
         openFiles,
         header(image),
+        data,
         journal,
         content,
         standing(image),
@@ -209,7 +203,6 @@ final class ReplicaFiles {
             with.scheduler(),
             with.clock(),
             scratchPool,
-            bufferPermits,
             damaged,
             () -> record.markFailedNow(image.spec().handle()));
     return new StoredChunk(image, file, queue);

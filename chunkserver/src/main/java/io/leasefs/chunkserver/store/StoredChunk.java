@@ -129,9 +129,6 @@ public final class StoredChunk implements ReplicaContent {
     if (file.content().hasOverlays()) {
       throw new IOException(file.data() + ": overwrites have not been applied yet");
     }
-    if (queue.isCompactionPostponed()) {
-      throw new IOException(file.data() + ": has not been fsynced yet");
-    }
     long length = current.snapshot().lengthBytes();
     ByteBuffer content =
         length <= ChunkStore.MAX_PACKED_BYTES

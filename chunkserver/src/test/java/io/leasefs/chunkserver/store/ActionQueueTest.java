@@ -13,8 +13,6 @@ import io.leasefs.chunkserver.replica.ReplicaAction.ReadBack;
 import io.leasefs.chunkserver.replica.ReplicaAction.StorePromise;
 import io.leasefs.chunkserver.replica.ReplicaAction.StoreStanding;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
-import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
-import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.chunk.Overwrites;
 import io.leasefs.chunkserver.store.journal.JournalCodec;
 import io.leasefs.common.api.Heartbeat.Certainty;
@@ -35,9 +33,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -110,162 +106,6 @@ class ActionQueueTest {
     assertThat(operations)
         .containsExactly("WRITE data", "WRITE data", "WRITE data", "WRITE journal");
     assertThat(fixture.events).containsExactly(new ReplicaEvent.DiskDone(3));
-  }
-
-  /** Appends and commits records of 1,000 bytes, one at a time. */
-  private void appendSeries(StoredChunk chunk, int count) {
-    for (int i = 0; i < count; i++) {
-      long id = 2 * model.lastSerial() + 1;
-      fixture.submit(chunk, append(id, 1000, false));
-      fixture.submit(chunk, new Commit(id + 1, model.lastSerial(), model.length()));
-      fixture.runAll();
-    }
-  }
-
-  @Test
-  void smallAppendInASeriesIsOneWriteAndCanBeRead() throws IOException {
-    StoredChunk chunk = create(Durability.REPLICATED);
-    appendSeries(chunk, 3);
-    operations.clear();
-
-    appendSeries(chunk, 2);
-
-    assertThat(operations).containsExactly("WRITE journal", "WRITE journal");
-    assertThat(read(chunk)).isEqualTo(ByteBuffer.wrap(model.contentAt(5)));
-
-    appendSeries(chunk, 145);
-
-    assertThat(operations).filteredOn("WRITE data"::equals).hasSize(2);
-    assertThat(read(chunk)).isEqualTo(ByteBuffer.wrap(model.contentAt(150)));
-  }
-
-  @Test
-  void bufferedAppendsSurviveAKill() throws IOException {
-    appendSeries(create(Durability.REPLICATED), 100);
-    fixture.disk.killProcess();
-
-    StoredChunk again = fixture.chunk(fixture.open(), HANDLE);
-
-    assertThat(again.image().certainty()).isEqualTo(Certainty.CERTAIN);
-    assertThat(fixture.disk.bytes(DATA)).isEqualTo(model.contentAt(100));
-  }
-
-  @Test
-  void bufferedAppendsSurviveACompaction() throws IOException {
-    StoredChunk chunk = create(Durability.REPLICATED);
-    appendSeries(chunk, 10);
-    fixture.submit(chunk, new Compact(21, model.snapshotAt(10)));
-    fixture.runAll();
-    fixture.cutPower();
-
-    assertThat(read(fixture.chunk(fixture.open(), HANDLE)))
-        .isEqualTo(ByteBuffer.wrap(model.contentAt(10)));
-  }
-
-  @Test
-  void bufferedAppendsAreWrittenBeforeAnOverwriteOfThem() throws IOException {
-    StoredChunk chunk = create(Durability.REPLICATED);
-    appendSeries(chunk, 10);
-
-    fixture.submit(chunk, write(21, 9_500, 1000), new Commit(22, 11, model.length()));
-    fixture.runAll();
-
-    assertThat(fixture.disk.bytes(DATA)).isEqualTo(model.contentAt(11));
-  }
-
-  @Test
-  void backgroundFlushAndCleanStopWriteBufferedAppends() throws IOException {
-    StoredChunk chunk = create(Durability.REPLICATED);
-    ChunkStore opened = requireNonNull(store);
-    appendSeries(chunk, 10);
-    fixture.pass(5_000_000_000L);
-    opened.maintain();
-    fixture.runAll();
-    assertThat(fixture.disk.bytes(DATA)).isEqualTo(model.contentAt(10));
-
-    appendSeries(chunk, 10);
-    opened.stopClean();
-    fixture.cutPower();
-    assertThat(fixture.disk.bytes(DATA)).isEqualTo(model.contentAt(20));
-  }
-
-  @Test
-  void journalCopiesOfSmallAppendsCauseNoCompaction() throws IOException {
-    appendSeries(create(Durability.REPLICATED), 2_000);
-
-    assertThat(fixture.events).doesNotContain(new ReplicaEvent.CompactionWanted());
-  }
-
-  private StoredChunk filledChunk() throws IOException {
-    ChunkStore opened = fixture.open();
-    store = opened;
-    var _ =
-        opened.create(
-            new ChunkSpec(HANDLE, new FileId(7), 1 << 20, Durability.REPLICATED),
-            new ReplicaId(0x51d),
-            Certainty.CERTAIN);
-    StoredChunk chunk = fixture.chunk(opened, HANDLE);
-    fixture.submit(chunk, append(1, 1 << 20, false), new Commit(2, 1, 1 << 20));
-    fixture.runAll();
-    return chunk;
-  }
-
-  /** Returns the disk operations of the compaction that follows a seal. */
-  private List<Operation> compactSealed(StoredChunk chunk, long id) {
-    Snapshot open = model.snapshotAt(1);
-    var seal = new SealPoint(1, open.lengthBytes(), Optional.of(chunk.checksum()));
-    List<Operation> done = new ArrayList<>();
-    fixture.disk.setHook((operation, _) -> done.add(operation));
-    fixture.submit(
-        chunk,
-        new Compact(
-            id,
-            new Snapshot(
-                1,
-                open.lengthBytes(),
-                open.history(),
-                List.of(),
-                List.of(),
-                0,
-                List.of(),
-                0,
-                Optional.of(seal))));
-    fixture.runAll();
-    return done;
-  }
-
-  @Test
-  void chunkThatAStreamFilledIsFsyncedLaterAndNotPackedBefore() throws IOException {
-    StoredChunk chunk = filledChunk();
-
-    assertThat(compactSealed(chunk, 3)).isEmpty();
-    assertThatThrownBy(() -> chunk.toRecord(chunk.image()))
-        .isInstanceOf(IOException.class)
-        .hasMessageContaining("not been fsynced");
-
-    fixture.pass(100_000_000);
-    assertThat(fixture.events).contains(new ReplicaEvent.CompactionWanted());
-    assertThat(compactSealed(chunk, 4)).contains(Operation.FORCE);
-    assertThat(chunk.queue().isCompactionPostponed()).isFalse();
-  }
-
-  @Test
-  void fullChunkThatAClientSyncedIsFsyncedAtItsSeal() throws IOException {
-    StoredChunk chunk = filledChunk();
-    chunk.queue().sync(new CompletableFuture<>());
-    fixture.runAll();
-
-    assertThat(compactSealed(chunk, 3)).contains(Operation.FORCE);
-  }
-
-  @Test
-  void fullChunkThatWasFlushedIsFsyncedAtItsSeal() throws IOException {
-    StoredChunk chunk = filledChunk();
-    fixture.pass(5_000_000_000L);
-    requireNonNull(store).maintain();
-    fixture.runAll();
-
-    assertThat(compactSealed(chunk, 3)).contains(Operation.FORCE);
   }
 
   @Test

@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,7 +82,6 @@ public final class ActionQueue {
       Scheduler scheduler,
       Clock clock,
       BufferPool scratchPool,
-      Semaphore bufferPermits,
       boolean damaged,
       Runnable distrust) {
     this.file = file;
@@ -97,9 +95,8 @@ public final class ActionQueue {
     fsyncs = new Fsyncs(forces, this::mail, state);
     watermarks = new Watermarks(file, fsyncs, state, timers);
     overwrites = new Overwrites(file, fsyncs, state, timers);
-    compactions = new Compactions(file, fsyncs, state, timers);
-    writer =
-        new BatchWriter(file, fsyncs, watermarks, overwrites, compactions, state, bufferPermits);
+    compactions = new Compactions(file, fsyncs, state);
+    writer = new BatchWriter(file, fsyncs, watermarks, overwrites, compactions, state);
   }
 
   /** Sets the receiver of events. Call it before the first action. */
@@ -182,11 +179,6 @@ public final class ActionQueue {
     }
   }
 
-  /** Whether the compaction that makes a sealed chunk durable is still to come. */
-  public boolean isCompactionPostponed() {
-    return compactions.isPostponed();
-  }
-
   /** The state of the files when an fsync starts, which is what that fsync makes durable. */
   public record Extent(Journal journal, long journalBytes, long dataSerial, long cuts) {}
 
@@ -201,13 +193,7 @@ public final class ActionQueue {
    */
   public void beginFlush(Consumer<Extent> next) {
     fsyncs.dirty = false;
-    mail(
-        () -> {
-          if (state.isRunning()) {
-            state.runOrFail(file::writeBuffered);
-          }
-          next.accept(watermarks.extent(true));
-        });
+    mail(() -> next.accept(watermarks.extent(true)));
   }
 
   /** Notes that the whole disk was flushed after {@link #beginFlush}. */

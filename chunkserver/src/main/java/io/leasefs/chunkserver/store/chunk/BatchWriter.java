@@ -18,7 +18,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +42,6 @@ final class BatchWriter {
   private final Overwrites overwrites;
   private final Compactions compactions;
   private final QueueState state;
-  private final Semaphore bufferPermits;
   private final boolean synced;
   private final ArrayDeque<Group> groups = new ArrayDeque<>();
 
@@ -59,15 +57,13 @@ final class BatchWriter {
       Watermarks watermarks,
       Overwrites overwrites,
       Compactions compactions,
-      QueueState state,
-      Semaphore bufferPermits) {
+      QueueState state) {
     this.file = file;
     this.fsyncs = fsyncs;
     this.watermarks = watermarks;
     this.overwrites = overwrites;
     this.compactions = compactions;
     this.state = state;
-    this.bufferPermits = bufferPermits;
     this.synced = file.header().spec().durability() == Durability.SYNCED;
   }
 
@@ -163,7 +159,7 @@ final class BatchWriter {
     private ChunkFile.Appender appender() throws IOException {
       if (appender == null) {
         watermarks.writeIfDue();
-        appender = file.new Appender(scratch, bufferPermits);
+        appender = file.new Appender(scratch);
         fsyncs.dirty = true;
       }
       return appender;

@@ -4,7 +4,6 @@ import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.chunkserver.store.directory.DescriptorCache;
 import io.leasefs.chunkserver.store.journal.BlockTable;
-import io.leasefs.chunkserver.store.journal.BufferedDataFile;
 import io.leasefs.chunkserver.store.journal.ChunkContent;
 import io.leasefs.chunkserver.store.journal.CorruptBlockException;
 import io.leasefs.chunkserver.store.journal.Fragments;
@@ -34,7 +33,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
-import java.util.concurrent.Semaphore;
 
 /**
  * Writes the data file and journal of one chunk. Only the chunk's {@link ActionQueue}, or recovery
@@ -51,12 +49,6 @@ public final class ChunkFile {
    */
   static final int SMALL_PAYLOAD = 16 << 10;
 
-  /** Up to this size, copying a payload into the journal is cheaper than a second file write. */
-  private static final int BUFFERED_PAYLOAD = 4 << 10;
-
-  /** Buffering starts after this many small appends in a row, because only a series gains by it. */
-  private static final int APPENDS_BEFORE_BUFFERING = 3;
-
   /** Payloads of at least this size come from streaming writes, and bypass the page cache. */
   static final int UNCACHED_PAYLOAD = 512 << 10;
 
@@ -64,7 +56,7 @@ public final class ChunkFile {
   private final DescriptorCache openFiles;
   private final JournalHeader header;
   private final ChunkNames names;
-  private final BufferedDataFile data;
+  private final DiskFile data;
   private Journal journal;
   private final ChunkContent content;
 
@@ -82,12 +74,6 @@ public final class ChunkFile {
   private boolean learner;
   private long lastSerial;
   private long tailLength;
-
-  /** The small appends since the last other mutation or background flush. */
-  private int smallAppends;
-
-  /** The payload bytes that were written to both files since the checkpoint. */
-  private long duplicatedBytes;
 
   /** The greatest committed length since the checkpoint. */
   private long maxCommittedLength;
@@ -120,6 +106,7 @@ public final class ChunkFile {
       Disk disk,
       DescriptorCache openFiles,
       JournalHeader header,
+      DiskFile data,
       Journal journal,
       ChunkContent content,
       Standing standing,
@@ -129,7 +116,7 @@ public final class ChunkFile {
     this.openFiles = openFiles;
     this.header = header;
     this.names = new ChunkNames(header.spec().handle());
-    this.data = content.data();
+    this.data = data;
     this.journal = journal;
     this.content = content;
     this.certainty = standing.certainty();
@@ -163,7 +150,7 @@ public final class ChunkFile {
 
   /** Whether the journal is worth compacting although the chunk is in use. */
   boolean journalIsLarge() {
-    return journal.end() - duplicatedBytes > Math.max(tailLength, 16 * SMALL_JOURNAL);
+    return journal.end() > Math.max(tailLength, 16 * SMALL_JOURNAL);
   }
 
   // ---------------------------------------------------------------- records
@@ -199,20 +186,18 @@ public final class ChunkFile {
     return Math.max(maxCommittedLength, tailLength);
   }
 
-  /**
-   * Batches journal records and their payloads. A payload is written before its record, unless the
-   * record contains it.
-   */
+  /** Batches journal records and their payloads. A payload is written before its record. */
   final class Appender {
     private final Journal.Batch batch;
-    private final Semaphore bufferPermits;
+    private final ByteBuffer scratch;
     private final List<ByteBuffer> payloads = new ArrayList<>();
     private long payloadsAt;
     private long payloadsEnd;
+    private int encoded;
     private boolean wroteData;
 
-    Appender(ByteBuffer scratch, Semaphore bufferPermits) {
-      this.bufferPermits = bufferPermits;
+    Appender(ByteBuffer scratch) {
+      this.scratch = scratch;
       this.batch = journal.batch(scratch);
     }
 
@@ -233,35 +218,19 @@ public final class ChunkFile {
               ? Fragments.of(mutation.offset(), payload, mutation.checksums())
               : Fragments.NONE;
       boolean inPlace = fitsInPlace(mutation);
-      boolean buffered = tryBuffer(mutation, inPlace);
-      Place place = buffered ? Place.BOTH : place(mutation, inPlace, syncExpected);
+      Place place = place(mutation, inPlace, syncExpected);
       Mutated entry = new Mutated(mutation, place, content.serial(), fragments);
-      if (!batch.hasRoomFor(entry)) {
+      int size = JournalCodec.size(entry);
+      if (encoded + size > scratch.capacity()) {
         flush();
       }
-      if (inPlace && !buffered) {
+      encoded += size;
+      if (inPlace) {
         addPayload(mutation.offset(), payload);
         wroteData |= place == Place.DATA_FILE;
       }
       long position = batch.add(entry, payload);
       track(mutation, fragments, place, position);
-    }
-
-    /**
-     * Keeps the payload of a small append in memory, so that its record is the only write. Any
-     * other mutation empties the buffer, so a sealed chunk has a complete data file.
-     */
-    private boolean tryBuffer(Mutation mutation, boolean inPlace) throws IOException {
-      if (!inPlace || mutation.seals() || mutation.payloadBytes() > BUFFERED_PAYLOAD) {
-        writeBuffered();
-        return false;
-      }
-      if (smallAppends < APPENDS_BEFORE_BUFFERING) {
-        smallAppends++;
-        return false;
-      }
-      writePayloads();
-      return data.tryBuffer(mutation.payload(), mutation.offset(), bufferPermits);
     }
 
     private void addPayload(long offset, ByteBuffer payload) throws IOException {
@@ -290,9 +259,11 @@ public final class ChunkFile {
 
     /** Adds a record that is not a mutation. */
     void addOther(JournalRecord entry) throws IOException {
-      if (!batch.hasRoomFor(entry)) {
+      int size = JournalCodec.size(entry);
+      if (encoded + size > scratch.capacity()) {
         flush();
       }
+      encoded += size;
       var _ = batch.add(entry, NOTHING);
     }
 
@@ -300,13 +271,8 @@ public final class ChunkFile {
     void flush() throws IOException {
       writePayloads();
       batch.flush();
+      encoded = 0;
     }
-  }
-
-  /** Ends a series of small appends, and writes their buffered payload to the data file. */
-  public void writeBuffered() throws IOException {
-    smallAppends = 0;
-    data.flush();
   }
 
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
@@ -319,7 +285,6 @@ public final class ChunkFile {
             : Pending.IN_PLACE;
     pending.add(Pending.of(mutation, fragments, payloadAt));
     positions.add(position);
-    duplicatedBytes += place == Place.BOTH ? mutation.payloadBytes() : 0;
     lastSerial = mutation.serial();
     tailLength = mutation.chunkLength();
     if (mutation.kind() == MutationKind.TRUNCATE) {
@@ -612,7 +577,6 @@ public final class ChunkFile {
               + " is published in "
               + names.journal());
     }
-    data.flush();
     journal.file().force();
     applyOverwritesNow();
     data.force();
@@ -644,7 +608,6 @@ public final class ChunkFile {
     journal = next;
     base = snapshot.serial();
     positions = movedTo;
-    duplicatedBytes = 0;
     pending
         .clear(); // Changed only now, because the old journal stays in use if a step above fails.
     pending.addAll(moved);

@@ -449,13 +449,13 @@ public final class Recovery {
       changed = true;
     }
     boolean dataFileShort = isDataFileShort(data);
-    redo(data, journal.file());
+    redo(data, journal.file(), dataFileShort);
     changed |= dataFileShort;
     ChunkContent content = contentAtApplied(data);
     if (corruption != null) {
       return asDamaged(data, journalFile);
     }
-    ChunkFile file = file(journal, content, newStanding);
+    ChunkFile file = file(data, journal, content, newStanding);
     for (Entry entry : tail) {
       if (entry.mutation().serial() <= content.serial()) {
         file.trackApplied(entry.mutation(), entry.position());
@@ -524,8 +524,8 @@ public final class Recovery {
   }
 
   /**
-   * Whether the data file is too short for payload that was written to both files. The last small
-   * appends were only buffered for it, or it has lost data.
+   * Whether the data file is too short for payload that was written to both files. Payload is
+   * written before its record, so a process crash cannot cause this: the file has lost data.
    */
   private boolean isDataFileShort(DiskFile data) throws IOException {
     long size = data.size();
@@ -538,17 +538,17 @@ public final class Recovery {
   }
 
   /**
-   * Redoes, in order, the overwrites that may have been interrupted. Also rewrites the journal's
-   * copies of appends that the data file is too short for. After a power cut it rewrites all such
-   * copies, because only the journal may have been fsynced.
+   * Redoes, in order, the overwrites that may have been interrupted. After a power cut, or if the
+   * data file is too short, also rewrites payload that was written to both files, because only the
+   * journal was fsynced.
    */
-  private void redo(DiskFile data, DiskFile journal) throws IOException {
-    long intactBytes = powerCut || verifying ? 0 : data.size();
+  private void redo(DiskFile data, DiskFile journal, boolean dataFileShort) throws IOException {
+    boolean redoDuplicated = powerCut || dataFileShort || verifying;
     long through = appliedSerial();
     for (Entry entry : tail) {
       boolean overwrite = entry.changesFile() && entry.mutation().serial() <= through;
       boolean duplicated =
-          entry.isInPlace() && entry.record().place() == Place.BOTH && entry.end() > intactBytes;
+          redoDuplicated && entry.isInPlace() && entry.record().place() == Place.BOTH;
       if (overwrite && entry.mutation().kind() == MutationKind.TRUNCATE) {
         if (data.size() > entry.mutation().offset()) {
           data.truncate(entry.mutation().offset());
@@ -604,10 +604,19 @@ public final class Recovery {
     }
   }
 
-  private ChunkFile file(Journal journal, ChunkContent content, Standing newStanding) {
+  private ChunkFile file(
+      DiskFile data, Journal journal, ChunkContent content, Standing newStanding) {
     ChunkFile file =
         new ChunkFile(
-            disk, openFiles, requireHeader(), journal, content, newStanding, promised, snapshot);
+            disk,
+            openFiles,
+            requireHeader(),
+            data,
+            journal,
+            content,
+            newStanding,
+            promised,
+            snapshot);
     file.markDirectoryUnsynced();
     return file;
   }
@@ -634,7 +643,7 @@ public final class Recovery {
     ChunkContent content =
         new ChunkContent(
             data, new BlockTable(snapshot.lengthBytes(), blockCrcs), snapshot.serial());
-    ChunkFile file = file(new Journal(journalFile, end, watermark), content, damaged);
+    ChunkFile file = file(data, new Journal(journalFile, end, watermark), content, damaged);
     return new Recovered(file, image(damaged), true);
   }
 }

@@ -46,7 +46,7 @@ public final class ChunkContent {
 
   private static final int MAX_TRIES = 100;
 
-  private final BufferedDataFile data;
+  private final DiskFile data;
 
   // Changed under this object's lock. Only the writing thread changes them, so it reads them
   // without the lock.
@@ -69,18 +69,9 @@ public final class ChunkContent {
   private long serial;
 
   public ChunkContent(DiskFile data, BlockTable table, long serial) {
-    this(new BufferedDataFile(data), table, serial);
-  }
-
-  private ChunkContent(BufferedDataFile data, BlockTable table, long serial) {
     this.data = data;
     this.table = table;
     this.serial = serial;
-  }
-
-  /** The data file. All further access must go through this object. */
-  public BufferedDataFile data() {
-    return data;
   }
 
   /** Returns an independent copy of this state. Only the writing thread may call it. */

@@ -106,7 +106,7 @@ public final class Journal {
     }
   }
 
-  /** Collects records. A payload is copied only if it fits, which saves a vectored write. */
+  /** Collects records; payloads are not copied. */
   public final class Batch {
     private ByteBuffer scratch;
     private int segmentStart;
@@ -115,11 +115,6 @@ public final class Journal {
 
     private Batch(ByteBuffer scratch) {
       this.scratch = scratch.clear();
-    }
-
-    /** Whether {@link #add} can take the record without writing the earlier ones. */
-    public boolean hasRoomFor(JournalRecord entry) {
-      return JournalCodec.size(entry) <= scratch.remaining();
     }
 
     /**
@@ -143,12 +138,8 @@ public final class Journal {
         if (payload.remaining() != inside) {
           throw new IllegalArgumentException(payload.remaining() + " bytes, not " + inside);
         }
-        if (inside <= scratch.remaining()) {
-          scratch.put(payload.duplicate());
-        } else {
-          endSegment();
-          parts.add(payload.duplicate());
-        }
+        endSegment();
+        parts.add(payload.duplicate());
         at += inside;
       }
       return position;

@@ -30,9 +30,7 @@ public sealed interface JournalRecord {
     DATA_FILE,
     /** In the journal; it is written to the data file once it is committed. */
     JOURNAL,
-    /**
-     * In both; the journal's copy protects the payload until the data file is written and synced.
-     */
+    /** In both; the journal's copy protects the payload until the data file is synced. */
     BOTH
   }
 
