@@ -24,6 +24,7 @@ import io.leasefs.master.service.IdentityService;
 import io.leasefs.master.service.KeySender;
 import io.leasefs.master.service.Layouts;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.StateReads;
@@ -31,7 +32,6 @@ import io.leasefs.server.events.EventLog;
 import io.leasefs.server.security.TokenSigner;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -51,13 +51,13 @@ public final class Master {
   private final Optional<TokenSigner> signer;
 
   /**
-   * @param queue runs one task at a time, in order: the control loop's thread
+   * @param threads run the control loop
    * @param log applies to {@code state}
    */
   public Master(
       ControlSettings settings,
       Clock clock,
-      Executor queue,
+      ControlQueue.Threads threads,
       Scheduler scheduler,
       RandomSource random,
       OperationLog log,
@@ -89,7 +89,7 @@ public final class Master {
                 new SpreadPlacement(),
                 events,
                 heapNearlyFull),
-            queue);
+            threads);
   }
 
   /**

@@ -8,6 +8,7 @@ import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.security.Caller;
 import io.leasefs.master.cache.CacheMetrics;
 import io.leasefs.master.leader.HeapLimit;
 import io.leasefs.master.lock.LockMetrics;
@@ -19,6 +20,7 @@ import io.leasefs.master.log.ratis.RatisOperationLog;
 import io.leasefs.master.log.ratis.RatisSettings;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.service.IdentityService;
+import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.ConsoleAccess;
@@ -202,7 +204,7 @@ public final class MasterMain {
     return new Master(
         settings,
         clock,
-        control,
+        new ControlQueue.Threads(control, task -> runAnonymously(control, task)),
         timers,
         new SecureRandomSource(),
         log,
@@ -217,6 +219,13 @@ public final class MasterMain {
                         process.config().get(MasterConfig.TOKEN_TTL).toNanos(),
                         new SecureRandomSource(),
                         clock::nanos)));
+  }
+
+  /**
+   * The calling thread may also run the tasks of other callers, which must not see its identity.
+   */
+  private static void runAnonymously(SerialThread control, Runnable task) {
+    Caller.runAs(Optional.empty(), Optional.empty(), () -> control.executeHereIfIdle(task));
   }
 
   private static Endpoints listen(ServerProcess process, Master master, MasterGroup group) {

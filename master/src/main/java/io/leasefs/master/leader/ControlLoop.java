@@ -29,7 +29,6 @@ import io.leasefs.master.term.LogRollback;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -62,13 +61,10 @@ public final class ControlLoop {
   private boolean flushQueued;
   private boolean flushed;
 
-  /**
-   * @param thread runs one task at a time
-   */
-  public ControlLoop(Environment environment, Executor thread) {
+  public ControlLoop(Environment environment, ControlQueue.Threads threads) {
     this.environment = environment;
     this.clock = environment.clock();
-    this.queue = new ControlQueue(thread, clock, environment.settings().maxPending(), this::run);
+    this.queue = new ControlQueue(threads, clock, environment.settings().maxPending(), this::run);
     this.streams = new HeartbeatStreams(queue::urgent, this::heartbeats);
     this.lookups = new LookupGate(environment.log(), clock, leadership);
     this.leader = newLeaderState();

@@ -24,13 +24,26 @@ public final class ControlQueue {
   private final Queue<Runnable> urgent = new ConcurrentLinkedQueue<>();
   private final Queue<Runnable> normal = new ConcurrentLinkedQueue<>();
   private final AtomicInteger requests = new AtomicInteger();
-  private final Executor thread;
+  private final Threads threads;
   private final Clock clock;
   private final int maxRequests;
   private final Consumer<Runnable> runner;
 
-  public ControlQueue(Executor thread, Clock clock, int maxRequests, Consumer<Runnable> runner) {
-    this.thread = thread;
+  /**
+   * Two ways into one executor, which runs one task at a time.
+   *
+   * @param queued never runs a task on the calling thread
+   * @param direct may do so, which saves a hand-off when the loop is idle
+   */
+  public record Threads(Executor queued, Executor direct) {
+    /** For an executor that has only the first way. */
+    public static Threads of(Executor queued) {
+      return new Threads(queued, queued);
+    }
+  }
+
+  public ControlQueue(Threads threads, Clock clock, int maxRequests, Consumer<Runnable> runner) {
+    this.threads = threads;
     this.clock = clock;
     this.maxRequests = maxRequests;
     this.runner = runner;
@@ -39,18 +52,24 @@ public final class ControlQueue {
   /** Runs a task ahead of requests and background work. */
   public void urgent(Runnable task) {
     urgent.add(task);
-    thread.execute(this::runNext);
+    threads.queued().execute(this::runNext);
+  }
+
+  /** Like {@link #urgent}, for a caller that holds no lock and may run the task itself. */
+  public void urgentDirectly(Runnable task) {
+    urgent.add(task);
+    threads.direct().execute(this::runNext);
   }
 
   /** Runs a task in arrival order with requests. It should take a few milliseconds at most. */
   public void background(Runnable task) {
     normal.add(task);
-    thread.execute(this::runNext);
+    threads.queued().execute(this::runNext);
   }
 
   /**
    * Runs a request unless its reply has been cancelled. The reply fails with BUSY if the queue is
-   * full or the request expires in it.
+   * full or the request expires in it. The caller may run the task itself.
    */
   public void request(CompletableFuture<?> reply, Runnable task) {
     if (requests.incrementAndGet() > maxRequests) {
@@ -59,7 +78,7 @@ public final class ControlQueue {
       return;
     }
     long queuedNanos = clock.nanos();
-    background(
+    normal.add(
         () -> {
           requests.decrementAndGet();
           if (clock.nanos() - queuedNanos > REQUEST_EXPIRY_NANOS) {
@@ -68,6 +87,7 @@ public final class ControlQueue {
             task.run();
           }
         });
+    threads.direct().execute(this::runNext);
   }
 
   private void runNext() {

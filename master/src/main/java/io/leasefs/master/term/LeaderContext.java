@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -220,6 +221,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
       BiConsumer<@Nullable Committed, @Nullable Throwable> handler) {
     onCompletion(
         gate.pass(operation, log::append),
+        queue::urgentDirectly,
         (committed, failure) -> {
           if (serving) {
             handler.accept(committed, failure);
@@ -238,6 +240,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
     Optional<LogRollback> before = leadership.rollback();
     onCompletion(
         log.append(operation),
+        queue::urgent,
         (committed, failure) -> {
           if (leadership.rollback().equals(before)) {
             handler.accept(committed, failure);
@@ -253,7 +256,9 @@ public final class LeaderContext implements Reconfiguration.Servers {
       queue.urgent(() -> handler.accept(serving, null));
     } else {
       onCompletion(
-          log.barrier(), (_, failure) -> handler.accept(failure == null && serving, failure));
+          log.barrier(),
+          queue::urgent,
+          (_, failure) -> handler.accept(failure == null && serving, failure));
     }
   }
 
@@ -342,12 +347,17 @@ public final class LeaderContext implements Reconfiguration.Servers {
     return known.endpoints().internal();
   }
 
+  /** A failure is always queued, because the log may report it under its locks. */
   private void onCompletion(
       CompletableFuture<Committed> entry,
+      Executor onSuccess,
       BiConsumer<@Nullable Committed, @Nullable Throwable> handler) {
     var _ =
         entry.whenComplete(
-            (committed, failure) -> queue.urgent(() -> handler.accept(committed, failure)));
+            (committed, failure) -> {
+              Executor way = failure == null ? onSuccess : queue::urgent;
+              way.execute(() -> handler.accept(committed, failure));
+            });
   }
 
   private static LeaseFsException outcomeUnknown() {

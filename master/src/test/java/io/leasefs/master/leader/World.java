@@ -63,6 +63,7 @@ import io.leasefs.master.service.Layouts;
 import io.leasefs.master.state.MetadataState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.StateReads;
@@ -171,7 +172,7 @@ final class World {
                 new SpreadPlacement(),
                 eventLog,
                 () -> heapNearlyFull),
-            tasks::add);
+            ControlQueue.Threads.of(tasks::add));
     operator =
         new AdminService(loop, new Layouts(Endpoints::internal), eventLog, this::after, () -> now);
     client =

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -25,6 +27,56 @@ class ThreadsTest {
       assertThat(done.await(10, TimeUnit.SECONDS)).isTrue();
     }
     assertThat(seen).containsExactly(1, 2);
+  }
+
+  @Test
+  void aCallerRunsAFewTasksOfAnIdleThreadAndLeavesTheRestToIt() throws Exception {
+    List<String> runners = new CopyOnWriteArrayList<>();
+    CountDownLatch done = new CountDownLatch(1);
+    try (SerialThread serial = new SerialThread("serial")) {
+      serial.executeHereIfIdle(
+          () -> {
+            for (int i = 0; i < SerialThread.MAX_CALLER_TASKS; i++) {
+              serial.executeHereIfIdle(() -> runners.add(Thread.currentThread().getName()));
+            }
+            serial.execute(done::countDown);
+            runners.add("first");
+          });
+      assertThat(done.await(10, TimeUnit.SECONDS)).isTrue();
+    }
+    String caller = Thread.currentThread().getName();
+    assertThat(runners).containsExactly("first", caller, caller, caller, "serial");
+  }
+
+  @Test
+  void tasksOfManyCallersNeverOverlapAndKeepEachCallersOrder() throws Exception {
+    int callers = 4;
+    int each = 20_000;
+    int[] next = new int[callers];
+    int[] total = {0};
+    CountDownLatch done = new CountDownLatch(callers * each);
+    try (SerialThread serial = new SerialThread("serial")) {
+      for (int c = 0; c < callers; c++) {
+        int caller = c;
+        Executor way = c == 0 ? serial : serial::executeHereIfIdle;
+        Runnable submit =
+            () -> {
+              for (int i = 0; i < each; i++) {
+                int number = i;
+                way.execute(
+                    () -> {
+                      next[caller] += next[caller] == number ? 1 : 0;
+                      total[0]++;
+                      done.countDown();
+                    });
+              }
+            };
+        Thread.ofPlatform().start(submit);
+      }
+      assertThat(done.await(60, TimeUnit.SECONDS)).isTrue();
+    }
+    assertThat(next).containsOnly(each);
+    assertThat(total[0]).isEqualTo(callers * each);
   }
 
   @Test

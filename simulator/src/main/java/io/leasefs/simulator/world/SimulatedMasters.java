@@ -13,6 +13,7 @@ import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.ServerEntry;
+import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.simulator.log.MasterBackup;
 import io.leasefs.simulator.log.SimulatedGroup;
@@ -275,7 +276,7 @@ public final class SimulatedMasters {
         new Master(
             settings,
             process,
-            process.lane(SimulatedProcess.CONTROL),
+            ControlQueue.Threads.of(process.lane(SimulatedProcess.CONTROL)),
             process,
             process,
             newLog,
