@@ -11,12 +11,11 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.session.ServerEntry;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -187,11 +186,7 @@ public final class ServerRegistry {
     }
   }
 
-  private final Map<ServerId, Server> servers = new HashMap<>();
-
-  /** Ordered by id; null after a server was added or removed. */
-  private @Nullable List<Server> sorted;
-
+  private final Map<ServerId, Server> servers = new TreeMap<>();
   private Consumer<ServerId> reportListener = server -> {};
 
   /** Adds a listener that is called whenever a server completes a full report. */
@@ -205,9 +200,7 @@ public final class ServerRegistry {
     for (ServerEntry entry : logged) {
       byId.put(entry.server(), entry);
     }
-    if (servers.keySet().retainAll(byId.keySet())) {
-      sorted = null;
-    }
+    servers.keySet().retainAll(byId.keySet());
     byId.values().forEach(entry -> sync(entry, now));
   }
 
@@ -217,7 +210,6 @@ public final class ServerRegistry {
     if (server == null) {
       server = new Server(entry, now);
       servers.put(entry.server(), server);
-      sorted = null;
       return server;
     }
     if (server.logged.incarnation() != entry.incarnation()) {
@@ -235,10 +227,7 @@ public final class ServerRegistry {
   }
 
   public List<Server> all() {
-    if (sorted == null) {
-      sorted = servers.values().stream().sorted(Comparator.comparing(Server::id)).toList();
-    }
-    return sorted;
+    return List.copyOf(servers.values());
   }
 
   /**

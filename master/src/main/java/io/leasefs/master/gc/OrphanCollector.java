@@ -68,10 +68,12 @@ public final class OrphanCollector {
   public void collect(@Nullable ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
     reports.forEach(
         (server, report) -> {
-          if (!context.suspect(server)
-              && (entry == null
-                  ? isGarbage(server, report.spec().handle())
-                  : isObsolete(entry, server, report))) {
+          if (context.suspect(server)) {
+            return;
+          }
+          if (entry == null && isGarbage(server, report.spec().handle())) {
+            deleter.deleteSoon(server, report);
+          } else if (entry != null && isObsolete(entry, server, report)) {
             deleter.delete(server, report);
           }
         });

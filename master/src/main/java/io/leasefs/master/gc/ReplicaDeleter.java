@@ -21,6 +21,9 @@ public final class ReplicaDeleter {
   private static final long RESEND_NANOS = 1_000_000_000;
   private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
+  /** Fewer commands than this for deleted chunks wait for the server's next heartbeat. */
+  private static final int URGENT_BATCH = MAX_IN_FLIGHT_PER_SERVER / 4;
+
   private static final class Window {
     /** When each unconfirmed command was last sent. */
     final Map<ChunkHandle, Long> inFlight = new LinkedHashMap<>();
@@ -39,6 +42,18 @@ public final class ReplicaDeleter {
 
   /** Deletes the reported replica. Its server refuses if the replica has changed since. */
   public void delete(ServerId server, ReplicaReport report) {
+    delete(server, report, true);
+  }
+
+  /**
+   * Like {@link #delete}, when nothing waits for the result. A program that replaces small files
+   * would otherwise cause an exchange with every server for each of them.
+   */
+  void deleteSoon(ServerId server, ReplicaReport report) {
+    delete(server, report, false);
+  }
+
+  private void delete(ServerId server, ReplicaReport report, boolean urgent) {
     ChunkHandle chunk = report.spec().handle();
     Window window = windows.computeIfAbsent(server, _ -> new Window());
     long now = context.clock.nanos();
@@ -48,7 +63,11 @@ public final class ReplicaDeleter {
     } else if (sent == null || now - sent >= RESEND_NANOS) {
       window.waiting.remove(chunk);
       window.inFlight.put(chunk, now);
-      send(server, report);
+      if (urgent || window.inFlight.size() >= URGENT_BATCH) {
+        send(server, report);
+      } else {
+        context.outbox.putForLater(server, Outbox.Slot.DELETE, command(server, report));
+      }
     }
   }
 
@@ -60,11 +79,12 @@ public final class ReplicaDeleter {
 
   /** Sends one command regardless of the limit. */
   void send(ServerId server, ReplicaReport report) {
-    context.outbox.put(
-        server,
-        Outbox.Slot.DELETE,
-        new DeleteCommand(report.spec().handle(), report.replica(), facts.highest(server, report)),
-        1);
+    context.outbox.put(server, Outbox.Slot.DELETE, command(server, report), 1);
+  }
+
+  private DeleteCommand command(ServerId server, ReplicaReport report) {
+    return new DeleteCommand(
+        report.spec().handle(), report.replica(), facts.highest(server, report));
   }
 
   /** Frees the slot of a replica that is gone. */

@@ -77,6 +77,15 @@ public final class Outbox {
     }
   }
 
+  /** Queues a command that is sent once, with the next response that the server gets anyway. */
+  public void putForLater(ServerId server, Slot slot, Command command) {
+    boolean hadUpdates = news.contains(server);
+    put(server, slot, command, 1);
+    if (!hadUpdates) {
+      news.remove(server);
+    }
+  }
+
   /** Withdraws a command. */
   public void drop(ServerId server, ChunkHandle chunk, Slot slot) {
     Key key = new Key(chunk, slot);
