@@ -57,6 +57,16 @@ public final class Delegations {
     return Duration.ofNanos(client.remainingNanos(status));
   }
 
+  /**
+   * How long a cache that cannot be invalidated may keep the entry's name; zero if not at all.
+   * Other clients' recalls wait for that time.
+   *
+   * @param current whether the status is known to be current, as under a cache lease
+   */
+  public Duration lendName(FileStatus entry, boolean current) {
+    return Duration.ofNanos(client.lendName(entry, current));
+  }
+
   public Optional<FileStatus> status(FileId id, FilePath lastPath) {
     return Waits.join(client.status(id, lastPath));
   }

@@ -88,6 +88,21 @@ public final class DelegationClient {
         });
   }
 
+  /**
+   * How long this path will name this inode unless this client changes it; 0 if that is not
+   * promised. The delegation is not returned earlier, even if it is recalled.
+   *
+   * @param current whether the status is known to be current, which a directory above a delegation
+   *     needs. Renaming such a directory recalls the delegation.
+   */
+  public long lendName(FileStatus entry, boolean current) {
+    return monitor.callUnderLock(
+        () -> {
+          DelegationSession session = sessions.latest();
+          return session == null ? 0 : session.lendName(entry, current);
+        });
+  }
+
   /** The directories whose delegations may be used now. Asking does not count as a use. */
   public List<FilePath> directories() {
     return monitor.callUnderLock(

@@ -1,5 +1,6 @@
 package io.leasefs.client.delegation;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.Delegating;
@@ -7,7 +8,9 @@ import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -42,12 +45,16 @@ final class DelegationSession {
 
   private final Holder holder;
   private final Monitor monitor;
+  private final Map<FileId, NameLoans> loansByRoot = new HashMap<>();
   private Time renewed;
   private long revocations;
   private long usedNanos;
   private boolean ended;
   private boolean commitScheduled;
-  private CompletableFuture<Void> writersDone = CompletableFuture.completedFuture(null);
+
+  /** Completes when the dropped trees have no kept writers and no lent names any more. */
+  private CompletableFuture<Void> usersDone = CompletableFuture.completedFuture(null);
+
   private CompletableFuture<Void> lockRequests = CompletableFuture.completedFuture(null);
   private CompletableFuture<Void> locksChanged = new CompletableFuture<>();
 
@@ -88,9 +95,36 @@ final class DelegationSession {
   boolean accept(Caching.Lookup grant) {
     boolean usable = grant.leased() && !ended && revocations <= grant.revocations();
     if (usable) {
-      trees.addRoot(grant.found().orElseThrow().status());
+      FileStatus root = grant.found().orElseThrow().status();
+      trees.addRoot(root);
+      loansByRoot.put(root.id(), new NameLoans(holder.now()));
     }
     return usable;
+  }
+
+  /** See {@link DelegationClient#lendName}. */
+  long lendName(FileStatus entry, boolean current) {
+    Node node = trees.known(entry.id());
+    Node root = null;
+    if (node != null) {
+      root = node.path().equals(entry.path()) ? node.root() : null;
+    } else if (current) {
+      root = Iterables.getFirst(trees.rootsWithin(entry.path()), null);
+    }
+    NameLoans loans = root == null ? null : loansByRoot.get(root.id);
+    // A cached name would skip the check of its directory's permissions.
+    return loans == null || trees.isRestricted() ? 0 : loans.lend(holder.now(), remainingNanos());
+  }
+
+  private CompletableFuture<Void> endLoans(Node root) {
+    NameLoans loans = loansByRoot.remove(root.id);
+    long remaining = loans == null ? 0 : loans.remainingNanos(holder.now());
+    if (remaining == 0) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<Void> over = new CompletableFuture<>();
+    holder.edges.scheduler().after(remaining, () -> over.complete(null));
+    return over;
   }
 
   void renew() {
@@ -167,18 +201,16 @@ final class DelegationSession {
 
     CompletableFuture<Void> before =
         CompletableFuture.allOf(holder.returning, lockRequests, flushed());
-    CompletableFuture<Void> earlierWriters = writersDone;
+    CompletableFuture<Void> others = CompletableFuture.allOf(usersDone, endLoans(root));
     CompletableFuture<Void> returned = new CompletableFuture<>();
     CompletableFuture<Void> finished = new CompletableFuture<>();
     holder.returning = returned;
-    writersDone = finished;
+    usersDone = finished;
     monitor.later(
         () -> {
           Futures.pass(before.thenCompose(sent -> upload(held, 0)), returned);
           Futures.pass(
-              returned
-                  .thenCompose(sent -> finishWriters(written))
-                  .thenCompose(done -> earlierWriters),
+              returned.thenCompose(sent -> finishWriters(written)).thenCompose(done -> others),
               finished);
         });
   }
@@ -226,7 +258,7 @@ final class DelegationSession {
   }
 
   private void whenReturned(Runnable next) {
-    CompletableFuture<Void> returned = CompletableFuture.allOf(holder.returning, writersDone);
+    CompletableFuture<Void> returned = CompletableFuture.allOf(holder.returning, usersDone);
     monitor.send(() -> returned, done -> next.run(), failure -> next.run());
   }
 

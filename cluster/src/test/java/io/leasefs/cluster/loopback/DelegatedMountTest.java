@@ -81,6 +81,25 @@ class DelegatedMountTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anotherClientChangesANameOnlyAfterTheKernelHasDroppedIt(boolean ancestor) {
+    mountAndObtainDelegation(false);
+    mount.put(dir, "file", "x");
+    long asked;
+    Stat entry;
+    do {
+      asked = System.nanoTime();
+      entry = ancestor ? mount.fs.lookUp(ROOT, path.substring(1)) : mount.fs.lookUp(dir, "file");
+    } while (entry.nameValid().isZero());
+
+    String name = ancestor ? path : path + "/file";
+    client.rename(name, name + "-moved", false);
+
+    assertThat(System.nanoTime() - asked).isGreaterThan(entry.nameValid().toNanos());
+    assertThat(mount.fs.lookUp(dir, ancestor ? "file" : "file-moved").nameValid()).isZero();
+  }
+
   private boolean isDelegated() {
     return mount.delegations.settle(idOf(dir));
   }

@@ -22,11 +22,6 @@ public record Configuration(
 
   /** The member at this server, if any. */
   public Optional<Member> memberAt(ServerId server) {
-    for (Member member : members) {
-      if (member.server().equals(server)) {
-        return Optional.of(member);
-      }
-    }
-    return Optional.empty();
+    return members.stream().filter(m -> m.server().equals(server)).findFirst();
   }
 }

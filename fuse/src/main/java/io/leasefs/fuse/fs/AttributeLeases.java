@@ -42,10 +42,25 @@ final class AttributeLeases {
     return leases.remaining(status.path().text(), status).isPositive();
   }
 
-  /** Returns how long the kernel may cache this status of an inode. */
-  synchronized Duration grant(Inode inode, FileStatus status) {
+  /**
+   * Returns how long the kernel may cache an entry's name. It cannot be told to drop one: that
+   * blocks while the directory is being changed, and the change may be waiting for this mount.
+   */
+  Duration grantName(FileStatus entry) {
+    return delegations.lendName(entry, entry.isDirectory() && isLeased(entry));
+  }
+
+  /**
+   * Returns how long the kernel may cache this status of an inode.
+   *
+   * @param nameValid what {@link #grantName} has returned for the same reply, or zero
+   */
+  synchronized Duration grant(Inode inode, FileStatus status, Duration nameValid) {
     Duration delegated = delegations.remaining(status).minus(MARGIN);
-    if (inode.confirmed && delegated.isPositive()) {
+    if (delegated.isPositive()) {
+      if (!inode.confirmed) {
+        return nameValid;
+      }
       delegatedInodes.put(inode.id, inode.number);
       return delegated;
     }

@@ -45,7 +45,8 @@ final class InodeAttributes {
 
   Stat get(Inode inode) {
     inode.confirmed = true;
-    return fetch(inode);
+    Optional<PendingWrites> pending = pending(inode);
+    return statOf(inode, lookups.exactStatus(inode), pending, Duration.ZERO);
   }
 
   /** Returns the attributes for a lookup, which has found this status. */
@@ -56,16 +57,16 @@ final class InodeAttributes {
             || (pending(inode).isEmpty()
                 && !status.lengthIncomplete()
                 && lookups.isCurrent(status));
-    return complete ? statOf(inode, status, Optional.empty()) : fetch(inode);
+    if (complete) {
+      return statOf(inode, status, Optional.empty(), leases.grantName(status));
+    }
+    Optional<PendingWrites> pending = pending(inode);
+    FileStatus exact = lookups.exactStatus(inode);
+    return statOf(inode, exact, pending, leases.grantName(status));
   }
 
   Stat created(Inode inode, FileStatus status) {
-    return statOf(inode, status, pending(inode));
-  }
-
-  private Stat fetch(Inode inode) {
-    Optional<PendingWrites> pending = pending(inode);
-    return statOf(inode, lookups.exactStatus(inode), pending);
+    return statOf(inode, status, pending(inode), leases.grantName(status));
   }
 
   /** Call it before asking the cluster. */
@@ -74,7 +75,8 @@ final class InodeAttributes {
   }
 
   /** Combines the cluster's status with this mount's unflushed writes. */
-  private Stat statOf(Inode inode, FileStatus status, Optional<PendingWrites> pending) {
+  private Stat statOf(
+      Inode inode, FileStatus status, Optional<PendingWrites> pending, Duration nameValid) {
     long pendingEnd = pending.map(PendingWrites::end).orElse(0L);
     long writtenMillis = pending.map(PendingWrites::writtenMillis).orElse(Long.MIN_VALUE);
     boolean cacheable = pending.isEmpty() && pending(inode).isEmpty();
@@ -91,7 +93,8 @@ final class InodeAttributes {
         link.map(target -> (long) target.getBytes(UTF_8).length).orElse(length),
         Math.max(status.modifiedMillis(), writtenMillis),
         Math.max(status.details().changedMillis(), writtenMillis),
-        cacheable ? leases.grant(inode, status) : Duration.ZERO);
+        cacheable ? leases.grant(inode, status, nameValid) : Duration.ZERO,
+        nameValid);
   }
 
   Stat set(Inode inode, Operations.Changes changes) {
@@ -186,7 +189,11 @@ final class InodeAttributes {
     } catch (LeaseFsException | ErrnoException failure) {
       PendingWrites own = pending(inode).orElse(new PendingWrites(0, Long.MIN_VALUE));
       long known = Math.max(own.end(), applied.lengthIncomplete() ? inode.shownLength : 0);
-      return statOf(inode, applied, Optional.of(new PendingWrites(known, own.writtenMillis())));
+      return statOf(
+          inode,
+          applied,
+          Optional.of(new PendingWrites(known, own.writtenMillis())),
+          Duration.ZERO);
     }
   }
 }

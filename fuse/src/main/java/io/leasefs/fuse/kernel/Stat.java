@@ -8,6 +8,7 @@ import java.time.Duration;
  * @param mode the file type and the permission bits
  * @param device the number of a device file; otherwise 0
  * @param valid how long the kernel may cache these attributes
+ * @param nameValid how long it may cache the name by which it has asked
  */
 public record Stat(
     long inode,
@@ -19,7 +20,8 @@ public record Stat(
     long lengthBytes,
     long modifiedMillis,
     long changedMillis,
-    Duration valid) {
+    Duration valid,
+    Duration nameValid) {
   public static final int TYPE_MASK = 0170000;
   public static final int DIRECTORY = 0040000;
   public static final int REGULAR = 0100000;

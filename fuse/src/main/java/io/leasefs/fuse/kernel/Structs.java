@@ -105,14 +105,13 @@ final class Structs {
     return Math.clamp(getLong(at), -limit, limit) * 1000 + getLong(at + 8) / 1_000_000;
   }
 
-  /**
-   * Writes a {@code struct fuse_entry_param}. The name's timeout stays 0: invalidating a name
-   * blocks while its directory is being changed, and that change may be waiting for this mount.
-   */
+  /** Writes a {@code struct fuse_entry_param}. */
   static void putEntry(long at, Stat stat) {
     putLong(at, stat.inode());
     putStat(at + ENTRY_STAT, stat);
     putLong(at + ENTRY_STAT + STAT_BYTES, Double.doubleToRawLongBits(validSeconds(stat)));
+    double nameSeconds = stat.nameValid().toNanos() / 1e9;
+    putLong(at + ENTRY_STAT + STAT_BYTES + Double.BYTES, Double.doubleToRawLongBits(nameSeconds));
   }
 
   static double validSeconds(Stat stat) {

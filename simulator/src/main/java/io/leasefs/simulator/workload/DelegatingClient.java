@@ -18,7 +18,9 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.Xattrs;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -28,12 +30,14 @@ import java.util.function.Supplier;
 /** Makes the calls of a mount: under a delegation if it can, and else as ordinary requests. */
 final class DelegatingClient {
   static final int FILE_MODE = 0644;
+  private static final long KERNEL_DELAY_NANOS = 150_000_000L;
 
   final ClientStack stack;
   final DelegationWorkload.Mode mode;
   private final SmallFileClient smallFiles;
   private final OpenFileTable files;
   private final Optional<DelegationClient> delegations;
+  private final Map<FilePath, Long> loanEndByRoot = new HashMap<>();
   private int drops;
 
   DelegatingClient(ClientStack stack, DelegationWorkload.Mode mode, Runnable onLoss) {
@@ -74,9 +78,35 @@ final class DelegatingClient {
     return drops;
   }
 
+  /** Until when a kernel could use a name in the delegation that contains this path. */
+  long loanEnd(FilePath path) {
+    return delegated().stream()
+        .filter(path::isWithin)
+        .mapToLong(root -> loanEndByRoot.getOrDefault(root, Long.MIN_VALUE))
+        .max()
+        .orElse(Long.MIN_VALUE);
+  }
+
+  /** Borrows the name for a kernel that is slow to take the reply. */
+  private FileStatus borrowName(FileStatus entry) {
+    long loan = delegations.map(client -> client.lendName(entry, false)).orElse(0L);
+    long end = stack.process.host().loop().now() + KERNEL_DELAY_NANOS + loan;
+    delegated().stream()
+        .filter(root -> loan > 0 && entry.path().isWithin(root))
+        .forEach(root -> loanEndByRoot.put(root, end));
+    return entry;
+  }
+
   CompletableFuture<Optional<FileStatus>> entry(FileStatus directory, String name) {
     return attempt(
-        client -> client.entry(directory, name),
+        client ->
+            client
+                .entry(directory, name)
+                .thenApply(
+                    known -> {
+                      known.ifPresent(found -> found.ifPresent(this::borrowName));
+                      return known;
+                    }),
         () ->
             stack
                 .router
@@ -102,7 +132,9 @@ final class DelegatingClient {
     var entry = new NewEntry(Optional.empty(), FILE_MODE, "", "", Xattrs.NONE, true);
     return attempt(
         client ->
-            client.create(directory, name, entry).thenApply(s -> s.map(files::adoptDelegated)),
+            client
+                .create(directory, name, entry)
+                .thenApply(s -> s.map(this::borrowName).map(files::adoptDelegated)),
         () ->
             smallFiles
                 .create(stack.smallFile(address(directory, name)).asExclusive(false))

@@ -185,6 +185,7 @@ public final class DelegationRules implements Checks.LogObserver {
     private final Optional<Logged> logged;
     private final List<DelegatingClient> holders;
     private final List<Integer> drops;
+    private final long loanEnd;
 
     private Look(DelegatingClient client, ModeledFiles model, FilePath path) {
       this.client = client;
@@ -195,6 +196,8 @@ public final class DelegationRules implements Checks.LogObserver {
       this.logged = Optional.ofNullable(log.get(path));
       this.holders = holdersOf(path, client);
       this.drops = holders.stream().map(DelegatingClient::drops).toList();
+      this.loanEnd =
+          holders.stream().mapToLong(one -> one.loanEnd(path)).max().orElse(Long.MIN_VALUE);
     }
 
     /** An entry is looked up by its directory's id, so it counts only if that has not moved. */
@@ -202,6 +205,9 @@ public final class DelegationRules implements Checks.LogObserver {
       if (!parent.equals(model.directory)
           && model.find(durable, state -> !state.containsKey(path.parent())) >= 0) {
         return;
+      }
+      if (loop.now() < loanEnd) {
+        violated(client + " has looked up " + path + " while " + holders + " lent names there");
       }
       for (int i = 0; i < holders.size(); i++) {
         DelegatingClient holder = holders.get(i);
