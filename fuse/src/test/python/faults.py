@@ -167,7 +167,7 @@ class Faults(unittest.TestCase):
         # It starts first, so that it inherits no descriptor of the mount that is frozen.
         script = 'read && echo line >>"$0"'
         with subprocess.Popen(["bash", "-c", script, self.a / "f"], stdin=subprocess.PIPE) as writer:
-            stream = self.open(self.b / "f", os.O_WRONLY | os.O_CREAT)
+            stream = os.open(self.b / "f", os.O_WRONLY | os.O_CREAT)
             os.write(stream, b"streamed")
             with frozen(SECOND_PID):
                 writer.stdin.write(b"\n")
@@ -175,6 +175,13 @@ class Faults(unittest.TestCase):
                 time.sleep(1)
                 writer.terminate()
                 self.assertEqual(writer.wait(20), -signal.SIGTERM)
+        # The mount was frozen for about as long as its lease, so it may have lost the write.
+        try:
+            os.close(stream)
+        except OSError as failure:
+            self.assertEqual(failure.errno, errno.EIO)
+        else:
+            self.assertEqual((self.a / "f").read_bytes()[:8], b"streamed")
 
     def test_outage_gives_no_short_file(self):
         (self.a / "log").touch()
