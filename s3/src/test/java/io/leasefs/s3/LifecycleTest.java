@@ -109,6 +109,25 @@ class LifecycleTest {
         .containsExactly("keep");
   }
 
+  @Test
+  void uploadsAreListedAndExaminedAThousandAtATime() {
+    IntStream.range(0, 1003)
+        .forEach(i -> s3.createMultipartUpload(it -> it.bucket(bucket).key("k" + i % 7)));
+    ExpiryPass pass =
+        pass(
+            "<Prefix>k0</Prefix><AbortIncompleteMultipartUpload><DaysAfterInitiation>1</DaysAfterInitiation></AbortIncompleteMultipartUpload>");
+
+    assertThat(s3.listMultipartUploadsPaginator(it -> it.bucket(bucket).maxUploads(400)).uploads())
+        .extracting(it -> it.key() + it.uploadId())
+        .hasSize(1003)
+        .doesNotHaveDuplicates()
+        .isSorted();
+    assertThat(pass.step(FAR_FUTURE).uploads()).isEqualTo(143);
+    assertThat(pass.isDone()).isFalse();
+    assertThat(pass.step(FAR_FUTURE).uploads()).isEqualTo(1);
+    assertThat(pass.isDone()).isTrue();
+  }
+
   private Expirations expirations() {
     return new ObjectStore(fs, "", true).expirations(fs.stat(root));
   }

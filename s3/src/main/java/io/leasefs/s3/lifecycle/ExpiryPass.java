@@ -7,7 +7,9 @@ import io.leasefs.s3.store.StoredObject;
 import io.leasefs.s3.store.Upload;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** One pass of a bucket's rules over its uploads and objects, in bounded steps. Not thread-safe. */
 public final class ExpiryPass {
@@ -22,6 +24,9 @@ public final class ExpiryPass {
   private final Deque<String> objectPrefixes;
   private String after = "";
 
+  /** The uploads of the first prefix that have not been examined; null before its first step. */
+  private @Nullable Iterator<Upload> uploads;
+
   public ExpiryPass(Expirations bucket, LifecycleRules rules) {
     this.bucket = bucket;
     this.rules = rules;
@@ -33,9 +38,7 @@ public final class ExpiryPass {
     return uploadPrefixes.isEmpty() && objectPrefixes.isEmpty();
   }
 
-  /**
-   * Examines the uploads of one prefix, or one page of keys. It can be repeated after a failure.
-   */
+  /** Examines one page of uploads or keys. It can be repeated after a failure. */
   public Deleted step(long nowMillis) {
     return uploadPrefixes.isEmpty()
         ? new Deleted(expireObjects(nowMillis), 0)
@@ -43,15 +46,21 @@ public final class ExpiryPass {
   }
 
   private int expireUploads(long nowMillis) {
+    Iterator<Upload> rest = uploads != null ? uploads : bucket.uploads(uploadPrefixes.getFirst());
+    uploads = null; // After a failure, the prefix begins again.
     int aborted = 0;
-    for (Upload upload : bucket.uploads(uploadPrefixes.getFirst())) {
+    for (int i = 0; i < KEYS_PER_STEP && rest.hasNext(); i++) {
+      Upload upload = rest.next();
       if (isDue(rules.ofUpload(upload.key().text(), upload.directory().createdMillis()), nowMillis)
-          && bucket.abort(upload)
-          && ++aborted == KEYS_PER_STEP) {
-        return aborted;
+          && bucket.abort(upload)) {
+        aborted++;
       }
     }
-    uploadPrefixes.removeFirst();
+    if (rest.hasNext()) {
+      uploads = rest;
+    } else {
+      uploadPrefixes.removeFirst();
+    }
     return aborted;
   }
 

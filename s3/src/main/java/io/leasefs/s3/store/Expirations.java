@@ -5,6 +5,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileStatus;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -41,11 +42,9 @@ public final class Expirations {
             () -> deletion.deleteIfUnchanged(object.status(), List.of(sameSettings)));
   }
 
-  /** Returns the uploads whose keys have a prefix, and possibly others. */
-  public List<Upload> uploads(String prefix) {
-    return Staging.search(fs, bucket, prefix).entries().stream()
-        .flatMap(entry -> Upload.of(bucket, entry).stream())
-        .toList();
+  /** Lists the uploads whose keys have a prefix, and possibly others, as they are needed. */
+  public Iterator<Upload> uploads(String prefix) {
+    return Staging.search(fs, bucket, prefix).uploads(fs, bucket);
   }
 
   /** Returns whether it was aborted. */

@@ -123,9 +123,6 @@ public final class MultipartUploads {
       throw S3Error.ACCESS_DENIED.exception(
           "The uploads cannot be listed here. Give the prefix of a directory that you can read and write.");
     }
-    return UploadListing.of(
-        found.entries().stream().flatMap(entry -> Upload.of(bucket, entry).stream()),
-        query,
-        idMarker);
+    return UploadListing.of(found.uploads(fs, bucket), query, idMarker);
   }
 }

@@ -1,5 +1,6 @@
 package io.leasefs.s3.store;
 
+import com.google.common.collect.Iterators;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.LeaseFsException;
@@ -27,8 +28,22 @@ final class Staging {
   private static final Logger LOG = LoggerFactory.getLogger(Staging.class);
   private static final int MAX_SEARCHED_ENTRIES = 10_000;
 
-  /** Staging entries, and whether the search could look everywhere. */
-  record Found(List<FileStatus> entries, boolean complete) {}
+  /**
+   * The directories that may have staging entries, and whether the search could look everywhere.
+   */
+  record Found(List<String> directories, boolean complete) {
+    /** Lists the entries as they are needed. */
+    Iterator<FileStatus> entries(LeaseFs fs) {
+      return Iterators.concat(
+          Iterators.transform(
+              directories.iterator(), directory -> StagingName.list(fs, directory)));
+    }
+
+    Iterator<Upload> uploads(LeaseFs fs, Bucket bucket) {
+      return Iterators.concat(
+          Iterators.transform(entries(fs), entry -> Upload.of(bucket, entry).stream().iterator()));
+    }
+  }
 
   private Staging() {}
 
@@ -109,7 +124,7 @@ final class Staging {
   /** Searches, breadth first, where the caller stages the keys that have a prefix. */
   static Found search(LeaseFs fs, Bucket bucket, String prefix) {
     String wanted = bucket.child(prefix);
-    List<FileStatus> found = new ArrayList<>();
+    List<String> found = new ArrayList<>();
     Deque<String> pending = new ArrayDeque<>(List.of(bucket.path()));
     int searched = 0;
     boolean complete = true;
@@ -120,7 +135,7 @@ final class Staging {
       boolean onPrefix = wanted.startsWith(directory + "/");
       int slash = onPrefix ? wanted.indexOf('/', directory.length() + 1) : -1;
       if (readable) {
-        found.addAll(StagingName.list(fs, directory));
+        found.add(directory);
       }
       if (!writable && slash >= 0) {
         if (ObjectKey.problem(wanted.substring(1, slash)).isEmpty()) {

@@ -1,13 +1,16 @@
 package io.leasefs.s3.store;
 
+import com.google.common.collect.AbstractIterator;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.security.SecureRandom;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Names the entries that the gateway keeps for unfinished work. Listings leave them out. */
 final class StagingName {
@@ -16,6 +19,7 @@ final class StagingName {
   /** Sorts after all staging names. */
   static final String END = PREFIX + "~";
 
+  private static final int PAGE = 100;
   private static final String NEW_DIRECTORY = PREFIX + "new-";
   private static final Pattern ID = Pattern.compile("[0-9a-f]{27}");
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -54,21 +58,24 @@ final class StagingName {
   }
 
   /** Lists the staging entries of a directory without reading its other entries. */
-  static List<FileStatus> list(LeaseFs fs, String directory) {
-    List<FileStatus> found = new ArrayList<>();
-    for (String after = PREFIX; ; after = found.getLast().path().name()) {
-      String start = after;
-      List<FileStatus> page =
-          Lookups.ifPresent(() -> fs.list(directory, start, 100)).orElse(List.of());
-      for (FileStatus entry : page) {
-        if (!isStaging(entry)) {
-          return found;
+  static Iterator<FileStatus> list(LeaseFs fs, String directory) {
+    return new AbstractIterator<>() {
+      private Iterator<FileStatus> page = Collections.emptyIterator();
+      private String after = PREFIX;
+
+      @Override
+      protected @Nullable FileStatus computeNext() {
+        if (!page.hasNext()) {
+          page =
+              Lookups.ifPresent(() -> fs.list(directory, after, PAGE)).orElse(List.of()).iterator();
         }
-        found.add(entry);
+        FileStatus entry = page.hasNext() ? page.next() : null;
+        if (entry == null || !isStaging(entry)) {
+          return endOfData();
+        }
+        after = entry.path().name();
+        return entry;
       }
-      if (page.isEmpty()) {
-        return found;
-      }
-    }
+    };
   }
 }

@@ -5,6 +5,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileStatus;
 import java.time.Instant;
+import java.util.Iterator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,7 +21,9 @@ public final class UploadExpiry {
       Bucket bucket = new Bucket(directory.path().name());
       unlessForeign(
           () -> {
-            for (FileStatus entry : Staging.search(fs, bucket, "").entries()) {
+            Iterator<FileStatus> entries = Staging.search(fs, bucket, "").entries(fs);
+            while (entries.hasNext()) {
+              FileStatus entry = entries.next();
               if (Math.max(entry.createdMillis(), entry.modifiedMillis())
                   < unchangedSince.toEpochMilli()) {
                 unlessForeign(() -> expire(fs, entry));

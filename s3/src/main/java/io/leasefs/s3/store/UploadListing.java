@@ -2,10 +2,9 @@ package io.leasefs.s3.store;
 
 import io.leasefs.common.model.NameOrder;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.TreeMap;
 
 /**
  * One page of a bucket's multipart uploads, by key and then by age.
@@ -14,33 +13,53 @@ import java.util.stream.Stream;
  */
 public record UploadListing(
     List<Upload> uploads, List<String> commonPrefixes, String nextKey, String nextId) {
-  static UploadListing of(Stream<Upload> all, ObjectListing.Query query, String idMarker) {
-    List<Upload> sorted =
-        all.filter(upload -> upload.key().text().startsWith(query.prefix()))
-            .sorted(
-                Comparator.comparing((Upload upload) -> upload.key().text(), NameOrder::compare)
-                    .thenComparing(Upload::id))
-            .toList();
-    List<Upload> uploads = new ArrayList<>();
-    List<String> prefixes = new ArrayList<>();
-    String lastKey = query.marker();
-    String lastId = idMarker;
-    for (Upload upload : sorted) {
-      Optional<String> common = query.commonPrefix(upload.key().text());
-      String item = common.orElse(upload.key().text());
-      int order = NameOrder.compare(item, lastKey);
-      if (order < 0
-          || (order == 0
-              && (lastId.isEmpty() || common.isPresent() || upload.id().compareTo(lastId) <= 0))) {
+  /** An upload, or a common prefix, which has no id. */
+  private record Item(String key, String id) implements Comparable<Item> {
+    @Override
+    public int compareTo(Item other) {
+      int order = NameOrder.compare(key, other.key);
+      return order != 0 ? order : id.compareTo(other.id);
+    }
+  }
+
+  /** Takes the uploads in any order, and keeps only one more than a page of them in memory. */
+  static UploadListing of(Iterator<Upload> all, ObjectListing.Query query, String idMarker) {
+    Item marker = new Item(query.marker(), idMarker);
+    TreeMap<Item, Upload> page = new TreeMap<>();
+    while (all.hasNext()) {
+      Upload upload = all.next();
+      String key = upload.key().text();
+      if (!key.startsWith(query.prefix())) {
         continue;
       }
-      if (uploads.size() + prefixes.size() == query.maxKeys()) {
-        return new UploadListing(uploads, prefixes, lastKey, lastId);
+      Item item =
+          query
+              .commonPrefix(key)
+              .map(common -> new Item(common, ""))
+              .orElse(new Item(key, upload.id()));
+      // Without an id, the marker stands for all uploads of its key.
+      if (item.compareTo(marker) > 0 && !(idMarker.isEmpty() && item.key.equals(marker.key))) {
+        page.put(item, upload);
       }
-      common.ifPresentOrElse(prefixes::add, () -> uploads.add(upload));
-      lastKey = item;
-      lastId = common.isPresent() ? "" : upload.id();
+      if (page.size() > query.maxKeys() + 1) {
+        page.pollLastEntry();
+      }
     }
-    return new UploadListing(uploads, prefixes, "", "");
+    Item next = new Item("", "");
+    if (page.size() > query.maxKeys()) {
+      page.pollLastEntry();
+      next = page.isEmpty() ? marker : page.lastKey();
+    }
+    List<Upload> uploads = new ArrayList<>();
+    List<String> prefixes = new ArrayList<>();
+    page.forEach(
+        (item, upload) -> {
+          if (item.id.isEmpty()) {
+            prefixes.add(item.key);
+          } else {
+            uploads.add(upload);
+          }
+        });
+    return new UploadListing(uploads, prefixes, next.key, next.id);
   }
 }
