@@ -252,7 +252,8 @@ final class CheckedDirectory {
   void verifyThrough(FileView view) throws InterruptedException {
     knownNames.addAll(model.possibleNames());
     try {
-      Observation observed = Waiting.retry(() -> Observer.observeThrough(view, root, knownNames));
+      Observation observed =
+          Waiting.retry(() -> Observer.observeThrough(view, root, knownNames), view::servingNanos);
       model.checkFiles(observed.contents());
       observed.checkLengths();
     } catch (Violation violation) {

@@ -71,6 +71,11 @@ final class FileInterface implements FileView {
   }
 
   @Override
+  public long servingNanos() {
+    return mount.map(Frontend::servingNanos).orElseGet(System::nanoTime);
+  }
+
+  @Override
   public Map<String, Long> list(String directory) {
     Map<String, Long> lengths = new TreeMap<>();
     try (Handle listing = openDirectory(directory)) {

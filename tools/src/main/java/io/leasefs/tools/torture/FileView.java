@@ -12,6 +12,9 @@ interface FileView {
   /** Whether a request would start at once. */
   boolean isServing();
 
+  /** A clock that stops while an injected fault keeps its process from serving. */
+  long servingNanos();
+
   /** The lengths of a directory's files, by name. It must have no directory but the usual one. */
   Map<String, Long> list(String directory);
 

@@ -1,5 +1,6 @@
 package io.leasefs.tools.torture;
 
+import com.google.common.base.Stopwatch;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
@@ -23,6 +24,9 @@ public final class Frontend {
   private volatile GuardedProcess process;
   private volatile boolean frozen;
 
+  /** Runs from each injected fault until it serves again. Guarded by this. */
+  private final Stopwatch outages = Stopwatch.createUnstarted();
+
   /** Starts the first process without waiting for it. */
   Frontend(String name, Launcher launcher) throws IOException {
     this.name = name;
@@ -39,8 +43,20 @@ public final class Frontend {
     return latest().isReady() && !frozen;
   }
 
+  /** A clock that stops while it is frozen, or has been killed and is not ready again. */
+  synchronized long servingNanos() {
+    return System.nanoTime() - outages.elapsed().toNanos();
+  }
+
+  private synchronized void beginOutage() {
+    if (!outages.isRunning()) {
+      outages.start();
+    }
+  }
+
   /** Sends SIGKILL, and removes the mount if it is one. */
   public synchronized void kill() {
+    beginOutage();
     process.kill();
   }
 
@@ -56,6 +72,7 @@ public final class Frontend {
   /** Sends SIGSTOP. */
   public void freeze() {
     frozen = true;
+    beginOutage();
     process.freeze();
   }
 
@@ -92,6 +109,9 @@ public final class Frontend {
   private synchronized GuardedProcess latest() {
     if (process.hasTimedOut()) {
       restart();
+    }
+    if (outages.isRunning() && process.isReady() && !frozen) {
+      outages.stop();
     }
     return process;
   }

@@ -53,6 +53,11 @@ final class S3Interface implements FileView {
   }
 
   @Override
+  public long servingNanos() {
+    return gateway.servingNanos();
+  }
+
+  @Override
   public Map<String, Long> list(String directory) {
     int slash = directory.indexOf('/', 1);
     String prefix = directory.substring(slash + 1) + "/";

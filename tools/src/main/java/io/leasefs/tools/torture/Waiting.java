@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Bounded waits for a cluster that may have faults. */
@@ -53,7 +54,12 @@ final class Waiting {
    * @throws Violation if it does not succeed in time, or fails with another error
    */
   static <T> T retry(Supplier<T> request) throws InterruptedException {
-    long deadline = System.nanoTime() + RETRY_LIMIT.toNanos();
+    return retry(request, System::nanoTime);
+  }
+
+  /** Like {@link #retry(Supplier)}, with the limit measured on another clock. */
+  static <T> T retry(Supplier<T> request, LongSupplier nanos) throws InterruptedException {
+    long deadline = nanos.getAsLong() + RETRY_LIMIT.toNanos();
     while (true) {
       try {
         return request.get();
@@ -61,7 +67,7 @@ final class Waiting {
         String error = e.code() + " (" + e.getMessage() + ")";
         Violation.unless(Outcome.of(e.code()).isTemporary(), "unexpected " + error);
         Violation.unless(
-            System.nanoTime() - deadline < 0,
+            nanos.getAsLong() - deadline < 0,
             "still " + error + " after " + RETRY_LIMIT.toSeconds() + " s");
       }
       Thread.sleep(POLL);

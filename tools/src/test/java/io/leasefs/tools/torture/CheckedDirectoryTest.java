@@ -87,6 +87,11 @@ class CheckedDirectoryTest {
     }
 
     @Override
+    public long servingNanos() {
+      return 0;
+    }
+
+    @Override
     public Map<String, Long> list(String directory) {
       return listed;
     }
