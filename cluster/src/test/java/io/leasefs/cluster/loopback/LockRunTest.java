@@ -165,9 +165,10 @@ class LockRunTest {
 
   @Test
   void ctrlCOnATerminalIsLeftToTheCommand() throws Exception {
+    // The signal ends "cat". If it arrived just before a "read", the shell would postpone the trap.
     Files.writeString(
         home.resolve("interactive"),
-        "trap 'echo caught' INT; echo ready; until read line </dev/tty; do :; done; exit 5");
+        "trap 'echo caught' INT; echo ready | cat - /dev/tty; read line </dev/tty; exit 5");
     Process terminal = bash("SHELL=/bin/sh script -qec \"exec $RUN -- sh interactive\" /dev/null");
     assertThat(terminal.inputReader().readLine()).isEqualTo("ready");
     terminal.outputWriter().append('\3').flush();
