@@ -515,8 +515,8 @@ public final class SimulatedDisk implements Disk {
       int count;
       synchronized (SimulatedDisk.this) {
         checkOpen("read");
-        count = (int) Math.min(target.remaining(), content.length() - position);
-        if (count <= 0) {
+        count = Math.clamp(content.length() - position, 0, target.remaining());
+        if (count == 0) {
           return target.hasRemaining() ? -1 : 0;
         }
         content.read(position, target, count);

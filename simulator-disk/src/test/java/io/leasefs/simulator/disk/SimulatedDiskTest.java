@@ -25,6 +25,12 @@ class SimulatedDiskTest {
   }
 
   @Test
+  void aReadFarBeyondTheEndReturnsNothing() throws IOException {
+    DiskFile file = disk.open("f", true);
+    assertThat(file.read(ByteBuffer.allocate(8), Integer.MAX_VALUE + 128L)).isEqualTo(-1);
+  }
+
+  @Test
   void aPowerCutKeepsWhatWasForcedAndAnySectorsOfTheRest() throws IOException {
     Set<String> outcomes = new HashSet<>();
     for (int seed = 0; seed < 60; seed++) {
