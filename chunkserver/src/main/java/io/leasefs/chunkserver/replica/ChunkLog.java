@@ -111,6 +111,25 @@ final class ChunkLog {
     return heldSeal;
   }
 
+  /**
+   * The seal with this serial, if it describes the content. Besides the held seal, the committed
+   * one does while only version starts follow it, even if they reopen the chunk and seal it again.
+   */
+  @Nullable SealPoint heldSealAt(long serial) {
+    if (heldSeal == null || heldSeal.serial() == serial) {
+      return heldSeal;
+    }
+    if (committedSeal == null || committedSeal.serial() != serial) {
+      return null;
+    }
+    for (long later = committedSerial + 1; later <= lastSerial(); later++) {
+      if (pending(later).kind() != MutationKind.VERSION_START) {
+        return null;
+      }
+    }
+    return committedSeal;
+  }
+
   /** The seal as of the commit point. */
   @Nullable SealPoint committedSeal() {
     return committedSeal;

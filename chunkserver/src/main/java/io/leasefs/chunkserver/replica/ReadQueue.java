@@ -81,7 +81,7 @@ final class ReadQueue {
    * may serve it, even if it has since promised a higher version.
    */
   private void readSealed(long ticket, ChunkSeal wanted) {
-    SealPoint seal = replica.log.heldSeal();
+    SealPoint seal = replica.log.heldSealAt(wanted.serial());
     if (seal == null || !same(seal, wanted)) {
       refuse(ticket, ErrorCode.STALE_VERSION, "does not hold the seal at " + wanted.serial());
       return;
@@ -93,8 +93,7 @@ final class ReadQueue {
   }
 
   private boolean same(SealPoint seal, ChunkSeal wanted) {
-    return seal.serial() == wanted.serial()
-        && seal.lengthBytes() == wanted.lengthBytes()
+    return seal.lengthBytes() == wanted.lengthBytes()
         && (seal.checksum().isPresent()
             ? seal.checksum().get() == wanted.checksum()
             : replica.log.committedSerial() >= seal.serial());

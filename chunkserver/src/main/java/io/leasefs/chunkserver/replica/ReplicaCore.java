@@ -764,7 +764,7 @@ public final class ReplicaCore {
     if (seal.isEmpty()) {
       return replica.actsIn(version);
     }
-    SealPoint own = replica.log.heldSeal();
+    SealPoint own = replica.log.heldSealAt(seal.get().serial());
     return replica.healthy() && own != null && own.seal().equals(seal);
   }
 

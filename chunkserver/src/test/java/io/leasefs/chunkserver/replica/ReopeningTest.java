@@ -48,6 +48,18 @@ class ReopeningTest {
     assertThat(servesSeal(a)).isFalse();
   }
 
+  /** A master that is restored from a backup knows only the first seal. */
+  @Test
+  void reportedSealIsServedUntilASecondSealIsCommitted() {
+    chain.recover("a", 3, true, false, "b", "c");
+    chain.deliverAll();
+    assertThat(b.core.report().seal()).contains(seal);
+    assertThat(servesSeal(b)).isTrue();
+
+    b.step(new ReplicaEvent.Commanded(new SettledCommand(CHUNK, 3, 4)));
+    assertThat(servesSeal(b)).isFalse();
+  }
+
   @Test
   void sealIsNotServedAfterAWriteEvenIfTheCommitPointWasLost() {
     chain.grantTo(2, 3, "a", "b");
