@@ -66,6 +66,19 @@ public final class AcknowledgementRules {
     acknowledged.keySet().removeIf(name -> name.server().equals(id));
   }
 
+  /** A deletion is not synced, so a power cut may bring back any part of a deleted replica. */
+  void sent(Heartbeat.Request request) {
+    if (!request.replicasGone().isEmpty()) {
+      acknowledged
+          .keySet()
+          .removeIf(
+              name ->
+                  name.server().equals(request.server())
+                      && request.replicasGone().contains(name.chunk())
+                      && cluster.released.contains(name));
+    }
+  }
+
   /** A restored master may have a deleted replica created again, empty and uncertain. */
   void logReplaced() {
     acknowledged.keySet().removeAll(cluster.released);

@@ -205,6 +205,7 @@ public final class Checks implements MessageObserver {
   public void sent(Heartbeat.Request request) {
     leases.sent(request);
     replicas.sent(request);
+    acknowledgements.sent(request);
   }
 
   @Override
