@@ -1,6 +1,7 @@
 package io.leasefs.client.delegation;
 
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Xattrs;
 import java.util.Optional;
 
@@ -16,4 +17,16 @@ public record NewEntry(
     String owner,
     String group,
     Xattrs xattrs,
-    boolean open) {}
+    boolean open,
+    Durability durability) {
+  /** An entry with the default durability. */
+  public NewEntry(
+      Optional<PathChange> creation,
+      int mode,
+      String owner,
+      String group,
+      Xattrs xattrs,
+      boolean open) {
+    this(creation, mode, owner, group, xattrs, open, Durability.REPLICATED);
+  }
+}

@@ -9,7 +9,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSpec;
-import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
@@ -110,7 +109,7 @@ final class TreeChanges {
         0,
         file ? defaults.replication() : directory ? 0 : 1,
         file ? defaults.chunkBytes() : directory ? 0 : ChunkSpec.MIN_CAPACITY,
-        Durability.REPLICATED,
+        entry.durability(),
         link.isPresent() ? LINK_MODE : entry.mode(),
         now,
         now,

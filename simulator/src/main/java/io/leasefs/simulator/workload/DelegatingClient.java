@@ -129,7 +129,9 @@ final class DelegatingClient {
   }
 
   CompletableFuture<Descriptor> createFile(FileStatus directory, String name) {
-    var entry = new NewEntry(Optional.empty(), FILE_MODE, "", "", Xattrs.NONE, true);
+    var entry =
+        new NewEntry(
+            Optional.empty(), FILE_MODE, "", "", Xattrs.NONE, true, stack.swarm.durability());
     return attempt(
         client ->
             client
