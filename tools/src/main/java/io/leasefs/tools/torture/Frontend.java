@@ -1,6 +1,5 @@
 package io.leasefs.tools.torture;
 
-import com.google.common.base.Stopwatch;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
@@ -23,9 +22,7 @@ public final class Frontend {
   private final Launcher launcher;
   private volatile GuardedProcess process;
   private volatile boolean frozen;
-
-  /** Runs from each injected fault until it serves again. Guarded by this. */
-  private final Stopwatch outages = Stopwatch.createUnstarted();
+  private final ServingClock clock = new ServingClock(System::nanoTime, START_LIMIT);
 
   /** Starts the first process without waiting for it. */
   Frontend(String name, Launcher launcher) throws IOException {
@@ -44,19 +41,13 @@ public final class Frontend {
   }
 
   /** A clock that stops while it is frozen, or has been killed and is not ready again. */
-  synchronized long servingNanos() {
-    return System.nanoTime() - outages.elapsed().toNanos();
-  }
-
-  private synchronized void beginOutage() {
-    if (!outages.isRunning()) {
-      outages.start();
-    }
+  long servingNanos() {
+    return clock.nanos();
   }
 
   /** Sends SIGKILL, and removes the mount if it is one. */
   public synchronized void kill() {
-    beginOutage();
+    clock.pause();
     process.kill();
   }
 
@@ -72,7 +63,7 @@ public final class Frontend {
   /** Sends SIGSTOP. */
   public void freeze() {
     frozen = true;
-    beginOutage();
+    clock.pause();
     process.freeze();
   }
 
@@ -110,8 +101,8 @@ public final class Frontend {
     if (process.hasTimedOut()) {
       restart();
     }
-    if (outages.isRunning() && process.isReady() && !frozen) {
-      outages.stop();
+    if (process.isReady() && !frozen) {
+      clock.resume();
     }
     return process;
   }
