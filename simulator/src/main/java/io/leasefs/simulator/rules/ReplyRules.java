@@ -108,12 +108,17 @@ public final class ReplyRules implements Checks.LogObserver {
                       .map(file -> code == ErrorCode.FENCED && isTakenOver(file, change, opened))
                       .orElse(true);
           case OperationResult.Added added when code == ErrorCode.NOT_FOUND ->
-              view -> view.chunk(added.chunk()).isEmpty();
+              view -> view.chunk(added.chunk()).isEmpty() || isFileRemoved(change, view);
           default -> null;
         };
     return lost != null
         && (code == ErrorCode.FENCED || code == ErrorCode.NOT_FOUND)
         && (!cluster.isNewest() || cluster.newestLog().read(lost::test));
+  }
+
+  /** A chunk outlives its file if a concat has moved it, or a snapshot or clone shares it. */
+  private static boolean isFileRemoved(Applied change, StateView view) {
+    return change.operation() instanceof Operation.AddChunk add && view.file(add.file()).isEmpty();
   }
 
   private static boolean isTakenOver(
