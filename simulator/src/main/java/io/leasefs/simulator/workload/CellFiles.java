@@ -13,6 +13,7 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.workload.CellLedger.Write;
 import java.nio.ByteBuffer;
@@ -51,14 +52,19 @@ final class CellFiles {
 
   /** Creates a file of one cell atomically, in one of the three ways that the client has. */
   CompletableFuture<Write> put(FilePath path, boolean deletable) {
+    return put(path, deletable, PublishOptions.NONE);
+  }
+
+  CompletableFuture<Write> put(FilePath path, boolean deletable, PublishOptions options) {
     Write write = ledger.put(deletable);
-    Publication publication = new Publication(path, deletable, Optional.empty());
+    Publication publication = new Publication(path, deletable, Optional.empty(), options);
     CompletableFuture<?> stored =
         switch (random.nextInt(4)) {
           case 0 -> putStream(write, publication);
           case 1 -> putOnClose(write, publication);
           default ->
-              smallFiles.put(client.smallFile(path), write.bytes(), deletable, Optional.empty());
+              smallFiles.put(
+                  client.smallFile(path), write.bytes(), deletable, Optional.empty(), options);
         };
     return refusedIf(stored, write, code -> code.reaction() == ErrorCode.Reaction.TELL)
         .thenApply(

@@ -3,6 +3,7 @@ package io.leasefs.simulator.workload;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.simulator.runtime.EventLoop;
@@ -31,7 +32,7 @@ public final class QuotaWorkload extends SteppedWorkload {
 
   private static final String KEPT = "kept";
 
-  /** Only files of this name are deleted as expendable. */
+  /** Files of this name, and no others, are expendable when they are deleted or replaced. */
   static final String VERSION = "version";
 
   private final CellFiles files;
@@ -135,7 +136,7 @@ public final class QuotaWorkload extends SteppedWorkload {
 
   private CompletableFuture<?> putAndExpend(FilePath path) {
     return files
-        .put(path, true)
+        .put(path, true, PublishOptions.NONE.withExpendable(true))
         .thenCompose(
             _ ->
                 client.router.change(
