@@ -73,7 +73,7 @@ public final class OpenFileWorkload extends SteppedWorkload {
     return ClientStack.andFinally(checked, _ -> descriptor.release())
         .thenCompose(
             _ ->
-                left == 1
+                left == 1 || isFinishing()
                     ? CompletableFuture.<Void>completedFuture(null)
                     : turns(file, open(file), left - 1));
   }
@@ -83,7 +83,7 @@ public final class OpenFileWorkload extends SteppedWorkload {
   }
 
   private CompletableFuture<?> calls(FileStatus file, Descriptor descriptor, int left) {
-    return left == 0
+    return left == 0 || isFinishing()
         ? CompletableFuture.completedFuture(true)
         : call(file, descriptor).thenCompose(_ -> calls(file, descriptor, left - 1));
   }

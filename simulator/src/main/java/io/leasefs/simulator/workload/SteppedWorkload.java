@@ -17,6 +17,7 @@ abstract class SteppedWorkload {
   private final Set<ErrorCode> expected;
   private final long meanPauseNanos;
   private int stepsLeft;
+  private boolean finishing;
   private boolean done;
 
   /**
@@ -48,6 +49,12 @@ abstract class SteppedWorkload {
 
   final void finish() {
     stepsLeft = 0;
+    finishing = true;
+  }
+
+  /** Whether the run is ending, so that a long step should begin no further work. */
+  protected final boolean isFinishing() {
+    return finishing;
   }
 
   final boolean isDone() {
