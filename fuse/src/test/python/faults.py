@@ -183,6 +183,18 @@ class Faults(unittest.TestCase):
         else:
             self.assertEqual((self.a / "f").read_bytes()[:8], b"streamed")
 
+    def test_killed_writer_does_not_wait_for_its_timeout(self):
+        (self.b / "log").write_bytes(b"old")
+        command = ["dd", f"of={self.b}/log", "bs=4", "oflag=append,dsync", "conv=notrunc"]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, bufsize=0) as writer:
+            with frozen(*chunkservers()):
+                writer.stdin.write(b"line")
+                time.sleep(1)
+                writer.terminate()
+                # The second mount waits 30 s for the chunkservers.
+                self.assertEqual(writer.wait(20), -signal.SIGTERM)
+        subprocess.run([LEASEFS, "wait", "--for", "healthy"], check=True)
+
     def test_outage_gives_no_short_file(self):
         (self.a / "log").touch()
         log = os.open(self.a / "log", os.O_WRONLY | os.O_APPEND)
