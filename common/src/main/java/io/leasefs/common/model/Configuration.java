@@ -22,6 +22,11 @@ public record Configuration(
 
   /** The member at this server, if any. */
   public Optional<Member> memberAt(ServerId server) {
-    return members.stream().filter(m -> m.server().equals(server)).findFirst();
+    for (Member member : members) {
+      if (member.server().equals(server)) {
+        return Optional.of(member);
+      }
+    }
+    return Optional.empty();
   }
 }

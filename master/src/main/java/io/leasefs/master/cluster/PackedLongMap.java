@@ -69,8 +69,15 @@ final class PackedLongMap {
     int start;
 
     Cursor(byte[] leaf, long atLeast) {
+      this(leaf, atLeast, 0, 0);
+    }
+
+    /** Skips the entries before the offset {@code from}, the last of which has key {@code base}. */
+    Cursor(byte[] leaf, long atLeast, int from, long base) {
       this.leaf = leaf;
       in = new VarintBuffer(leaf);
+      in.skip(from);
+      key = base;
       readKey();
       while (atEntry() && key < atLeast) {
         next();
@@ -108,6 +115,13 @@ final class PackedLongMap {
   private final VarintBuffer out = new VarintBuffer(0);
   private int size;
 
+  // The position of the last access, where the next can resume: reports and checks come in the
+  // order of their keys. A leaf is replaced and never modified.
+  private Node recentNode = requireNonNull(nodes.get(0L));
+  private byte[] recentLeaf = EMPTY;
+  private int recentStart;
+  private long recentBase;
+
   /** Leaves are split above {@code leafBytes}. Larger ones save memory and cost time. */
   PackedLongMap(int leafBytes) {
     this.leafBytes = leafBytes;
@@ -119,7 +133,7 @@ final class PackedLongMap {
 
   byte @Nullable [] get(long key) {
     Node node = nodeOf(key);
-    Cursor at = new Cursor(node.leaves[node.indexOf(key)], key);
+    Cursor at = seek(node.leaves[node.indexOf(key)], key);
     return at.atEntry() && at.key == key ? at.in.readBytes() : null;
   }
 
@@ -173,13 +187,29 @@ final class PackedLongMap {
   }
 
   private Node nodeOf(long key) {
-    return requireNonNull(nodes.floorEntry(key)).getValue();
+    long[] bounds = recentNode.lowerBounds;
+    if (key < bounds[0] || key >= bounds[bounds.length - 1]) {
+      recentNode = requireNonNull(nodes.floorEntry(key)).getValue();
+    }
+    return recentNode;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Only that leaf has the remembered position.
+  private Cursor seek(byte[] leaf, long key) {
+    Cursor at =
+        leaf == recentLeaf && key > recentBase
+            ? new Cursor(leaf, key, recentStart, recentBase)
+            : new Cursor(leaf, key);
+    recentLeaf = leaf;
+    recentStart = at.start;
+    recentBase = at.previousKey;
+    return at;
   }
 
   private void replace(long key, byte @Nullable [] value) {
     Node node = nodeOf(key);
     int index = node.indexOf(key);
-    Cursor at = new Cursor(node.leaves[index], key);
+    Cursor at = seek(node.leaves[index], key);
     boolean present = at.atEntry() && at.key == key;
     if (!present && value == null) {
       return;
@@ -198,6 +228,7 @@ final class PackedLongMap {
     }
     at.copyRest(out, base);
     node.leaves[index] = out.take();
+    recentLeaf = node.leaves[index]; // The entries before the key are unchanged.
     if (node.leaves[index].length > leafBytes) {
       split(node, index);
     } else if (value == null) {

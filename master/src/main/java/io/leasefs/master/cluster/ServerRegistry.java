@@ -11,11 +11,12 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.session.ServerEntry;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -186,7 +187,11 @@ public final class ServerRegistry {
     }
   }
 
-  private final Map<ServerId, Server> servers = new TreeMap<>();
+  private final Map<ServerId, Server> servers = new HashMap<>();
+
+  /** Ordered by id; null after a server was added or removed. */
+  private @Nullable List<Server> sorted;
+
   private Consumer<ServerId> reportListener = server -> {};
 
   /** Adds a listener that is called whenever a server completes a full report. */
@@ -200,7 +205,9 @@ public final class ServerRegistry {
     for (ServerEntry entry : logged) {
       byId.put(entry.server(), entry);
     }
-    servers.keySet().retainAll(byId.keySet());
+    if (servers.keySet().retainAll(byId.keySet())) {
+      sorted = null;
+    }
     byId.values().forEach(entry -> sync(entry, now));
   }
 
@@ -210,6 +217,7 @@ public final class ServerRegistry {
     if (server == null) {
       server = new Server(entry, now);
       servers.put(entry.server(), server);
+      sorted = null;
       return server;
     }
     if (server.logged.incarnation() != entry.incarnation()) {
@@ -227,7 +235,10 @@ public final class ServerRegistry {
   }
 
   public List<Server> all() {
-    return List.copyOf(servers.values());
+    if (sorted == null) {
+      sorted = servers.values().stream().sorted(Comparator.comparing(Server::id)).toList();
+    }
+    return sorted;
   }
 
   /**

@@ -104,9 +104,11 @@ public final class ChangeDriver {
   /** Resumes a change that was waiting for a replica whose disk was full. */
   public void repaired(ServerId server, ReplicaReport report) {
     Reconfiguration change = moving.get(report.spec().handle());
+    if (change == null) {
+      return;
+    }
     ChunkEntry entry = context.chunk(report.spec().handle());
-    if (change != null
-        && entry != null
+    if (entry != null
         && report.state() != ReplicaState.DAMAGED
         && !restored.isLostVersion(entry, report.accepted())
         && change.repaired(server, report.replica())) {

@@ -60,7 +60,8 @@ final class ReplicaHealth {
           || !ReplicaFacts.isWhole(entry, report)
           || report.lengthBytes() != entry.seal().orElseThrow().lengthBytes()
           || report.accepted() > entry.active().version()
-          || context.replicas.accepted(entry.handle(), member) < entry.active().version()
+          || (report.accepted() < entry.active().version()
+              && context.replicas.accepted(entry.handle(), member) < entry.active().version())
           || context.draining(member.server())) {
         return false;
       }

@@ -56,7 +56,7 @@ final class ServerWatcher {
   /** Whether every live server has sent this leader a full replica report. */
   boolean reportsIn() {
     for (Server server : context.servers.all()) {
-      if (context.session(server.id()).isPresent() && !server.reportedInFull()) {
+      if (!server.reportedInFull() && context.session(server.id()).isPresent()) {
         return false;
       }
     }

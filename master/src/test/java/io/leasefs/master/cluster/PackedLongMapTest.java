@@ -8,6 +8,27 @@ import org.junit.jupiter.api.Test;
 
 class PackedLongMapTest {
   @Test
+  void behavesLikeATreeMapWhenConsecutiveKeysAreClose() {
+    Random random = new Random(1);
+    PackedLongMap map = new PackedLongMap(24);
+    TreeMap<Long, byte[]> model = new TreeMap<>();
+    long key = 0;
+    for (int step = 0; step < 60_000; step++) {
+      key = Math.floorMod(key + random.nextInt(-3, 5), 4000);
+      switch (random.nextInt(4)) {
+        case 0 -> {
+          byte[] value = new byte[random.nextInt(8)];
+          random.nextBytes(value);
+          map.put(key, value);
+          model.put(key, value);
+        }
+        case 1 -> assertThat(map.remove(key)).isEqualTo(model.remove(key) != null);
+        default -> assertThat(map.get(key)).isEqualTo(model.get(key));
+      }
+    }
+  }
+
+  @Test
   void behavesLikeATreeMapWhileGrowingAndShrinking() {
     Random random = new Random(1);
     PackedLongMap map = new PackedLongMap(48);

@@ -23,6 +23,25 @@ public final class RecordPages {
   /** By first key. */
   private final NavigableMap<Long, byte[]> pages = new TreeMap<>();
 
+  /** Where the records above a key start. Pages never change, so this cannot become wrong. */
+  private static final class Bookmark {
+    final byte[] page;
+    final long above;
+    final int start;
+
+    Bookmark(byte[] page, long above, int start) {
+      this.page = page;
+      this.above = above;
+      this.start = start;
+    }
+  }
+
+  /**
+   * The position of the last access. Reports and new chunks come in the order of their keys.
+   * Readers may race to replace it, which is safe for an immutable value.
+   */
+  private Bookmark recent = new Bookmark(NOTHING, Long.MIN_VALUE, 0);
+
   /** Steps through the records of a page and reads the numbers in their values. */
   public static final class Cursor {
     private final byte[] page;
@@ -30,6 +49,9 @@ public final class RecordPages {
     private int start;
     private int end;
     private int at;
+
+    /** The last key that {@link #seek} has passed. */
+    private long above = Long.MIN_VALUE;
 
     private Cursor(byte[] page) {
       this.page = page;
@@ -80,6 +102,7 @@ public final class RecordPages {
         if (key >= wanted) {
           return key == wanted;
         }
+        above = key;
       }
       return false;
     }
@@ -90,8 +113,21 @@ public final class RecordPages {
     if (page == null) {
       return null;
     }
-    Cursor cursor = new Cursor(page.getValue());
-    return cursor.seek(key) ? cursor : null;
+    Cursor cursor = cursorBefore(page.getValue(), key);
+    boolean found = cursor.seek(key);
+    recent = new Bookmark(cursor.page, cursor.above, cursor.start);
+    return found ? cursor : null;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // A bookmark belongs to one array.
+  private Cursor cursorBefore(byte[] page, long key) {
+    Cursor cursor = new Cursor(page);
+    Bookmark bookmark = recent;
+    if (bookmark.page == page && bookmark.above < key) {
+      cursor.above = bookmark.above;
+      cursor.end = bookmark.start;
+    }
+    return cursor;
   }
 
   /** Visits the records above this key in order, while the visitor returns true. */
@@ -124,7 +160,7 @@ public final class RecordPages {
       found = pages.firstEntry();
     }
     byte[] old = found == null ? NOTHING : found.getValue();
-    Cursor cursor = new Cursor(old);
+    Cursor cursor = cursorBefore(old, key);
     int rest = cursor.seek(key) ? cursor.end : cursor.start;
     byte[] page = Arrays.copyOf(old, cursor.start + record.length + old.length - rest);
     System.arraycopy(record, 0, page, cursor.start, record.length);
@@ -134,6 +170,7 @@ public final class RecordPages {
     }
     if (page.length <= MAX_PAGE_BYTES) {
       store(page);
+      recent = new Bookmark(page, cursor.above, cursor.start);
     } else {
       int middle = middleRecord(page);
       store(Arrays.copyOf(page, middle));

@@ -14,7 +14,7 @@ import java.util.Optional;
  * sources in a running master, which could not load its own state if each got a copy.
  */
 final class SharedValues {
-  private static final HashFunction HASH = Hashing.murmur3_128();
+  private static final HashFunction HASH = Hashing.farmHashFingerprint64();
 
   final ValuePool<byte[]> names =
       new ValuePool<>(name -> HASH.hashBytes(name).asLong(), Arrays::equals);
@@ -34,11 +34,7 @@ final class SharedValues {
   }
 
   private static long hash(long[] handles) {
-    Hasher hasher = HASH.newHasher();
-    for (long handle : handles) {
-      hasher.putLong(handle);
-    }
-    return hasher.hash().asLong();
+    return HASH.hashInt(Arrays.hashCode(handles)).asLong();
   }
 
   private static long hash(InodeExtras value) {
