@@ -17,6 +17,10 @@ import io.leasefs.s3.settings.LifecycleRules;
 import io.leasefs.s3.store.Expirations;
 import io.leasefs.s3.store.ObjectStore;
 import io.leasefs.s3.store.StoredObject;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Proxy;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
@@ -73,6 +77,50 @@ class LifecycleTest {
     assertThat(pass.step(FAR_FUTURE).objects()).isEqualTo(1);
     assertThat(pass.isDone()).isTrue();
     assertThat(fs.trash()).noneMatch(entry -> entry.toString().contains(root + "/"));
+  }
+
+  /** A step holds nothing but the entries that it lists, so this bounds its memory too. */
+  @Test
+  void aStepListsNoMoreOfALargerBucket() throws IOException {
+    String rule = "<Prefix></Prefix><Expiration><Days>1</Days></Expiration>";
+    addEmptyObjects(0, 1100);
+    double ofSmallBucket = bytesListedByStep(pass(rule));
+    addEmptyObjects(1100, 4500);
+
+    ExpiryPass pass = pass(rule);
+    int steps = 0;
+    for (; !pass.isDone(); steps++) {
+      assertThat(bytesListedByStep(pass)).isPositive().isLessThan(1.5 * ofSmallBucket);
+    }
+    assertThat(steps).isEqualTo(5);
+  }
+
+  private void addEmptyObjects(int from, int to) {
+    try (BulkWriter bulk = fs.bulkWriter()) {
+      IntStream.range(from, to)
+          .mapToObj(
+              i ->
+                  bulk.put(root + "/k" + (1000 + i), ByteBuffer.allocate(0), CreateOptions.DEFAULT))
+          .toList()
+          .forEach(LeaseFs::join);
+    }
+  }
+
+  private static double bytesListedByStep(ExpiryPass pass) throws IOException {
+    double before = bytesListed();
+    assertThat(pass.step(0).objects()).isZero();
+    return bytesListed() - before;
+  }
+
+  private static double bytesListed() throws IOException {
+    URI metrics = URI.create("http://" + TestGateways.cluster.master().fact("admin") + "/metrics");
+    try (InputStream page = metrics.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
+      return new String(page.readAllBytes(), UTF_8)
+          .lines()
+          .filter(line -> line.startsWith("leasefs_rpc_sent_bytes") && line.contains("\"List\""))
+          .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+          .sum();
+    }
   }
 
   @Test
