@@ -94,7 +94,8 @@ final class RequestRouter {
   private Authorizer admit(S3Request parsed, Optional<String> accessKey) {
     if (accessKey.isEmpty() && !services.allowAnonymous()) {
       throw S3Error.ACCESS_DENIED.exception(
-          "The request is not signed. Configure an access key and a secret key.");
+          "The request is not signed. Configure an access key and a secret key."
+              + " Public access needs a gateway with --allow-anonymous.");
     }
     Authorizer admitted = authorizer(parsed, accessKey.map(services.accounts()::account));
     access = admitted;

@@ -9,9 +9,13 @@ import static io.leasefs.s3.TestGateways.newBucket;
 import static io.leasefs.s3.TestGateways.s3;
 import static io.leasefs.s3.TestGateways.second;
 import static io.leasefs.s3.TestGateways.unsigned;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.s3.checksum.Digests;
+import io.leasefs.s3.protocol.PercentEncoding;
 import java.net.http.HttpResponse;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -69,6 +73,27 @@ class BrowserRequestsTest {
 
     s3.deleteBucketCors(request -> request.bucket(bucket));
     assertThat(preflight(APP, "PUT", "").statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void aVersion2UrlExplainsThatItCoversTheContentType() {
+    String path = "/" + bucket + "/a";
+    byte[] text = ("PUT\n\nimage/png\n4102444800\n" + path).getBytes(UTF_8);
+    byte[] hmac = Digests.hmac("HmacSHA1", KEY.secret().getBytes(UTF_8), text);
+    String signature = PercentEncoding.encode(Base64.getEncoder().encodeToString(hmac));
+    String url = path + "?Expires=4102444800&Signature=" + signature;
+    url += "&AWSAccessKeyId=" + KEY.id();
+
+    assertThat(unsigned(gateway, "PUT", url, new byte[1], "Content-Type", "text/html").body())
+        .contains("SignatureDoesNotMatch", "Content-Type");
+    assertThat(unsigned(gateway, "PUT", url, new byte[1], "Content-Type", "image/png").statusCode())
+        .isEqualTo(200);
+  }
+
+  @Test
+  void aGatewayWithoutAnonymousAccessNamesTheOption() {
+    assertThat(unsigned(second, "GET", "/" + bucket + "/a", new byte[0]).body())
+        .contains("AccessDenied", "--allow-anonymous");
   }
 
   @ParameterizedTest

@@ -12,6 +12,7 @@ import static io.leasefs.s3.TestGateways.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.CreateOptions;
+import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -64,6 +65,15 @@ class TagsAndAttributesTest {
     s3.deleteObjectTagging(it -> it.bucket(bucket).key(key));
     assertThat(tags(key)).isEmpty();
     assertThat(s3.listObjectsV2(it -> it.bucket(bucket)).contents()).isEqualTo(before);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"discount=5%", "a=1&a=2"})
+  void anErrorInTheTaggingHeaderNamesTheHeader(String tags) throws IOException {
+    String answer = RawRequest.put("/" + bucket + "/a").header("x-amz-tagging", tags).send("");
+
+    assertThat(answer).contains("InvalidArgument", "x-amz-tagging must");
+    assertThat(entries(bucket)).isZero();
   }
 
   @Test

@@ -169,7 +169,9 @@ public final class Authenticator {
   private Result verifyVersion2(S3Request request, Instant now) {
     String accessKey = request.text("AWSAccessKeyId");
     if (!PresignedV2.isSigned(request, secretKey(accessKey))) {
-      throw SignatureV4.mismatch("request");
+      throw S3Error.SIGNATURE_DOES_NOT_MATCH.exception(
+          "The signature of the request does not match. Check the secret key, and that the URL was"
+              + " signed with this request's Content-Type and Content-MD5, as version 2 requires.");
     }
     Long expires = Longs.tryParse(request.text("Expires"));
     if (expires == null || now.getEpochSecond() >= expires) {

@@ -37,8 +37,14 @@ public record Tags(SortedMap<String, String> values) {
 
   /** Parses an object's tags in the form of a query string, which is also how they are stored. */
   public static Tags ofHeader(String header) {
-    return limited(
-        S3Request.parseQuery(new String(header.getBytes(ISO_8859_1), UTF_8)), MAX_OF_OBJECT);
+    SortedMap<String, String> values;
+    try {
+      values = S3Request.parseQuery(new String(header.getBytes(ISO_8859_1), UTF_8));
+    } catch (S3Exception malformed) {
+      throw S3Error.INVALID_ARGUMENT.exception(
+          HEADER + " must have the form a=1&b=2, in percent-encoded UTF-8 and with distinct keys.");
+    }
+    return limited(values, MAX_OF_OBJECT);
   }
 
   /** Parses a Tagging document. */
