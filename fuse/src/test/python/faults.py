@@ -146,6 +146,16 @@ class Faults(unittest.TestCase):
             self.assertEqual(after.st_mtime_ns, before.st_mtime_ns)
             self.assertEqual(after.st_ctime_ns, before.st_ctime_ns)
 
+    def test_truncation_sets_the_time_of_an_empty_file(self):
+        (self.a / "stamp").touch()
+        os.utime(self.a / "stamp", (5, 5))
+        stamp = self.open(self.a / "stamp", os.O_WRONLY | os.O_TRUNC)
+        self.assertGreater(os.stat(self.b / "stamp").st_mtime, 5)
+        os.utime(stamp, (5, 5))
+        os.unlink(self.a / "stamp")
+        os.ftruncate(stamp, 0)
+        self.assertGreater(os.fstat(stamp).st_mtime, 5)
+
     def test_exclusive_creation_gives_success_or_eexist(self):
         def compete(directory):
             for _ in range(150):

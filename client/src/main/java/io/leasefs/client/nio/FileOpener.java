@@ -10,6 +10,7 @@ import io.leasefs.client.FileHandle;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -28,6 +29,7 @@ import java.nio.file.attribute.FileAttribute;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** Opens streams and channels, creating or truncating the file as the options say. */
@@ -143,12 +145,22 @@ final class FileOpener {
     return handle;
   }
 
+  /** As on Linux, opening with truncation sets the time even if the file was empty. */
+  private void touch(FileStatus file) {
+    Optional<Long> now = Optional.of(System.currentTimeMillis());
+    client.setAttributes(
+        stablePath(file), new MasterApi.Attributes(Optional.empty(), Optional.empty(), now));
+  }
+
   private FileHandle openForWriting(Prepared file) throws IOException {
     FileHandle handle = file.handle();
     try {
       handle.keepOpen(flags.append());
       if (flags.truncate() && !file.created()) {
         handle.truncate(0);
+        if (handle.status().lengthBytes() == 0) {
+          touch(handle.status());
+        }
       }
       return handle;
     } catch (LeaseFsException failure) {

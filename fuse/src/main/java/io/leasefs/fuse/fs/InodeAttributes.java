@@ -110,10 +110,12 @@ final class InodeAttributes {
         applied = before.withLength(length);
       }
     }
+    // The kernel leaves the time of a truncation to the file system, also if the length stays.
+    boolean touch =
+        changes.touch()
+            || (changes.lengthBytes().isPresent() && changes.modifiedMillis().isEmpty());
     OptionalLong modified =
-        changes.touch() && !resized
-            ? OptionalLong.of(System.currentTimeMillis())
-            : changes.modifiedMillis();
+        touch && !resized ? OptionalLong.of(System.currentTimeMillis()) : changes.modifiedMillis();
     if (modified.isPresent() && pending(inode).isPresent()) {
       // Closing a writer sets the time, so that must come first.
       openFiles.withHandle(inode, lookups.status(inode), handle -> handle.data.finishWrites());

@@ -129,6 +129,16 @@ class FileSystemProviderTest {
   }
 
   @Test
+  void truncationSetsTheTimeOfAnEmptyFile() throws IOException {
+    FileTime old = FileTime.fromMillis(5_000);
+    Path stamp = Files.setLastModifiedTime(Files.createFile(directory.resolve("stamp")), old);
+
+    Files.write(stamp, new byte[0]);
+
+    assertThat(Files.getLastModifiedTime(stamp)).isGreaterThan(old);
+  }
+
+  @Test
   void fileOfSeveralChunksIsCopiedInAndOut(@TempDir Path local) throws IOException {
     byte[] bytes = new byte[(5 << 20) / 2];
     new Random(1).nextBytes(bytes);
