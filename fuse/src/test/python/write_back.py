@@ -1,15 +1,18 @@
-"""Kills a mount that delays changes, and checks that the cluster has a prefix of them.
+"""Freezes and kills a mount that delays changes, and checks that the cluster has a prefix of them.
 
 usage: write_back.py DIRECTORY_IN_WRITE_BACK_MOUNT SAME_DIRECTORY_IN_OTHER_MOUNT WRITE_BACK_MOUNT_PID
 """
 
+import errno
 import os
 import signal
 import sys
+import time
 from pathlib import Path
 
 SYNCED = 50
 FILES = 600
+LONGER_THAN_LEASE = 6
 
 
 def content(number):
@@ -22,7 +25,34 @@ def save(directory, number):
     (directory / "new").rename(directory / str(number))
 
 
+def save_while_frozen(directory, pid):
+    """The temporary file reaches the cluster empty, and its content waits until the lease has ended."""
+    for _ in range(10):  # Obtains a delegation.
+        save(directory, 0)
+    with open(directory / "new", "wb") as new:
+        os.fsync(new.fileno())
+        new.write(content(1))
+    os.kill(pid, signal.SIGSTOP)
+    time.sleep(LONGER_THAN_LEASE)
+    os.kill(pid, signal.SIGCONT)
+    expected = content(1)
+    try:
+        (directory / "new").rename(directory / "0")
+    except OSError as failure:
+        assert failure.errno == errno.EIO, failure
+        print("the rename reported the lost content")
+        expected = content(0)
+    assert (directory / "0").read_bytes() == expected, "a rename published a file without its content"
+
+
 def main(delaying, other, pid):
+    for name in "frozen", "killed":
+        (other / name).mkdir()
+    save_while_frozen(delaying / "frozen", pid)
+    save_until_killed(delaying / "killed", other / "killed", pid)
+
+
+def save_until_killed(delaying, other, pid):
     for number in range(SYNCED):
         save(delaying, number)
     descriptor = os.open(delaying, os.O_RDONLY)

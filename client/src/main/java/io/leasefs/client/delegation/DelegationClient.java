@@ -169,7 +169,10 @@ public final class DelegationClient {
         directory.path(), in -> in.changes.remove(node(in, directory), name, holder.wallMillis()));
   }
 
-  /** A file that is replaced goes to the trash as an expendable version. */
+  /**
+   * A file that is replaced goes to the trash as an expendable version. Fails, once, if a delayed
+   * change in or below the moved entry was lost.
+   */
   public CompletableFuture<Optional<FileStatus>> rename(
       FileStatus from, String name, FileStatus to, String newName, boolean replace) {
     FilePath common = from.path();
@@ -177,10 +180,31 @@ public final class DelegationClient {
       common = common.parent();
     }
     return change(
-        common,
-        in ->
-            in.changes.rename(
-                node(in, from), name, node(in, to), newName, replace, holder.wallMillis()));
+            common,
+            in -> {
+              Node source = node(in, from);
+              Node target = node(in, to);
+              if (!holder.lateErrors.isEmpty()) {
+                in.trees
+                    .entry(from, name)
+                    .ifPresent(moved -> holder.lateErrors.reportToRename(moved.id));
+              }
+              return in.changes.rename(source, name, target, newName, replace, holder.wallMillis());
+            })
+        .thenCompose(
+            renamed ->
+                renamed.isPresent() || monitor.callUnderLock(holder.lateErrors::isEmpty)
+                    ? CompletableFuture.completedFuture(renamed)
+                    : reportLossOf(FilePath.ofId(from.id()).child(name))
+                        .thenApply(none -> renamed));
+  }
+
+  /** A loss ends the delegations, so the rename that follows one usually goes to the master. */
+  private CompletableFuture<Void> reportLossOf(FilePath source) {
+    return holder
+        .router
+        .ask("stat", master -> master.stat(source))
+        .thenAccept(moved -> monitor.run(() -> holder.lateErrors.reportToRename(moved.id())));
   }
 
   /** Changes the owner, the mode, the modification time or extended attributes. */

@@ -10,24 +10,46 @@ import java.util.Map;
 final class LateErrors {
   private static final int MAX_INODES = 65_536;
 
-  private final Map<FileId, LeaseFsException> errors = new LinkedHashMap<>();
+  private record Loss(LeaseFsException cause, boolean reportedToRename) {
+    LeaseFsException toException() {
+      return new LeaseFsException(
+          cause.code() == ErrorCode.NO_SPACE ? cause.code() : ErrorCode.OUTCOME_UNKNOWN,
+          "delayed changes were lost: " + cause.getMessage(),
+          null,
+          cause);
+    }
+  }
+
+  private final Map<FileId, Loss> errors = new LinkedHashMap<>();
 
   void add(FileId inode, LeaseFsException cause) {
-    errors.put(inode, cause);
+    errors.put(inode, new Loss(cause, false));
     if (errors.size() > MAX_INODES) {
       errors.remove(errors.keySet().iterator().next());
     }
   }
 
+  boolean isEmpty() {
+    return errors.isEmpty();
+  }
+
   /** Throws the inode's error, once. */
   void report(FileId inode) {
-    LeaseFsException cause = errors.remove(inode);
-    if (cause != null) {
-      throw new LeaseFsException(
-          cause.code() == ErrorCode.NO_SPACE ? cause.code() : ErrorCode.OUTCOME_UNKNOWN,
-          "delayed changes were lost: " + cause.getMessage(),
-          null,
-          cause);
+    Loss loss = errors.remove(inode);
+    if (loss != null) {
+      throw loss.toException();
+    }
+  }
+
+  /**
+   * Fails the inode's first rename after a loss, because programs publish finished work by renaming
+   * it. The next sync still fails too.
+   */
+  void reportToRename(FileId inode) {
+    Loss loss = errors.get(inode);
+    if (loss != null && !loss.reportedToRename()) {
+      errors.put(inode, new Loss(loss.cause(), true));
+      throw loss.toException();
     }
   }
 }
