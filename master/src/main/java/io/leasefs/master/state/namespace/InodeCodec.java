@@ -101,6 +101,13 @@ final class InodeCodec {
 
   /** Links without updating totals, which the checkpoint stores. */
   private static void adopt(Inode.Directory parent, Inode child) {
+    if (child instanceof Inode.Directory) {
+      for (Inode above = parent; above != null; above = above.parent) {
+        if (above.id == child.id) {
+          throw new IllegalStateException("directory " + child.id + " is below itself");
+        }
+      }
+    }
     parent.add(child);
     child.parent = parent;
   }
