@@ -8,6 +8,7 @@ import io.leasefs.client.CacheOptions;
 import io.leasefs.client.Delegations;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
@@ -39,6 +40,8 @@ import picocli.CommandLine.Parameters;
 final class MountCommand extends BaseCommand {
   /** About half of the leases that a master grants in all. */
   private static final int CACHED_PATHS = 30_000;
+
+  private static final Duration SLOW_START = Duration.ofSeconds(20);
 
   @Parameters(paramLabel = "MOUNTPOINT", description = "An existing local directory.")
   private String mountPoint = "";
@@ -73,6 +76,7 @@ final class MountCommand extends BaseCommand {
       return Daemon.start(target, streams());
     }
     LeaseFs fs = client();
+    connect(fs);
     FileStatus directory = rootDirectory(fs);
     Optional<Identity> identity = await(fs.admin().identities().whoAmI());
     Delegations delegations = fs.useDelegations(clientName(), writeBack);
@@ -90,6 +94,22 @@ final class MountCommand extends BaseCommand {
       }
     }
     return ExitCode.DONE;
+  }
+
+  /**
+   * The first request also loads the network and TLS classes. On a busy machine that can use up a
+   * short timeout that is enough for all later requests, so it is repeated once.
+   */
+  private static void connect(LeaseFs fs) {
+    long begun = System.nanoTime();
+    try {
+      var _ = fs.greeting();
+    } catch (LeaseFsException e) {
+      if (!MasterRouter.isUnanswered(e) || System.nanoTime() - begun > SLOW_START.toNanos()) {
+        throw e;
+      }
+      var _ = fs.greeting();
+    }
   }
 
   private FileStatus rootDirectory(LeaseFs fs) {
