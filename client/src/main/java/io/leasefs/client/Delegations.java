@@ -132,6 +132,20 @@ public final class Delegations {
   }
 
   /**
+   * Creates a hard link. In the result, the length and times of a file that is being written may be
+   * out of date.
+   */
+  public Optional<FileStatus> link(
+      FileId file, FilePath lastPath, FileStatus directory, String name) {
+    return Waits.change(client.link(file, lastPath, directory, name));
+  }
+
+  /** Like {@link #giveUp}, before an exchange. Fails, once, if a delayed change of it was lost. */
+  public void beforePublishing(FileId id) {
+    Waits.change(client.beforePublishing(id));
+  }
+
+  /**
    * Changes the owner, the mode, the modification time or extended attributes. In the result, the
    * length and times of a file that is being written may be out of date.
    */

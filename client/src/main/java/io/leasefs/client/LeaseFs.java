@@ -47,6 +47,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileMode;
@@ -655,6 +656,26 @@ public final class LeaseFs implements AutoCloseable {
     return masters.changePath(path, new PathChange.CreateSymlink(target)).status();
   }
 
+  /**
+   * Creates a hard link: {@code path} becomes another name of a file or symbolic link. Fails with
+   * IS_A_DIRECTORY, ALREADY_EXISTS, or the reason LINK_LIMIT. In secure mode the caller must own
+   * the file, or be allowed to read and write it.
+   */
+  public FileStatus createLink(String path, String existing) {
+    return masters.changeInBatch(
+        "hard links", path, new PathChange.CreateLink(FilePath.parse(existing)));
+  }
+
+  /** Exchanges two files or directories atomically, and returns what is then at {@code path}. */
+  public FileStatus exchange(String path, String other) {
+    return masters.changeInBatch("exchanges", path, new PathChange.Exchange(FilePath.parse(other)));
+  }
+
+  /** Sets the access and modification times that are present, to the nanosecond. */
+  public FileStatus setTimes(String path, ExactTimes times) {
+    return masters.changeInBatch("exact times", path, new PathChange.SetTimes(times));
+  }
+
   /** Renames a file, with a condition and extended attributes. */
   public FileStatus rename(String from, String to, boolean replace, PublishOptions options) {
     return masters
@@ -682,6 +703,19 @@ public final class LeaseFs implements AutoCloseable {
         .changePath(FilePath.ofId(file).text(), new PathChange.Hold(true))
         .session()
         .ifPresent(session::seen);
+  }
+
+  /**
+   * Like {@link #hold} for up to {@link SmallFiles#MAX_BATCH} files in one logged step, including
+   * deleted ones that have not been purged yet. Skips those that cannot be held.
+   */
+  public void holdAll(List<FileId> ids) {
+    session.seen(masters.changeEach("hold files", ids, new PathChange.HoldOpen()).session());
+  }
+
+  /** Like {@link #release} for up to {@link SmallFiles#MAX_BATCH} files in one logged step. */
+  public void releaseAll(List<FileId> ids) {
+    session.seen(masters.changeEach("release files", ids, new PathChange.Hold(false)).session());
   }
 
   /** Ends this client's hold on a file, if it has one. */

@@ -573,7 +573,7 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
     }
   }
 
-  /** Ignores the access time, which LeaseFS does not store. */
+  /** Ignores the access time, which this file system always reports as 0. */
   @Override
   public void setTimes(Path path, long modified, long accessed) throws IOException {
     Attributes change =

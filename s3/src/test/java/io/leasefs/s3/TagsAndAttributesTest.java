@@ -10,6 +10,7 @@ import static io.leasefs.s3.TestGateways.other;
 import static io.leasefs.s3.TestGateways.put;
 import static io.leasefs.s3.TestGateways.s3;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.client.CreateOptions;
 import java.io.IOException;
@@ -74,6 +75,18 @@ class TagsAndAttributesTest {
 
     assertThat(answer).contains("InvalidArgument", "x-amz-tagging must");
     assertThat(entries(bucket)).isZero();
+  }
+
+  @Test
+  void aRequestForOneKeyLeavesItsHardLinksAlone() {
+    put(bucket, "a", new byte[1]);
+    fs.createLink("/" + bucket + "/b", "/" + bucket + "/a");
+    assertThatThrownBy(() -> s3.putObjectTagging(it -> it.bucket(bucket).key("b").tagging(TEAM)))
+        .hasMessageContaining("hard links");
+    s3.putObject(
+        it -> it.bucket(bucket).key("b").tagging(TEAM), RequestBody.fromBytes(new byte[2]));
+    assertThat(tags("a")).isEmpty();
+    assertThat(s3.headObject(it -> it.bucket(bucket).key("a")).contentLength()).isOne();
   }
 
   @Test

@@ -6,8 +6,10 @@ import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
@@ -144,6 +146,30 @@ public final class MasterCalls {
     return greeting().fileDetails()
         ? Waits.change(smallFiles.apply("change " + changes.get(0).path(), group))
         : Optional.empty();
+  }
+
+  /**
+   * Makes a change that only a batch can carry. {@code feature} names it if a master is too old.
+   */
+  public FileStatus changeInBatch(String feature, String path, PathChange change) {
+    return tryAtomically(List.of(change.at(FilePath.parse(path))))
+        .orElseThrow(
+            () ->
+                new LeaseFsException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "not every master is known to support " + feature,
+                    "upgrade and start all masters"))
+        .get(0);
+  }
+
+  /** Makes one change to each of some files, which succeed or fail independently. */
+  public SmallFiles.BatchResult changeEach(String what, List<FileId> files, PathChange change) {
+    List<SmallFiles.Change> changes =
+        files.stream().<SmallFiles.Change>map(file -> change.at(FilePath.ofId(file))).toList();
+    SmallFiles.Batch batch = new SmallFiles.Batch(changes, List.of(), false);
+    SmallFiles.verify(batch);
+    checkCluster();
+    return Waits.change(router.writeFiles(what, batch));
   }
 
   /** An older master would ignore the options. */

@@ -33,6 +33,9 @@ final class DelegatedTrees {
   /** The nodes whose attributes have been fetched for the running operation. */
   private Set<Node> fetched = Set.of();
 
+  /** How many entries have been added besides the first of each node that is found by id. */
+  private int extraNames;
+
   DelegatedTrees(Optional<Identity> identity) {
     this.user = identity.filter(one -> !one.isSuperuser());
   }
@@ -42,7 +45,7 @@ final class DelegatedTrees {
   }
 
   int size() {
-    return nodes.size();
+    return nodes.size() + extraNames;
   }
 
   boolean isRestricted() {
@@ -54,7 +57,9 @@ final class DelegatedTrees {
   }
 
   boolean contains(Node node) {
-    return node.equals(nodes.get(node.id));
+    return node.shared
+        ? contains(Objects.requireNonNull(node.parent))
+        : node.equals(nodes.get(node.id));
   }
 
   List<Node> rootsWithin(FilePath path) {
@@ -89,7 +94,7 @@ final class DelegatedTrees {
   }
 
   void forget(Node root) {
-    below(root).forEach(node -> nodes.remove(node.id));
+    below(root).forEach(node -> nodes.remove(node.id, node));
     roots.remove(root.path());
   }
 
@@ -101,7 +106,21 @@ final class DelegatedTrees {
   void link(Node directory, Node entry) {
     entry.parent = directory;
     Objects.requireNonNull(directory.children).put(entry.name, entry);
-    nodes.put(entry.id, entry);
+    if (entry.shared || nodes.put(entry.id, entry) != null) {
+      extraNames++;
+    }
+  }
+
+  /** The file's other names are gone. */
+  void unshare(Node file) {
+    file.shared = false;
+    nodes.put(file.id, file);
+  }
+
+  /** An entry of a directory, under that name. */
+  @Nullable Node child(Node directory, String name, int bits) {
+    Node entry = entries(directory, bits).get(name);
+    return entry == null ? null : entry.as(directory, name);
   }
 
   void unlink(Node entry) {
@@ -134,7 +153,7 @@ final class DelegatedTrees {
     return root != null
         ? Optional.of(root)
         : Optional.ofNullable(
-            entries(require(directory.id(), directory.path()), FileMode.READ).get(name));
+            child(require(directory.id(), directory.path()), name, FileMode.READ));
   }
 
   /** The entries of a directory that the user may search, and access with these bits. */

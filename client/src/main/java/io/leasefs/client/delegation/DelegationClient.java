@@ -129,16 +129,18 @@ public final class DelegationClient {
   public CompletableFuture<Optional<List<FileStatus>>> list(
       FileId id, FilePath lastPath, String after, int limit) {
     return lookUp(
-        in ->
-            in
-                .trees
-                .entries(in.trees.require(id, lastPath), FileMode.READ)
-                .tailMap(after, false)
-                .values()
-                .stream()
-                .limit(limit)
-                .map(Node::status)
-                .toList());
+        in -> {
+          Node directory = in.trees.require(id, lastPath);
+          return in
+              .trees
+              .entries(directory, FileMode.READ)
+              .tailMap(after, false)
+              .entrySet()
+              .stream()
+              .limit(limit)
+              .map(entry -> entry.getValue().as(directory, entry.getKey()).status())
+              .toList();
+        });
   }
 
   /** Whether the client's identity has these permissions. */
@@ -175,12 +177,8 @@ public final class DelegationClient {
    */
   public CompletableFuture<Optional<FileStatus>> rename(
       FileStatus from, String name, FileStatus to, String newName, boolean replace) {
-    FilePath common = from.path();
-    while (!to.path().isWithin(common)) {
-      common = common.parent();
-    }
     return change(
-            common,
+            commonAncestor(from.path(), to.path()),
             in -> {
               Node source = node(in, from);
               Node target = node(in, to);
@@ -197,6 +195,38 @@ public final class DelegationClient {
                     ? CompletableFuture.completedFuture(renamed)
                     : reportLossOf(FilePath.ofId(from.id()).child(name))
                         .thenApply(none -> renamed));
+  }
+
+  /**
+   * Gives a file another name. Like a rename, it reports the loss of the file's delayed changes.
+   */
+  public CompletableFuture<Optional<FileStatus>> link(
+      FileId file, FilePath lastPath, FileStatus directory, String name) {
+    return change(
+            commonAncestor(lastPath.parent(), directory.path()),
+            in -> {
+              holder.lateErrors.reportToRename(file);
+              return in.changes.link(
+                  in.trees.require(file, lastPath), node(in, directory), name, holder.wallMillis());
+            })
+        .thenCompose(
+            linked ->
+                linked.isPresent()
+                    ? CompletableFuture.completedFuture(linked)
+                    : beforePublishing(file).thenApply(done -> linked));
+  }
+
+  /** Like {@link #giveUp}, before the master gives an inode a name. Fails as a rename would. */
+  public CompletableFuture<Void> beforePublishing(FileId id) {
+    return giveUp(id).thenRun(() -> monitor.run(() -> holder.lateErrors.reportToRename(id)));
+  }
+
+  private static FilePath commonAncestor(FilePath one, FilePath other) {
+    FilePath common = one;
+    while (!other.isWithin(common)) {
+      common = common.parent();
+    }
+    return common;
   }
 
   /** A loss ends the delegations, so the rename that follows one usually goes to the master. */
@@ -285,6 +315,9 @@ public final class DelegationClient {
     Function<DelegationSession, CompletableFuture<Optional<LockRange>>> set =
         in -> {
           Node node = in.trees.require(file, lastPath);
+          if (node.shared) {
+            throw new Miss(Miss.Need.MASTER, node);
+          }
           if (!in.locks.decides(node, name)) {
             return setAfterProbe(in, node, lastPath, wanted);
           }

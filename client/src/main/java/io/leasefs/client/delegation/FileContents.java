@@ -2,7 +2,10 @@ package io.leasefs.client.delegation;
 
 import io.leasefs.client.small.Draft;
 import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import java.nio.ByteBuffer;
@@ -203,6 +206,9 @@ final class FileContents {
             content.synced,
             content.createdBefore ? rewriting(file) : putting(file));
     content.sequence = add(file, draft);
+    if (!content.createdBefore) {
+      addTimes(file, file.times.asOf(file.modifiedMillis));
+    }
   }
 
   /** Commits the file, and leaves its content to the cluster. */
@@ -216,6 +222,7 @@ final class FileContents {
     discard(file);
     Draft draft = new Draft(creation(file).apply(request(file).asExclusive(false)));
     long unused = add(file, draft);
+    addTimes(file, file.times.withoutModified());
     return draft;
   }
 
@@ -223,6 +230,15 @@ final class FileContents {
     dirty.remove(file);
     Content content = contents.remove(file);
     totalBytes -= content == null ? 0 : content.bytes.length;
+  }
+
+  /** A creation has no room for exact times, so they follow it. */
+  private void addTimes(Node file, ExactTimes times) {
+    if (!times.isEmpty()) {
+      PathChange.At change = new PathChange.SetTimes(times).at(FilePath.ofId(file.id));
+      long unused =
+          add(file, new Draft(new Delegating.Step(change, file.changedMillis, Optional.empty())));
+    }
   }
 
   private long add(Node file, Draft draft) {

@@ -1,13 +1,17 @@
 package io.leasefs.client.delegation;
 
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Xattrs;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +29,9 @@ final class Node {
         return Integer.compare(a.length(), b.length());
       };
 
+  /** A directory entry. */
+  record Name(Node directory, String name) {}
+
   final FileId id;
 
   /** Null for the root of a delegation. */
@@ -34,6 +41,15 @@ final class Node {
 
   /** Null for a file, and for a directory that has not been listed. */
   @Nullable NavigableMap<String, Node> children;
+
+  /** The other names that the holder has given the file, all in the same delegation. */
+  final List<Name> otherNames = new ArrayList<>();
+
+  /**
+   * Whether the file had hard links when it was listed. Others may change it through those, so this
+   * node stands only for one name, and is not found by its id.
+   */
+  boolean shared;
 
   /** Whether the outcome of a change is known without the master. It stays so. */
   boolean plain;
@@ -52,6 +68,8 @@ final class Node {
   String group = "";
   long length;
   int parts;
+  int links;
+  ExactTimes times = ExactTimes.NONE;
   long modifiedMillis;
   long changedMillis;
   long contentVersion;
@@ -64,6 +82,7 @@ final class Node {
     this.name = status.path().name();
     this.plain = plain;
     this.current = plain;
+    this.shared = status.hasOtherNames();
     this.fetched = status;
     set(status);
   }
@@ -79,10 +98,22 @@ final class Node {
     group = status.group();
     length = status.lengthBytes();
     parts = status.chunkCount();
+    links = status.details().links();
+    times = status.details().times();
     modifiedMillis = status.modifiedMillis();
     changedMillis = status.details().changedMillis();
     contentVersion = status.details().contentVersion();
     xattrs = status.details().xattrs();
+  }
+
+  /** Makes this name of the node the one in {@link #parent} and {@link #name}. */
+  Node as(Node directory, String entry) {
+    if (!otherNames.isEmpty() && otherNames.remove(new Name(directory, entry))) {
+      otherNames.add(new Name(Objects.requireNonNull(parent), name));
+      parent = directory;
+      name = entry;
+    }
+    return this;
   }
 
   boolean isDirectory() {
@@ -141,6 +172,12 @@ final class Node {
         owner,
         group,
         fetched.lengthIncomplete(),
-        new FileDetails(changedMillis, contentVersion, fetched.details().linkTarget(), xattrs));
+        new FileDetails(
+            changedMillis,
+            contentVersion,
+            fetched.details().linkTarget(),
+            xattrs,
+            links,
+            times.asOf(modifiedMillis)));
   }
 }

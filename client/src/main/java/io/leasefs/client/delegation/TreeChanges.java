@@ -9,6 +9,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
@@ -17,6 +18,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.Xattrs;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -118,7 +120,39 @@ final class TreeChanges {
         entry.owner(),
         entry.group(),
         false,
-        new FileDetails(now, file ? FIRST_VERSION : 0, link, entry.xattrs()));
+        new FileDetails(
+            now,
+            file ? FIRST_VERSION : 0,
+            link,
+            entry.xattrs(),
+            directory ? 2 : 1,
+            ExactTimes.NONE));
+  }
+
+  /** Gives a file another name. One recall must cover all its names. */
+  FileStatus link(Node file, Node directory, String name, long now) {
+    FilePath path = checkedPath(directory, name);
+    if (trees.entries(directory, CHANGE).containsKey(name)) {
+      throw LeaseFsException.at(path.text(), ErrorCode.ALREADY_EXISTS, "exists already");
+    }
+    trees.requireChangeable(file);
+    if (file.isDirectory()
+        || !file.root().equals(directory.root())
+        || file.links >= PathChange.CreateLink.MAX_NAMES) {
+      throw new Miss(Miss.Need.MASTER, directory);
+    }
+    contents.commit(file, false);
+    add(
+        file,
+        new PathChange.CreateLink(FilePath.ofId(file.id)).at(directory.addressOf(name)),
+        now,
+        withAncestors(directory));
+    file.otherNames.add(new Node.Name(Objects.requireNonNull(file.parent), file.name));
+    file.name = name;
+    file.links++;
+    file.changedMillis = now;
+    attach(directory, file, now);
+    return file.status();
   }
 
   /** Deletes a file or an empty directory permanently. */
@@ -126,7 +160,7 @@ final class TreeChanges {
     Node node = existing(directory, name);
     checkRemovable(node);
     FileStatus status = node.status();
-    contents.release(node);
+    beforeRemoval(node);
     add(
         node,
         new PathChange.Delete(false, true, false).at(directory.addressOf(name)),
@@ -139,21 +173,24 @@ final class TreeChanges {
   /** A file that is replaced goes to the trash as an expendable version. */
   FileStatus rename(Node from, String name, Node to, String newName, boolean replace, long now) {
     Node moved = existing(from, name);
-    Node replaced = trees.entries(to, CHANGE).get(newName);
-    if (moved.equals(replaced)) {
+    Node replaced = trees.child(to, newName, CHANGE);
+    if (moved.equals(replaced) && (replace || (from.equals(to) && name.equals(newName)))) {
       return moved.status();
     }
     FilePath target = checkedPath(to, newName);
     if (replaced != null && !replace) {
       throw LeaseFsException.at(target.text(), ErrorCode.ALREADY_EXISTS, "exists already");
     }
-    if (to.isWithin(moved) || (replaced != null && replaced.isDirectory() != moved.isDirectory())) {
+    if (to.isWithin(moved)
+        || moved.shared
+        || (!from.root().equals(to.root()) && hasLinksWithin(moved))
+        || (replaced != null && replaced.isDirectory() != moved.isDirectory())) {
       throw new Miss(Miss.Need.MASTER, moved);
     }
     PathChange change = new PathChange.Rename(to.addressOf(newName), false);
     if (replaced != null) {
       checkRemovable(replaced);
-      contents.release(replaced);
+      beforeRemoval(replaced);
       change =
           moved.isDirectory()
               ? new PathChange.Rename(to.addressOf(newName), RenameMode.OVERWRITE)
@@ -173,6 +210,11 @@ final class TreeChanges {
     moved.changedMillis = now;
     attach(to, moved, now);
     return moved.status();
+  }
+
+  /** Moving such a tree into another delegation could separate the names of a file. */
+  private boolean hasLinksWithin(Node top) {
+    return trees.below(top).stream().anyMatch(node -> !node.otherNames.isEmpty());
   }
 
   /** Applies changes of the owner, attributes and extended attributes, in order. */
@@ -219,6 +261,7 @@ final class TreeChanges {
       return xattrs.without(remove.name());
     }
     if ((complete && change instanceof PathChange.SetAttributes set && set.replication().isEmpty())
+        || change instanceof PathChange.SetTimes
         || (change instanceof PathChange.SetOwner && !trees.isRestricted())) {
       return xattrs;
     }
@@ -229,6 +272,11 @@ final class TreeChanges {
     if (change instanceof PathChange.SetAttributes set) {
       node.mode = set.mode().orElse(node.mode);
       node.modifiedMillis = set.modifiedMillis().orElse(node.modifiedMillis);
+      node.times = set.modifiedMillis().isPresent() ? node.times.withoutModified() : node.times;
+    } else if (change instanceof PathChange.SetTimes set) {
+      node.modifiedMillis =
+          set.times().modified().map(Instant::toEpochMilli).orElse(node.modifiedMillis);
+      node.times = node.times.with(set.times());
     } else if (change instanceof PathChange.SetOwner set) {
       node.owner = set.owner().orElse(node.owner);
       node.group = set.group().orElse(node.group);
@@ -247,7 +295,7 @@ final class TreeChanges {
   }
 
   private Node existing(Node directory, String name) {
-    Node node = trees.entries(directory, CHANGE).get(name);
+    Node node = trees.child(directory, name, CHANGE);
     if (node == null) {
       throw ErrorReason.NO_SUCH_PATH.at(directory.path().child(name).text());
     }
@@ -255,7 +303,7 @@ final class TreeChanges {
   }
 
   private void checkRemovable(Node node) {
-    if (!trees.isPlain(node) || locks.isLocked(node)) {
+    if (!trees.isPlain(node) || (node.otherNames.isEmpty() && locks.isLocked(node))) {
       throw new Miss(Miss.Need.MASTER, node);
     }
     if (node.isDirectory() && node.parts > 0) {
@@ -270,8 +318,26 @@ final class TreeChanges {
     return directory.path().child(name);
   }
 
+  private void beforeRemoval(Node node) {
+    if (node.otherNames.isEmpty()) {
+      contents.release(node);
+    } else {
+      contents.commit(node, false);
+    }
+  }
+
   /** The users of a held file go on at the master, which must not find it in the tree. */
   private void delete(Node node, long now) {
+    if (!node.otherNames.isEmpty()) {
+      detach(node, now);
+      Node.Name next = node.otherNames.remove(0);
+      node.name = next.name();
+      node.links--;
+      node.changedMillis = now;
+      node.sequence = journal.last();
+      trees.link(next.directory(), node);
+      return;
+    }
     if (node.held) {
       awaited = journal.last();
     }
@@ -282,6 +348,7 @@ final class TreeChanges {
   private void attach(Node directory, Node node, long now) {
     trees.link(directory, node);
     directory.parts++;
+    directory.links += node.isDirectory() ? 1 : 0;
     directory.modified(now);
   }
 
@@ -289,6 +356,7 @@ final class TreeChanges {
     Node directory = Objects.requireNonNull(node.parent);
     trees.unlink(node);
     directory.parts--;
+    directory.links -= node.isDirectory() ? 1 : 0;
     directory.modified(now);
   }
 

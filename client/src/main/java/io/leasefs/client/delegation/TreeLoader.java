@@ -8,6 +8,7 @@ import io.leasefs.common.model.FilePath;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -54,6 +55,11 @@ final class TreeLoader {
   /** Fetches a node's attributes. Completes with whether they are those of this moment. */
   CompletableFuture<Boolean> refresh(Node node) {
     long sequence = node.sequence;
+    // By its id, the file might be found in the delegation of another client.
+    FilePath address =
+        node.shared
+            ? Objects.requireNonNull(node.parent).addressOf(node.name)
+            : FilePath.ofId(node.id);
     CompletableFuture<Void> sent = session.journal.flush(sequence);
     return fetch(
         node,
@@ -61,14 +67,16 @@ final class TreeLoader {
             sent.thenCompose(
                     done ->
                         holder.router.ask(
-                            "stat",
-                            master -> master.cacheLookup(session.id, FilePath.ofId(node.id), 0)))
+                            "stat", master -> master.cacheLookup(session.id, address, 0)))
                 .thenApply(TreeLoader::requireFound),
         (reply, closed) -> {
           if (node.sequence != sequence || node.current) {
             return false;
           }
           node.set(reply.found().orElseThrow().status());
+          if (node.shared && reply.leased()) {
+            session.trees.unshare(node);
+          }
           node.plain |= reply.leased();
           node.current = reply.leased() && isSettled(node, closed);
           return true;

@@ -42,6 +42,12 @@ final class AffectedPaths {
   private void add(FilePath path, PathChange change) {
     if (change instanceof PathChange.Mkdir || change instanceof PathChange.CreateSymlink) {
       creates(path);
+    } else if (change instanceof PathChange.CreateLink link) {
+      removes(path);
+      resolve(link.existing()).ifPresent(replaced::add);
+    } else if (change instanceof PathChange.Exchange exchange) {
+      creates(path);
+      creates(exchange.other());
     } else if (change instanceof PathChange.Delete) {
       removes(path);
     } else if (change instanceof PathChange.Rename rename) {
@@ -51,6 +57,7 @@ final class AffectedPaths {
       removes(path);
       creates(publish.target());
     } else if (change instanceof PathChange.SetAttributes
+        || change instanceof PathChange.SetTimes
         || change instanceof PathChange.SetOwner
         || change instanceof PathChange.SetXattr
         || change instanceof PathChange.RemoveXattr) {

@@ -76,6 +76,10 @@ final class AttributeViews {
 
   static Map<String, Object> read(ClusterPath path, String attributes, LinkOption... options)
       throws IOException {
+    if (attributes.equals("unix:nlink")) {
+      // The rest of that view needs numeric owners, which the cluster does not have.
+      return Map.of("nlink", Lookup.existing(path, Lookup.followsLinks(options)).details().links());
+    }
     Selector selector = Selector.parse(attributes);
     Map<String, ?> all =
         selector.view().equals(UserView.NAME)

@@ -3,6 +3,7 @@ package io.leasefs.client.nio;
 import io.leasefs.client.FileHandle;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.FileStatus;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
@@ -240,8 +241,23 @@ final class ClusterFileChannel extends FileChannel {
 
   private void deleteIfRequested() {
     if (flags.deleteOnClose()) {
-      Tolerated.run(() -> path.client().delete(stablePath, false, true), ErrorCode.NOT_FOUND);
+      Tolerated.run(() -> path.client().delete(nameToDelete(), false, true), ErrorCode.NOT_FOUND);
     }
+  }
+
+  /** The name by which the file was opened, which may be one of several, unless it has moved. */
+  private String nameToDelete() {
+    FileStatus opened = handle.status();
+    String name = opened.path().text();
+    return Tolerated.get(
+                () -> path.client().stat(name),
+                ErrorCode.NOT_FOUND,
+                ErrorCode.NOT_A_DIRECTORY,
+                ErrorCode.PERMISSION)
+            .filter(now -> now.id().equals(opened.id()))
+            .isPresent()
+        ? name
+        : stablePath;
   }
 
   /**

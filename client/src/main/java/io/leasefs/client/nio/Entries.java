@@ -30,6 +30,15 @@ final class Entries {
     Lookup.withoutFollowing(link, text -> link.client().createSymlink(text, target.toString()));
   }
 
+  /** As on Linux, a symbolic link is not followed. */
+  static void createHardLink(ClusterPath link, ClusterPath existing) throws IOException {
+    if (link.getFileSystem() != existing.getFileSystem()) {
+      throw Failures.of(link, "a hard link cannot lead to another file system");
+    }
+    String file = Lookup.existing(existing, false).path().text();
+    Lookup.withoutFollowing(link, text -> link.client().createLink(text, file));
+  }
+
   static Path readLink(ClusterPath link) throws IOException {
     Optional<String> target = Lookup.existing(link, false).details().linkTarget();
     return link.getFileSystem()

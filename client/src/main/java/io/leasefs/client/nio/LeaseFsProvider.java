@@ -145,6 +145,11 @@ public final class LeaseFsProvider extends FileSystemProvider {
   }
 
   @Override
+  public void createLink(Path link, Path existing) throws IOException {
+    Entries.createHardLink(ClusterPath.of(link), ClusterPath.of(existing));
+  }
+
+  @Override
   public Path readSymbolicLink(Path link) throws IOException {
     return Entries.readLink(ClusterPath.of(link));
   }

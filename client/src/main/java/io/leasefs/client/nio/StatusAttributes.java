@@ -15,13 +15,13 @@ record StatusAttributes(String authority, FileStatus status) implements PosixFil
 
   @Override
   public FileTime lastModifiedTime() {
-    return FileTime.fromMillis(status.modifiedMillis());
+    return FileTime.from(status.modifiedTime());
   }
 
-  /** Access times are not stored. */
+  /** Reads do not change it. Until it is set, it is the modification time. */
   @Override
   public FileTime lastAccessTime() {
-    return lastModifiedTime();
+    return FileTime.from(status.details().times().accessed().orElseGet(status::modifiedTime));
   }
 
   @Override

@@ -1,6 +1,9 @@
 package io.leasefs.client.nio;
 
 import io.leasefs.common.api.MasterApi.Attributes;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.io.IOException;
 import java.nio.file.attribute.FileTime;
@@ -9,6 +12,8 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.UserPrincipal;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -24,13 +29,18 @@ record StatusView(String name, ClusterPath path, boolean followsLinks)
     return new StatusAttributes(path.getFileSystem().authority(), exact);
   }
 
-  /** Only the modification time can be set; the others are ignored. */
+  /** Ignores the creation time. Older masters keep only the modification time, in milliseconds. */
   @Override
   public void setTimes(
       @Nullable FileTime modified, @Nullable FileTime accessed, @Nullable FileTime created)
       throws IOException {
     String file = status().path().text();
-    if (modified != null) {
+    ExactTimes times = new ExactTimes(storable(accessed), storable(modified));
+    List<PathChange.At> exactly = List.of(new PathChange.SetTimes(times).at(FilePath.parse(file)));
+    boolean done =
+        times.exceedsMillis()
+            && Failures.call(path, () -> path.client().tryAtomically(exactly)).isPresent();
+    if (!done && modified != null) {
       Attributes time =
           new Attributes(Optional.empty(), Optional.empty(), Optional.of(modified.toMillis()));
       Failures.run(path, () -> path.client().setAttributes(file, time));
@@ -66,6 +76,12 @@ record StatusView(String name, ClusterPath path, boolean followsLinks)
     if (!group.getName().equals(FileStatus.displayName(status.group()))) {
       Failures.run(path, () -> path.client().setOwner(status.path().text(), null, group.getName()));
     }
+  }
+
+  private static Optional<Instant> storable(@Nullable FileTime time) {
+    return Optional.ofNullable(time)
+        .map(FileTime::toInstant)
+        .map(exact -> ExactTimes.clamped(exact.getEpochSecond(), exact.getNano()));
   }
 
   private FileStatus status() throws IOException {

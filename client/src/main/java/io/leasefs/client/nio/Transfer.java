@@ -11,6 +11,7 @@ import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi.Attributes;
 import io.leasefs.common.api.MasterApi.Greeting;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -228,6 +229,11 @@ final class Transfer {
         client.setAttributes(
             to.path(),
             new Attributes(Optional.empty(), Optional.empty(), Optional.of(from.modifiedMillis())));
+    if (!from.details().times().isEmpty()) {
+      Optional<List<FileStatus>> unused =
+          client.tryAtomically(
+              List.of(new PathChange.SetTimes(from.details().times()).at(copy.path())));
+    }
     Xattrs xattrs = from.details().xattrs();
     for (String name : xattrs.names()) {
       if (name.startsWith(UserView.PREFIX)) {

@@ -8,8 +8,8 @@ import java.util.List;
  *
  * <p>The last member may be any change. The master must be able to undo the others, which limits
  * them to preconditions, changes of attributes, owners and extended attributes, and the creation of
- * a directory, link or empty file that needs no new parent and replaces nothing. Any other group
- * fails with INVALID_ARGUMENT.
+ * a directory, symbolic link or empty file that needs no new parent and replaces nothing. Any other
+ * group fails with INVALID_ARGUMENT.
  */
 public record ChangeGroup(List<SmallFiles.Change> members) implements SmallFiles.Change {
   public ChangeGroup {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -158,6 +159,34 @@ public sealed interface PathChange {
    * replaced stays usable through {@link FilePath#ofId} until its last hold ends.
    */
   record Hold(boolean held) implements PathChange {}
+
+  /** Begins a {@link Hold}, even on a file that has just been deleted but not yet purged. */
+  record HoldOpen() implements PathChange {}
+
+  /**
+   * Makes the path another name of an existing file, or the name of a deleted file that the session
+   * holds.
+   */
+  record CreateLink(FilePath existing) implements PathChange {
+    /** The most names of one file, including those in the trash. */
+    public static final int MAX_NAMES = 1_024;
+
+    @Override
+    public int pathChars() {
+      return existing.text().length();
+    }
+  }
+
+  /** Exchanges two files or directories, neither of which may contain the other. */
+  record Exchange(FilePath other) implements PathChange {
+    @Override
+    public int pathChars() {
+      return other.text().length();
+    }
+  }
+
+  /** Sets the times that are present. */
+  record SetTimes(ExactTimes times) implements PathChange {}
 
   /** Renames a file with options. */
   record Publish(FilePath target, boolean replace, PublishOptions options) implements PathChange {

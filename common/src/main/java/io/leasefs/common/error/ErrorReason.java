@@ -65,7 +65,9 @@ public enum ErrorReason {
 
   /** A chunk of the source is shared by too many files. Its data can still be copied. */
   CLONE_LIMIT(
-      ErrorCode.QUOTA_EXCEEDED, " clones and snapshots; copy its data instead", String::endsWith);
+      ErrorCode.QUOTA_EXCEEDED, " clones and snapshots; copy its data instead", String::endsWith),
+  /** The file has as many names as it may have. */
+  LINK_LIMIT(ErrorCode.QUOTA_EXCEEDED, ": has too many hard links", String::endsWith);
 
   /** The text with which older masters report {@link #NO_SUCH_PATH}. */
   private static final String OLD_NO_SUCH_PATH = ": no such file or folder";

@@ -12,9 +12,18 @@ import java.util.Optional;
  *     it is derived from the modification time and the length.
  * @param linkTarget present for a symbolic link
  * @param xattrs empty in the reply to a change, and for a caller without read permission
+ * @param links the names of a file outside the trash, or 2 plus the subdirectories of a directory;
+ *     always 1 from an older master
+ * @param times the access time if one has been set, and the modification time if it has been set
+ *     more exactly than in milliseconds
  */
 public record FileDetails(
-    long changedMillis, long contentVersion, Optional<String> linkTarget, Xattrs xattrs) {
+    long changedMillis,
+    long contentVersion,
+    Optional<String> linkTarget,
+    Xattrs xattrs,
+    int links,
+    ExactTimes times) {
   /** A content version that matches nothing. */
   public static final long UNSETTLED = -1;
 
@@ -22,7 +31,13 @@ public record FileDetails(
   public static final FileDetails UNKNOWN =
       new FileDetails(0, UNSETTLED, Optional.empty(), Xattrs.NONE);
 
+  /** The details of a file with one name and no exact times. */
+  public FileDetails(
+      long changedMillis, long contentVersion, Optional<String> linkTarget, Xattrs xattrs) {
+    this(changedMillis, contentVersion, linkTarget, xattrs, 1, ExactTimes.NONE);
+  }
+
   public FileDetails withXattrs(Xattrs all) {
-    return new FileDetails(changedMillis, contentVersion, linkTarget, all);
+    return new FileDetails(changedMillis, contentVersion, linkTarget, all, links, times);
   }
 }

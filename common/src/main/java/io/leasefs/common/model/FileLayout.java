@@ -15,4 +15,11 @@ public record FileLayout(
   public FileLayout {
     chunks = List.copyOf(chunks);
   }
+
+  /** Returns this layout under another of the file's names. */
+  public FileLayout withPath(FilePath path) {
+    return status.path().equals(path)
+        ? this
+        : new FileLayout(file, status.withPath(path), chunks, complete);
+  }
 }

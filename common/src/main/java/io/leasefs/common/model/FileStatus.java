@@ -1,5 +1,7 @@
 package io.leasefs.common.model;
 
+import java.time.Instant;
+
 /**
  * The attributes of a file or directory.
  *
@@ -184,6 +186,37 @@ public record FileStatus(
         group,
         lengthIncomplete,
         other);
+  }
+
+  /** Returns this status under another of the file's names. */
+  public FileStatus withPath(FilePath other) {
+    return new FileStatus(
+        other,
+        id,
+        folder,
+        lengthBytes,
+        replication,
+        chunkBytes,
+        durability,
+        mode,
+        modifiedMillis,
+        createdMillis,
+        openWriters,
+        chunkCount,
+        owner,
+        group,
+        lengthIncomplete,
+        details);
+  }
+
+  /** The modification time, with the nanoseconds that a user may have set. */
+  public Instant modifiedTime() {
+    return details.times().modified().orElseGet(() -> Instant.ofEpochMilli(modifiedMillis));
+  }
+
+  /** Whether this is a file with more than one name. */
+  public boolean hasOtherNames() {
+    return !folder && details.links() > 1;
   }
 
   /** Whether this is a symbolic link, which older clients see as an empty file. */

@@ -9,14 +9,18 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Decides how long a shared chunk is retained after it has left a file (protocol, section 13). A
- * new leader starts all times again. Control loop only.
+ * Decides how long a shared chunk is retained after it has left a file (protocol, section 13), and
+ * a deleted file for the mounts that have it open. A new leader starts all times again. Control
+ * loop only.
  */
 public final class RetentionPolicy {
   /** A writer with an unresolved frame asks for the chunk's layout about once a second. */
   private static final long WRITER_NANOS = 600_000_000_000L;
 
-  /** When this leader first saw each retained chunk, or a client last asked for it. */
+  /** A mount holds a file at most 1.5 s after it has opened it. */
+  private static final long OPEN_NANOS = 3_000_000_000L;
+
+  /** When this leader first saw each file that it keeps, or a client last asked for it. */
   private final Map<FileId, Long> lastUse = new HashMap<>();
 
   private final LeaderContext context;
@@ -32,14 +36,20 @@ public final class RetentionPolicy {
         .ifPresent(kept -> lastUse.put(kept.holder(), context.clock.nanos()));
   }
 
-  /** Whether a deleted file retains a chunk that a writer or a cached layout may still need. */
+  /**
+   * Whether a deleted file may be open, or retains a chunk that a writer or a cached layout may
+   * still need.
+   */
   boolean keeps(StateView view, FileId file) {
     ChunkReferences.Retained kept = view.references().retention(file).orElse(null);
-    if (kept == null) {
+    if (kept == null && !view.mayBeOpen(file)) {
       return false;
     }
     long now = context.clock.nanos();
     long idle = now - lastUse.computeIfAbsent(file, _ -> now);
+    if (kept == null) {
+      return idle < OPEN_NANOS;
+    }
     return idle
         < (view.references().hasWriter(kept) ? WRITER_NANOS : context.settings.terms().ttlNanos());
   }

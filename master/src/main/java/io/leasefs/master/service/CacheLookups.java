@@ -121,7 +121,7 @@ final class CacheLookups {
     boolean located = !status.folder() && status.chunkCount() == 1 && access.mayRead(status.id());
     return access.withXattrs(
         located
-            ? layouts.file(view, status.id(), 0, 1, loop.unreachable())
+            ? layouts.file(view, status.id(), 0, 1, loop.unreachable()).withPath(status.path())
             : new FileLayout(
                 status.id(), status, List.of(), status.folder() || status.chunkCount() == 0));
   }
@@ -141,8 +141,11 @@ final class CacheLookups {
     FileLayout layout =
         status.folder()
             ? new FileLayout(status.id(), status, List.of(), true)
-            : layouts.file(
-                view, status.id(), 0, Math.min(maxChunks, MAX_CHUNKS), loop.unreachable());
+            : Layouts.named(
+                view,
+                path,
+                layouts.file(
+                    view, status.id(), 0, Math.min(maxChunks, MAX_CHUNKS), loop.unreachable()));
     return Optional.of(
         view.access(caller)
             .withXattrs(maxChunks > 0 ? Layouts.refuseSymlink(path, layout) : layout));

@@ -144,7 +144,11 @@ final class ChangeService {
   /** Checks the limits that are not part of the log. Returns the open chunks that it may delete. */
   private static List<ChunkHandle> admit(LeaderContext context, PathChange.At at) {
     switch (at.change()) {
-      case PathChange.Mkdir _, PathChange.SetXattr _, PathChange.CreateSymlink _ ->
+      case PathChange.Mkdir _,
+          PathChange.SetXattr _,
+          PathChange.CreateSymlink _,
+          PathChange.CreateLink _,
+          PathChange.SetTimes _ ->
           context.requireHeapRoom();
       case PathChange.Delete delete when delete.skipTrash() -> {
         return context.read(view -> openChunks(view, at.path()));

@@ -182,7 +182,7 @@ final class FileSystemCheck {
           .ifPresent(
               entry ->
                   view.references().of(entry).stream()
-                      .flatMap(one -> view.path(one.file()).stream())
+                      .flatMap(one -> view.paths(one.file()).stream())
                       .filter(path -> path.isWithin(root))
                       .forEach(path -> checkChunk(path, entry)));
     }

@@ -63,7 +63,8 @@ final class LayoutService {
               access.check(path, FileMode.READ);
               FileLayout layout =
                   layouts.file(view, view.lookUp(path), fromIndex, limit, loop.unreachable());
-              return access.withXattrs(Layouts.refuseSymlink(path, layout));
+              return access.withXattrs(
+                  Layouts.refuseSymlink(path, Layouts.named(view, path, layout)));
             }));
   }
 

@@ -126,6 +126,11 @@ public final class Layouts {
     return restored && !entry.isReadBySeal() ? List.of() : entry.active().members();
   }
 
+  /** Gives the layout of a file with hard links the name by which it was asked for. */
+  static FileLayout named(StateView view, FilePath path, FileLayout layout) {
+    return layout.status().hasOtherNames() ? layout.withPath(view.canonical(path)) : layout;
+  }
+
   /** Keeps a reader, also of an older release, from taking a symbolic link for an empty file. */
   static FileLayout refuseSymlink(FilePath path, FileLayout layout) {
     if (layout.status().isSymlink()) {

@@ -58,7 +58,8 @@ final class Recalls {
                 .caches()
                 .afterRecall(
                     view ->
-                        file.flatMap(view::path).map(path -> new Scope(path, false)).stream()
+                        file.map(view::paths).orElse(List.of()).stream()
+                            .map(path -> new Scope(path, false))
                             .toList(),
                     holder,
                     reply,

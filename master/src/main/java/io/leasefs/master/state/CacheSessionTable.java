@@ -35,6 +35,10 @@ final class CacheSessionTable {
     return Optional.ofNullable(sessions.get(session));
   }
 
+  boolean isEmpty() {
+    return sessions.isEmpty();
+  }
+
   List<CacheSessionEntry> all() {
     return List.copyOf(sessions.values());
   }

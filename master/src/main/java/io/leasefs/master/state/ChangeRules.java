@@ -103,6 +103,16 @@ public final class ChangeRules {
               List.of(new Touch.Creates(path)),
               may -> may.checkCreate(path, false),
               (to, in) -> to.paths.symlink(path, c, in));
+      case PathChange.CreateLink c ->
+          rule(
+              List.of(new Touch.Creates(path), new Touch.Modifies(c.existing())),
+              may -> may.checkLink(path, c.existing()),
+              (to, in) -> to.paths.link(path, c, in));
+      case PathChange.Exchange c ->
+          rule(
+              List.of(new Touch.Replaces(path), new Touch.Replaces(c.other())),
+              may -> may.checkExchange(path, c.other()),
+              (to, in) -> to.paths.exchange(path, c, in));
       case PathChange.Rename c ->
           rule(
               List.of(new Touch.Replaces(path), new Touch.Replaces(c.target())),
@@ -129,6 +139,11 @@ public final class ChangeRules {
                   c.mode().isPresent() ? new Touch.ChangesAccess(path) : new Touch.Modifies(path)),
               may -> may.checkSetAttributes(path, c),
               (to, in) -> to.paths.setAttributes(path, c, in));
+      case PathChange.SetTimes c ->
+          reversible(
+              List.of(new Touch.Modifies(path)),
+              may -> may.checkSetTimes(path),
+              (to, in) -> to.paths.setTimes(path, c.times(), in));
       case PathChange.SetOwner c ->
           reversible(
               List.of(new Touch.ChangesAccess(path)),
@@ -149,6 +164,11 @@ public final class ChangeRules {
               List.of(new Touch.Limits(path)),
               may -> may.checkSetQuota(path),
               (to, _) -> to.paths.setQuota(path, c.quota()));
+      case PathChange.HoldOpen _ ->
+          rule(
+              List.of(),
+              may -> may.checkHoldOpen(path),
+              (to, in) -> to.paths.holdOpen(path, in.session()));
       case PathChange.Hold c ->
           rule(
               List.of(),

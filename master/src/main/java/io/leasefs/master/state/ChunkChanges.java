@@ -219,7 +219,7 @@ final class ChunkChanges {
         && chunk.index() == file.chunks.length - 1
         && !namespace.writers().openings(chunk.spec().file()).isEmpty()) {
       long growth = chunk.spec().capacityBytes() - chunk.loggedLength().orElseThrow();
-      namespace.quotas().checkOpenChunk(file.parent, growth);
+      namespace.quotas().checkOpenChunk(file, growth);
       if (namespace.hasCurrentRules()
           && growth > 0
           && !ChunkSizing.mayReserve(growth, namespace.quotas().room(file))) {

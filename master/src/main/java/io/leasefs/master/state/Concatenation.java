@@ -52,6 +52,7 @@ public final class Concatenation {
         Arrays.copyOf(
             target.chunks, index + sources.stream().mapToInt(file -> file.chunks.length).sum());
     for (Inode.File source : sources) {
+      namespace.links().collapse(source);
       for (int i = 0; i < source.chunks.length; i++) {
         long handle = source.chunks[i];
         ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
@@ -90,6 +91,9 @@ public final class Concatenation {
       Inode.File source = requireClosed(namespace, chunks, path);
       if (source == target || !sources.add(source)) {
         throw invalid(path + ": is named twice in one concat");
+      }
+      if (namespace.links().hasSeveralNames(source)) {
+        throw invalid(path + ": has hard links, which would lose their content");
       }
       if (source.durability() != target.durability()) {
         throw invalid(path + ": its durability differs from that of " + operation.target());

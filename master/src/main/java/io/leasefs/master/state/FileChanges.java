@@ -75,7 +75,7 @@ final class FileChanges {
   /** Decides the reply now, because a later operation may move or remove the inode. */
   Touched touched(Inode inode) {
     return new Touched(
-        new FileId(inode.id), Optional.of(reads.status(namespace.pathOf(inode), inode)));
+        new FileId(inode.named().id), Optional.of(reads.status(namespace.pathOf(inode), inode)));
   }
 
   // ---------------------------------------------------------------- writing
@@ -223,7 +223,7 @@ final class FileChanges {
     Optional<ChunkHandle> last = lastChunk(file);
     long released = last.map(chunk -> releasedBySeal(chunk, seal)).orElse(0L);
     if (!namespace.hasCurrentRules()) {
-      namespace.quotas().checkOpenChunk(file.parent, file.chunkBytes() - released);
+      namespace.quotas().checkOpenChunk(file, file.chunkBytes() - released);
       return file.chunkBytes();
     }
     long room = namespace.quotas().room(file);
@@ -342,6 +342,10 @@ final class FileChanges {
     if (namespace.placeOf(file) != Place.VISIBLE || namespace.findOrNull(from) != file) {
       throw LeaseFsException.at(from.text(), ErrorCode.NOT_FOUND, "has been deleted");
     }
+    if (namespace.links().hasSeveralNames(file)) {
+      throw LeaseFsException.at(
+          from.text(), ErrorCode.INVALID_ARGUMENT, "has hard links; close it, then rename it");
+    }
     var to =
         new PathChange.Publish(publication.target(), publication.replace(), publication.options());
     var _ = pathChanges.publish(from, to, user, ordinal, wallMillis);
@@ -403,13 +407,14 @@ final class FileChanges {
   Value purge(PurgeFiles operation) {
     long purged = 0;
     for (FileId id : operation.files()) {
-      Inode inode = namespace.find(id);
+      Inode inode = namespace.findEntry(id);
       if (inode == null || namespace.placeOf(inode) != Place.DELETING) {
         continue;
       }
       boolean free =
           switch (inode) {
-            case Inode.File file -> isFree(chunks, file);
+            case Inode.File file -> !namespace.links().isLinked(file) && isFree(chunks, file);
+            case Inode.Link _ -> true;
             case Inode.Directory directory -> directory.children.size() == 0;
           };
       if (free) {

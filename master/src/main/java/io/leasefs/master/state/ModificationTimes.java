@@ -38,6 +38,7 @@ final class ModificationTimes {
 
   /** Applies a time that a user has chosen. */
   void set(Inode inode, long modifiedMillis) {
+    namespace.setExactTimes(inode, inode.exactTimes().withoutModified());
     namespace.edit(inode).modifiedMillis = modifiedMillis;
     if (inode instanceof Inode.File file && openChunks(file) > 0) {
       namespace.writers().setFinalTime(new FileId(file.id), true);

@@ -4,6 +4,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
@@ -11,6 +12,7 @@ import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.namespace.EntryExchange;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
@@ -41,7 +43,7 @@ final class PathChanges {
         || !condition.xattrs().map(inode.xattrs()::equals).orElse(true)) {
       throw ErrorReason.CONDITION_FAILED.at(path.text());
     }
-    return inode;
+    return entry(path, inode);
   }
 
   Inode mkdir(FilePath path, PathChange.Mkdir mkdir, ChangeContext in) {
@@ -56,6 +58,16 @@ final class PathChanges {
   Inode symlink(FilePath path, PathChange.CreateSymlink link, ChangeContext in) {
     return namespace.createSymlink(
         path, link.target(), in.user(), in.ids(namespace), in.wallMillis());
+  }
+
+  Inode link(FilePath path, PathChange.CreateLink link, ChangeContext in) {
+    return namespace
+        .links()
+        .create(path, link.existing(), in.session(), in.ordinal(), in.wallMillis());
+  }
+
+  Inode exchange(FilePath path, PathChange.Exchange exchange, ChangeContext in) {
+    return EntryExchange.apply(namespace, path, exchange.other(), in.wallMillis());
   }
 
   Inode rename(FilePath from, PathChange.Rename rename, ChangeContext in) {
@@ -92,7 +104,15 @@ final class PathChanges {
     set.mode().ifPresent(mode -> namespace.setMode(inode, mode));
     set.modifiedMillis().ifPresent(modified -> times.set(inode, modified));
     namespace.edit(inode).changedMillis = in.wallMillis();
-    return inode;
+    return entry(path, inode);
+  }
+
+  Inode setTimes(FilePath path, ExactTimes set, ChangeContext in) {
+    Inode inode = namespace.require(path);
+    set.modified().ifPresent(modified -> times.set(inode, modified.toEpochMilli()));
+    namespace.setExactTimes(inode, inode.exactTimes().with(set));
+    namespace.edit(inode).changedMillis = in.wallMillis();
+    return entry(path, inode);
   }
 
   Inode setOwner(FilePath path, PathChange.SetOwner set, ChangeContext in) {
@@ -102,7 +122,7 @@ final class PathChanges {
         set.owner().orElse(inode.attributes.owner()),
         set.group().orElse(inode.attributes.group()));
     inode.changedMillis = Math.max(inode.changedMillis, in.wallMillis());
-    return inode;
+    return entry(path, inode);
   }
 
   Inode setQuota(FilePath path, Quota quota) {
@@ -121,7 +141,7 @@ final class PathChanges {
     if (!exists && !set.mayCreate()) {
       throw ErrorReason.NO_SUCH_XATTR.at(path.text());
     }
-    return store(inode, inode.xattrs().withAll(set.xattr()), now);
+    return store(entry(path, inode), inode.xattrs().withAll(set.xattr()), now);
   }
 
   Inode removeXattr(FilePath path, String name, long now) {
@@ -129,13 +149,22 @@ final class PathChanges {
     if (!inode.xattrs().names().contains(name)) {
       throw ErrorReason.NO_SUCH_XATTR.at(path.text());
     }
-    return store(inode, inode.xattrs().without(name), now);
+    return store(entry(path, inode), inode.xattrs().without(name), now);
   }
 
-  private Inode store(Inode inode, Xattrs xattrs, long now) {
-    namespace.setXattrs(inode, xattrs);
-    inode.changedMillis = now;
-    return inode;
+  private Inode store(Inode entry, Xattrs xattrs, long now) {
+    namespace.setXattrs(entry.named(), xattrs);
+    entry.named().changedMillis = now;
+    return entry;
+  }
+
+  /** The reply names a file with hard links as the request did. */
+  private Inode entry(FilePath path, Inode inode) {
+    return namespace.links().hasSeveralNames(inode) ? namespace.requireEntry(path) : inode;
+  }
+
+  Inode holdOpen(FilePath path, SessionId session) {
+    return namespace.holdOpen(path, session);
   }
 
   Inode hold(FilePath path, boolean held, SessionId session) {
@@ -154,8 +183,8 @@ final class PathChanges {
     Inode.File file = namespace.requireFile(from);
     IfExists ifExists = check(to.target(), to.replace(), to.options());
     Xattrs xattrs = file.xattrs().withAll(to.options().xattrs());
-    var _ = namespace.rename(from, to.target(), ifExists, user, ordinal, now);
-    return to.options().xattrs().isEmpty() ? file : store(file, xattrs, now);
+    Inode moved = namespace.rename(from, to.target(), ifExists, user, ordinal, now);
+    return to.options().xattrs().isEmpty() ? moved : store(moved, xattrs, now);
   }
 
   /** Checks the condition on the target, and returns what happens to a file that is there. */

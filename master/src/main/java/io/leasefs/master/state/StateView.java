@@ -307,6 +307,19 @@ public abstract sealed class StateView permits MetadataState {
         : Optional.of(namespace.pathOf(inode));
   }
 
+  /** All visible names of a file or directory. */
+  public List<FilePath> paths(FileId file) {
+    Inode inode = namespace.find(file);
+    return inode == null
+        ? List.of()
+        : namespace.links().visibleEntries(inode).stream().map(namespace::pathOf).toList();
+  }
+
+  /** Whether a mount may have this deleted file open, and be about to hold it. */
+  public boolean mayBeOpen(FileId file) {
+    return !cacheSessions.isEmpty() && namespace.recentDeletions().contains(file);
+  }
+
   /** The offset of a chunk in its file: the sum of the logged lengths before it. */
   public long fileOffset(FileId file, int index) {
     return files.offset(namespace.requireFile(file), index);
@@ -318,7 +331,7 @@ public abstract sealed class StateView permits MetadataState {
   }
 
   public Usage usage(FilePath path) {
-    return namespace.usage(namespace.require(path));
+    return namespace.usage(namespace.requireEntry(path));
   }
 
   /** Like {@link #usage}, and lists the open chunks, whose appended bytes the totals leave out. */

@@ -15,8 +15,10 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.Member;
@@ -56,6 +58,7 @@ import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.namespace.FileEntry.Opening;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -549,7 +552,7 @@ public final class RandomOperations {
 
   private SmallFiles.Change member() {
     FilePath path = path();
-    return switch (random.nextInt(20)) {
+    return switch (random.nextInt(27)) {
       case 0, 1 -> new PathChange.Mkdir(random.nextInt(4) == 0, 0750).at(path);
       case 2 ->
           new PathChange.Rename(
@@ -563,8 +566,33 @@ public final class RandomOperations {
       case 6 -> inBatch(setAttributes());
       case 7 -> inBatch(ownerOrQuota());
       case 8, 9 -> inBatch(changePath());
+      case 10, 11, 12 ->
+          new PathChange.CreateLink(random.nextInt(8) == 0 ? byId() : existingEntry())
+              .at(existingEntry().parent().child("link" + random.nextInt(3)));
+      case 13 -> new PathChange.Exchange(existingEntry()).at(existingEntry());
+      case 14 -> new PathChange.SetTimes(new ExactTimes(anyTime(), anyTime())).at(existingEntry());
+      case 15 -> new PathChange.HoldOpen().at(byId());
+      case 16 -> new PathChange.Delete(true, random.nextBoolean(), false).at(existingEntry());
       default -> smallChange();
     };
+  }
+
+  /** Mostly a file. */
+  private FilePath existingEntry() {
+    FilePath path = FilePath.ROOT;
+    do {
+      List<FileStatus> entries = state.list(path, "", 20);
+      if (entries.isEmpty()) {
+        break;
+      }
+      path = entries.get(random.nextInt(entries.size())).path();
+    } while (state.stat(path).isDirectory() && random.nextInt(6) > 0);
+    return path;
+  }
+
+  private Optional<Instant> anyTime() {
+    return Optional.of(Instant.ofEpochSecond(random.nextInt(), random.nextInt(1_000_000_000)))
+        .filter(_ -> random.nextInt(3) > 0);
   }
 
   private PathChange require(FilePath path) {

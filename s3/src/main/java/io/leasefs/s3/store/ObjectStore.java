@@ -167,6 +167,10 @@ public final class ObjectStore {
           StoredObject object = stat(key);
           FileStatus status = object.status();
           List<PathChange> edits = S3Attributes.toSetTags(object, tags);
+          if (!edits.isEmpty() && status.hasOtherNames()) {
+            throw S3Error.INVALID_REQUEST.exception(
+                "The object has hard links, which share its tags. Put or copy it with the new tags instead.");
+          }
           List<PathChange.At> changes = new ArrayList<>();
           changes.add(
               edits.size() > 1

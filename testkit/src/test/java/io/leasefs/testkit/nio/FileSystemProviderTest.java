@@ -42,6 +42,7 @@ import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.nio.file.attribute.UserPrincipalLookupService;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -79,6 +80,25 @@ class FileSystemProviderTest {
   @AfterEach
   void close() throws IOException {
     directory.getFileSystem().close();
+  }
+
+  @Test
+  void hardLinksShareContentAndExactTimes() throws IOException {
+    Path file = Files.writeString(directory.resolve("file"), "old");
+    Path link = Files.createLink(directory.resolve("link"), file);
+    Files.writeString(link, "new");
+    FileTime modified = FileTime.from(Instant.ofEpochSecond(-5, 123_456_789));
+    Files.setLastModifiedTime(link, modified);
+    Files.setAttribute(link, "lastAccessTime", FileTime.fromMillis(7));
+    assertThat(Files.isSameFile(file, link)).isTrue();
+    assertThat(Files.getAttribute(file, "unix:nlink")).isEqualTo(2);
+    assertThat(Files.readString(file)).isEqualTo("new");
+    assertThat(Files.getLastModifiedTime(file)).isEqualTo(modified);
+    assertThat(Files.getAttribute(file, "lastAccessTime")).isEqualTo(FileTime.fromMillis(7));
+
+    Files.newByteChannel(link, StandardOpenOption.DELETE_ON_CLOSE).close();
+    assertThat(link).doesNotExist();
+    assertThat(Files.getAttribute(file, "unix:nlink")).isEqualTo(1);
   }
 
   /** {@code -Dnio.seed=N -Dnio.seeds=COUNT} runs other seeds. */

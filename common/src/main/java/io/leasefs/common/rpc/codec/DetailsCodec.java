@@ -1,13 +1,16 @@
 package io.leasefs.common.rpc.codec;
 
 import com.google.protobuf.ByteString;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Xattrs;
+import io.leasefs.proto.v1.ExactTimesProto;
 import io.leasefs.proto.v1.FileDetailsProto;
 import io.leasefs.proto.v1.PublishOptionsProto;
 import io.leasefs.proto.v1.XattrProto;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -22,6 +25,12 @@ public final class DetailsCodec {
             .setContentVersion(value.contentVersion())
             .addAllXattrs(toProto(value.xattrs()));
     value.linkTarget().ifPresent(to::setLinkTarget);
+    if (value.links() != 1) {
+      to.setLinks(value.links());
+    }
+    if (!value.times().isEmpty()) {
+      to.setTimes(toProto(value.times()));
+    }
     return to.build();
   }
 
@@ -30,7 +39,33 @@ public final class DetailsCodec {
         from.getChangedMillis(),
         from.getContentVersion(),
         from.hasLinkTarget() ? Optional.of(from.getLinkTarget()) : Optional.empty(),
-        toModel(from.getXattrsList()));
+        toModel(from.getXattrsList()),
+        from.hasLinks() ? from.getLinks() : 1,
+        from.hasTimes() ? toModel(from.getTimes()) : ExactTimes.NONE);
+  }
+
+  static ExactTimesProto toProto(ExactTimes value) {
+    var to = ExactTimesProto.newBuilder();
+    value.accessed().ifPresent(time -> to.setAccessed(toProto(time)));
+    value.modified().ifPresent(time -> to.setModified(toProto(time)));
+    return to.build();
+  }
+
+  static ExactTimes toModel(ExactTimesProto from) {
+    return new ExactTimes(
+        from.hasAccessed() ? Optional.of(toModel(from.getAccessed())) : Optional.empty(),
+        from.hasModified() ? Optional.of(toModel(from.getModified())) : Optional.empty());
+  }
+
+  private static ExactTimesProto.Time toProto(Instant time) {
+    return ExactTimesProto.Time.newBuilder()
+        .setSeconds(time.getEpochSecond())
+        .setNanos(time.getNano())
+        .build();
+  }
+
+  private static Instant toModel(ExactTimesProto.Time from) {
+    return ExactTimes.instant(from.getSeconds(), from.getNanos());
   }
 
   static PublishOptionsProto toProto(PublishOptions value) {

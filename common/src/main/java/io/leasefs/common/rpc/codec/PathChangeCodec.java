@@ -25,6 +25,14 @@ public final class PathChangeCodec {
       to.setCreateSymlink(link.target());
     } else if (value instanceof PathChange.Hold hold) {
       to.setHold(hold.held());
+    } else if (value instanceof PathChange.HoldOpen) {
+      to.setHoldOpen(PathChangeProto.HoldOpen.getDefaultInstance());
+    } else if (value instanceof PathChange.CreateLink link) {
+      to.setCreateLink(link.existing().text());
+    } else if (value instanceof PathChange.Exchange exchange) {
+      to.setExchange(exchange.other().text());
+    } else if (value instanceof PathChange.SetTimes set) {
+      to.setSetTimes(DetailsCodec.toProto(set.times()));
     } else if (value instanceof PathChange.Publish publish) {
       to.getPublishBuilder()
           .setTarget(publish.target().text())
@@ -72,6 +80,10 @@ public final class PathChangeCodec {
       case REMOVE_XATTR -> new PathChange.RemoveXattr(from.getRemoveXattr());
       case CREATE_SYMLINK -> new PathChange.CreateSymlink(from.getCreateSymlink());
       case HOLD -> new PathChange.Hold(from.getHold());
+      case HOLD_OPEN -> new PathChange.HoldOpen();
+      case CREATE_LINK -> new PathChange.CreateLink(new FilePath(from.getCreateLink()));
+      case EXCHANGE -> new PathChange.Exchange(new FilePath(from.getExchange()));
+      case SET_TIMES -> new PathChange.SetTimes(DetailsCodec.toModel(from.getSetTimes()));
       case PUBLISH ->
           new PathChange.Publish(
               new FilePath(from.getPublish().getTarget()),

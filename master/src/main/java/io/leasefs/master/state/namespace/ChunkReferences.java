@@ -198,7 +198,7 @@ public final class ChunkReferences {
             wrote(file, index),
             ordinal));
     share(holder);
-    namespace.charge(holder, namespace.tree.retained.above(file));
+    namespace.charge(holder, namespace.tree.retained.above(namespace.links().mainEntry(file)));
   }
 
   private static ChunkReference position(Inode.File file, int index) {

@@ -53,8 +53,10 @@ final class CopyRules {
   void checkEntry(Inode top, Inode inode) {
     if (isClone(copy)) {
       access.require(
-          copy.source(), inode, inode instanceof Inode.Directory ? FileAccess.LIST : FileMode.READ);
-      if (inode instanceof Inode.File file) {
+          copy.source(),
+          inode.named(),
+          inode instanceof Inode.Directory ? FileAccess.LIST : FileMode.READ);
+      if (inode.named() instanceof Inode.File file) {
         checkSharers(file);
       }
     }
@@ -156,7 +158,9 @@ final class CopyRules {
             ? namespace.requireFile(target)
             : null;
     Inode.Directory parent =
-        existing == null ? namespace.slotFor(target, false).existing() : existing.parent;
+        existing == null
+            ? namespace.slotFor(target, false).existing()
+            : namespace.requireEntry(target).parent;
     if (parent == null) {
       throw deleted(target);
     }
@@ -166,7 +170,7 @@ final class CopyRules {
     }
     if (existing != null) {
       namespace.writers().checkReplaceWithToken(target, existing.id, 0);
-      namespace.quotas().checkRetain(existing);
+      namespace.quotas().checkRetain(namespace.requireEntry(target));
     }
     checkQuota(parent, source, existing);
     return source;
@@ -195,7 +199,7 @@ final class CopyRules {
       throw invalid(
           target + ": needs the durability and at least the chunk size of " + copy.source());
     }
-    checkQuota(file.parent, source, file);
+    namespace.quotas().checkGrowth(file, namespace.usage(source).lengthBytes());
     return source;
   }
 

@@ -153,6 +153,10 @@ public final class FileAccess {
     if (anchor != null && !mayAccess(anchor, 0)) {
       throw denied(new FileId(anchor.id));
     }
+    if (anchor != null && namespace.links().hasSeveralNames(anchor)) {
+      // Any of its names will do, and no change of an entry accepts such a path.
+      return new Resolved(path.parent().isRoot() ? anchor : null, namespace.root());
+    }
     FilePath canonical = namespace.canonical(path);
     Inode.Directory directory = namespace.root();
     if (canonical.anchor().isPresent()) {
@@ -167,7 +171,7 @@ public final class FileAccess {
       require(path, directory, FileMode.EXECUTE);
       inode = directory.children.get(Namespace.bytes(name));
     }
-    return new Resolved(inode, directory);
+    return new Resolved(inode == null ? null : inode.named(), directory);
   }
 
   /**
@@ -178,7 +182,16 @@ public final class FileAccess {
     if (inode == null || !permits(inode, bits)) {
       return false;
     }
-    Inode top = topIfSearchable(inode);
+    for (Inode entry : namespace.tree.links.entries(inode)) {
+      if (mayReach(entry, inode)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean mayReach(Inode entry, Inode inode) {
+    Inode top = topIfSearchable(entry);
     if (top == null || top == namespace.root()) {
       return top != null;
     }
@@ -259,7 +272,7 @@ public final class FileAccess {
   }
 
   boolean owns(Inode inode) {
-    return is(inode.attributes.owner());
+    return is(inode.named().attributes.owner());
   }
 
   private boolean permits(Inode inode, int bits) {

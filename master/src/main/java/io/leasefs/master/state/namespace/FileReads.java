@@ -53,6 +53,7 @@ public final class FileReads {
   public FileStatus status(FilePath path, Inode inode) {
     FileId id = new FileId(inode.id);
     return switch (inode) {
+      case Inode.Link link -> status(path, link.file);
       case Inode.Directory directory ->
           new FileStatus(
               path,
@@ -70,7 +71,13 @@ public final class FileReads {
               inode.attributes.owner(),
               inode.attributes.group(),
               false,
-              new FileDetails(inode.changedMillis, 0, Optional.empty(), Xattrs.NONE));
+              new FileDetails(
+                  inode.changedMillis,
+                  0,
+                  Optional.empty(),
+                  Xattrs.NONE,
+                  2 + directory.subdirectoryCount() - (SnapshotTable.of(directory) == null ? 0 : 1),
+                  inode.exactTimes()));
       case Inode.File file -> {
         long length = offset(file, file.chunks.length);
         yield new FileStatus(
@@ -98,7 +105,9 @@ public final class FileReads {
                 inode.changedMillis,
                 contentVersion(file, length),
                 inode.linkTarget(),
-                Xattrs.NONE));
+                Xattrs.NONE,
+                namespace.links().count(file),
+                inode.exactTimes()));
       }
     };
   }
@@ -108,7 +117,7 @@ public final class FileReads {
     if (!namespace.writers().openings(new FileId(file.id)).isEmpty()) {
       return FileDetails.UNSETTLED;
     }
-    if (file.extras != null) {
+    if (file.extras != null && file.extras.contentVersion() != InodeExtras.DERIVED) {
       return file.extras.contentVersion();
     }
     for (long chunk : file.chunks) {
@@ -132,6 +141,9 @@ public final class FileReads {
         && switch (find(path)) {
           case null -> true;
           case Inode.Directory _ -> true;
+          case Inode.Link _ -> false;
+          // A change through one name would not revoke the leases on the others.
+          case Inode.File file when namespace.links().hasSeveralNames(file) -> false;
           case Inode.File file ->
               !Namespace.startsHidden(file.name)
                   && namespace.writers().openings(new FileId(file.id)).isEmpty()
@@ -150,7 +162,7 @@ public final class FileReads {
     if (inode == null || !isCacheable(path)) {
       return false;
     }
-    for (Inode at = inode; at != null; at = at.parent) {
+    for (Inode at = namespace.links().mainEntry(inode); at != null; at = at.parent) {
       if (at instanceof Inode.Directory above
           && (above.holdsSnapshots || !above.quota.equals(Quota.NONE))) {
         return false;
@@ -159,7 +171,7 @@ public final class FileReads {
     return switch (inode) {
       case Inode.Directory directory ->
           directory.children.size() == namespace.visibleChildren(directory);
-      case Inode.File file -> namespace.writers().fenceFloor(new FileId(file.id)) == 0;
+      case Inode.File _, Inode.Link _ -> namespace.writers().fenceFloor(new FileId(inode.id)) == 0;
     };
   }
 
@@ -212,8 +224,9 @@ public final class FileReads {
 
   public List<FileStatus> list(FilePath requested, String after, int limit) {
     FilePath path = namespace.canonical(requested);
-    return switch (namespace.require(path)) {
-      case Inode.File file -> after.isEmpty() ? List.of(status(path, file)) : List.of();
+    Inode inode = namespace.require(path);
+    return switch (inode) {
+      case Inode.File _, Inode.Link _ -> after.isEmpty() ? List.of(status(path, inode)) : List.of();
       case Inode.Directory directory -> {
         List<FileStatus> found = new ArrayList<>();
         for (Inode child : namespace.list(directory, after, limit)) {
@@ -226,7 +239,7 @@ public final class FileReads {
 
   /** The totals of a path, with the open chunks whose replicas know the rest. */
   public Usage usageWithOpenChunks(FilePath path) {
-    Inode top = namespace.require(path);
+    Inode top = namespace.requireEntry(path);
     Usage totals = namespace.usage(top);
     List<OpenChunk> open = new ArrayList<>();
     long bytes = 0;
@@ -236,20 +249,25 @@ public final class FileReads {
       }
       ChunkEntry chunk = chunks.get(handle);
       Inode.File file = namespace.requireFile(chunk.spec().file());
-      if (!file.isWithin(top) || Namespace.startsHidden(file.name)) {
-        continue;
+      for (Inode entry : namespace.tree.links.entries(file)) {
+        if (!entry.isWithin(top) || Namespace.startsHidden(entry.name)) {
+          continue;
+        }
+        FilePath filePath = namespace.pathOf(entry);
+        bytes += OPEN_CHUNK_BYTES + Namespace.bytes(filePath.text()).length;
+        if (bytes > OPEN_CHUNKS_BYTES) {
+          break;
+        }
+        open.add(
+            new OpenChunk(
+                filePath,
+                chunk.spec().file(),
+                offset(file, file.chunks.length),
+                namespace.tree.links.isFirst(entry) ? chunk.active().members().size() : 0));
       }
-      FilePath filePath = namespace.pathOf(file);
-      bytes += OPEN_CHUNK_BYTES + Namespace.bytes(filePath.text()).length;
       if (bytes > OPEN_CHUNKS_BYTES) {
         break;
       }
-      open.add(
-          new OpenChunk(
-              filePath,
-              chunk.spec().file(),
-              offset(file, file.chunks.length),
-              chunk.active().members().size()));
     }
     return new Usage(
         totals.files(),
@@ -264,6 +282,7 @@ public final class FileReads {
   /** A chunk that can grow reserves bytes in its ancestors, so most directories need no search. */
   private Collection<ChunkHandle> openChunkCandidates(Inode top) {
     return switch (top) {
+      case Inode.Link link -> openChunkCandidates(link.file);
       case Inode.Directory directory ->
           directory.reservedBytes == 0 ? List.of() : chunks.unsealed();
       case Inode.File file ->
@@ -297,7 +316,7 @@ public final class FileReads {
       if (bytes > maxBytes) {
         return new TrashPage(found, entry.ordinal() + 1);
       }
-      Inode inode = namespace.known(entry.inode());
+      Inode inode = namespace.known(entry.inode()).named();
       boolean directory = inode instanceof Inode.Directory;
       long length = directory ? 0 : namespace.usage(inode).lengthBytes();
       found.add(

@@ -46,6 +46,26 @@ final class FormerAncestors {
     entries.put(inode, new Entry(inode, parent, lists.intern(restricted)));
   }
 
+  /** Protects a file like the deleted entry or tree that had its last name. */
+  void inherit(Inode file, Inode link) {
+    if (link.parent != null) {
+      add(file, link.parent);
+    }
+    Inode top = link;
+    while (top.parent != null) {
+      top = top.parent;
+    }
+    Entry outer = of(top);
+    Entry inner = of(file);
+    if (outer != null) {
+      Set<InodeAttributes> restricted = new LinkedHashSet<>(outer.restricted);
+      if (inner != null) {
+        restricted.addAll(inner.restricted);
+      }
+      put(file.id, outer.parent, List.copyOf(restricted));
+    }
+  }
+
   void remove(Inode inode) {
     entries.remove(inode.id);
   }

@@ -64,6 +64,11 @@ final class HoldTable {
     return unlinked.contains(file);
   }
 
+  /** An unlinked file has a name again. */
+  void relink(long file) {
+    unlinked.remove(file);
+  }
+
   /** Forgets a file that no longer exists. */
   void remove(long file) {
     holders.removeAll(file).forEach(session -> held.remove(session, file));

@@ -2,6 +2,7 @@ package io.leasefs.master.state.namespace;
 
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.Xattrs;
 import java.nio.charset.StandardCharsets;
@@ -11,9 +12,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file or directory in memory. There are millions, so an inode holds no path and no map; what few
- * files have is in {@link WriterTable}. Call {@link Namespace#edit} before changing any field, and
- * replace arrays instead of writing into them: a checkpoint may be in progress.
+ * A file, directory or hard link in memory. There are millions, so an inode holds no path and no
+ * map; what few files have is in {@link WriterTable}. Call {@link Namespace#edit} before changing
+ * any field, and replace arrays instead of writing into them: a checkpoint may be in progress.
  */
 public abstract sealed class Inode {
   public final long id;
@@ -49,6 +50,16 @@ public abstract sealed class Inode {
     return extras == null ? Optional.empty() : extras.linkTarget();
   }
 
+  /** The times that a user has set, and that no write has replaced. */
+  public ExactTimes exactTimes() {
+    return extras == null ? ExactTimes.NONE : extras.times().asOf(modifiedMillis);
+  }
+
+  /** The file or directory that this entry names. */
+  public Inode named() {
+    return this instanceof Link link ? link.file : this;
+  }
+
   String nameText() {
     return new String(name, StandardCharsets.UTF_8);
   }
@@ -77,6 +88,7 @@ public abstract sealed class Inode {
             other.chunks = file.chunks;
             yield other;
           }
+          case Link link -> new Link(id, name, link.file);
         };
     copy.modifiedMillis = modifiedMillis;
     copy.changedMillis = changedMillis;
@@ -178,6 +190,10 @@ public abstract sealed class Inode {
       pathBytesBelow = from.pathBytesBelow;
     }
 
+    int subdirectoryCount() {
+      return subdirectories == null ? 0 : subdirectories.size();
+    }
+
     Iterable<Inode> subdirectories() {
       return subdirectories == null ? List.of() : subdirectories;
     }
@@ -209,6 +225,18 @@ public abstract sealed class Inode {
       long[] longer = Arrays.copyOf(chunks, chunks.length + 1);
       longer[chunks.length] = handle;
       chunks = longer;
+    }
+  }
+
+  /** One name of a file that has hard links; see {@link HardLinks}. Clients never see its id. */
+  public static final class Link extends Inode {
+    private static final InodeAttributes UNUSED = InodeAttributes.ofDirectory(0);
+
+    final File file;
+
+    Link(long id, byte[] name, File file) {
+      super(id, name, UNUSED, file.createdMillis);
+      this.file = file;
     }
   }
 }

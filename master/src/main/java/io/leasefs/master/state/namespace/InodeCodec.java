@@ -18,6 +18,9 @@ import java.util.stream.LongStream;
 final class InodeCodec {
   private static final long NO_PARENT = -1;
 
+  /** In the place of the number of chunks. */
+  private static final long HARD_LINK = -1;
+
   private long id;
   private long parentId;
   private long createdMillis;
@@ -57,6 +60,10 @@ final class InodeCodec {
         sink.number(directory.quota.maxFiles());
         sink.number(directory.quota.maxRetainedBytes());
       }
+      case Inode.Link link -> {
+        sink.number(HARD_LINK);
+        sink.number(link.file.id);
+      }
       case Inode.File file -> {
         sink.number(file.chunks.length);
         for (long chunk : file.chunks) {
@@ -83,8 +90,11 @@ final class InodeCodec {
     LongStream.Builder earlyParents = LongStream.builder();
     Inode.Directory parent = null;
     for (long left = source.number(); left > 0; left--) {
-      Inode inode = read(source, values);
+      Inode inode = read(source, values, inodes);
       inodes.add(inode);
+      if (inode instanceof Inode.Link link) {
+        tree.links.add(link);
+      }
       if (parentId > id) {
         early.add(inode);
         earlyParents.add(parentId);
@@ -112,7 +122,7 @@ final class InodeCodec {
     child.parent = parent;
   }
 
-  private Inode read(StateSource source, SharedValues values) {
+  private Inode read(StateSource source, SharedValues values, InodeTable inodes) {
     id += source.number();
     parentId += source.number();
     byte[] name = values.names.share(source.bytes());
@@ -141,9 +151,7 @@ final class InodeCodec {
       }
       inode = directory;
     } else {
-      Inode.File file = readChunks(source, new Inode.File(id, name, attributes, createdMillis));
-      file.chunks = values.chunks.share(file.chunks);
-      inode = file;
+      inode = readFileOrLink(source, name, values, inodes);
     }
     inode.setModified(modified);
     if (source.format() >= 6) {
@@ -151,6 +159,22 @@ final class InodeCodec {
       inode.extras = source.flag() ? values.share(InodeExtras.read(source)) : null;
     }
     return inode;
+  }
+
+  /** A link has a higher id than its file, which has therefore been read. */
+  private Inode readFileOrLink(
+      StateSource source, byte[] name, SharedValues values, InodeTable inodes) {
+    int count = (int) source.number();
+    if (count == HARD_LINK && source.format() >= 8) {
+      if (inodes.get(source.number()) instanceof Inode.File file && file.parent == null) {
+        return new Inode.Link(id, name, file);
+      }
+      throw new IllegalStateException("link " + id + " has no file");
+    }
+    Inode.File file =
+        readChunks(source, count, new Inode.File(id, name, attributes, createdMillis));
+    file.chunks = values.chunks.share(file.chunks);
+    return file;
   }
 
   /** Formats 1 and 2 store the root separately, parents before children, and no totals. */
@@ -175,7 +199,11 @@ final class InodeCodec {
         InodeAttributes attributes =
             InodeAttributes.ofFile(
                 mode, (int) source.number(), readDurability(source), source.number());
-        inode = readChunks(source, new Inode.File(id, name, inodes.share(attributes), created));
+        inode =
+            readChunks(
+                source,
+                (int) source.number(),
+                new Inode.File(id, name, inodes.share(attributes), created));
       }
       inode.setModified(modified);
       if (parent == id) {
@@ -203,8 +231,7 @@ final class InodeCodec {
     return source.flag() ? Durability.SYNCED : Durability.REPLICATED;
   }
 
-  private static Inode.File readChunks(StateSource source, Inode.File file) {
-    int count = (int) source.number();
+  private static Inode.File readChunks(StateSource source, int count, Inode.File file) {
     if (count > 0) {
       // The array grows with the input, so a wrong count allocates little.
       file.chunks = new long[Math.min(count, 1024)];

@@ -1,21 +1,29 @@
 package io.leasefs.master.state.namespace;
 
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.format.TimesCodec;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The attributes that few inodes have. Only operations that older masters refuse add them, so all
  * masters of a group agree on them even if they were upgraded at different points of the log.
  *
  * @param contentVersion 0, or the ordinal at which the file was last opened for writing or
- *     concatenated
+ *     concatenated, or {@link #DERIVED}
  */
-public record InodeExtras(long contentVersion, Optional<String> linkTarget, Xattrs xattrs) {
-  static final InodeExtras EMPTY = new InodeExtras(0, Optional.empty(), Xattrs.NONE);
+public record InodeExtras(
+    long contentVersion, Optional<String> linkTarget, Xattrs xattrs, ExactTimes times) {
+  /** The inode has only times here, and its content version is that of an inode without extras. */
+  static final long DERIVED = -1;
+
+  static final InodeExtras EMPTY =
+      new InodeExtras(DERIVED, Optional.empty(), Xattrs.NONE, ExactTimes.NONE);
 
   void write(StateSink sink) {
     sink.number(contentVersion);
@@ -25,6 +33,7 @@ public record InodeExtras(long contentVersion, Optional<String> linkTarget, Xatt
       sink.text(name);
       sink.bytes(xattrs.get(name).orElseThrow());
     }
+    TimesCodec.write(sink, times);
   }
 
   static InodeExtras read(StateSource source) {
@@ -34,7 +43,8 @@ public record InodeExtras(long contentVersion, Optional<String> linkTarget, Xatt
     for (long left = source.number(); left > 0; left--) {
       xattrs.put(source.text(), source.bytes());
     }
-    return new InodeExtras(contentVersion, linkTarget, Xattrs.copyOf(xattrs));
+    return new InodeExtras(
+        contentVersion, linkTarget, Xattrs.copyOf(xattrs), TimesCodec.read(source));
   }
 
   /**
@@ -46,6 +56,12 @@ public record InodeExtras(long contentVersion, Optional<String> linkTarget, Xatt
     for (String name : changed.names()) {
       copies.put(new String(name.toCharArray()), changed.get(name).orElseThrow());
     }
-    return new InodeExtras(contentVersion, linkTarget, Xattrs.copyOf(copies));
+    return new InodeExtras(Math.max(0, contentVersion), linkTarget, Xattrs.copyOf(copies), times);
+  }
+
+  /** Returns null if nothing is left to store. */
+  @Nullable InodeExtras withTimes(ExactTimes changed) {
+    var extras = new InodeExtras(contentVersion, linkTarget, xattrs, changed);
+    return extras.equals(EMPTY) ? null : extras;
   }
 }

@@ -18,6 +18,7 @@ final class InodeTree {
   private static final Usage EMPTY_FILE = new Usage(1, 0, 0, 0, 0);
 
   final RetainedTable retained = new RetainedTable();
+  final LinkTable links = new LinkTable();
   private final InodeTable inodes;
   private final ChunkTable chunks;
 
@@ -25,7 +26,9 @@ final class InodeTree {
     this.inodes = inodes;
     this.chunks = chunks;
     chunks.onUsageChange(this::fileChanged);
-    chunks.onReservationChange((file, change) -> reserveInAncestors(fileOfChunk(file), change));
+    chunks.onReservationChange(
+        (file, change) ->
+            links.entries(fileOfChunk(file)).forEach(entry -> reserveInAncestors(entry, change)));
   }
 
   void link(Inode.Directory parent, Inode child) {
@@ -72,9 +75,26 @@ final class InodeTree {
     }
   }
 
+  /** Forgets a link that has no parent. The next name takes over the file's replicas. */
+  void forget(Inode.Link link) {
+    boolean first = links.isFirst(link);
+    links.remove(link);
+    if (first && links.isLinked(link.file)) {
+      Usage all = usage(link.file);
+      addToAncestors(
+          links.entries(link.file).getFirst(), ChunkTable.sum(all, withoutReplicas(all), -1), 1);
+    }
+  }
+
+  private static Usage withoutReplicas(Usage usage) {
+    return new Usage(usage.files(), usage.folders(), usage.lengthBytes(), 0, usage.chunks());
+  }
+
   Usage usage(Inode inode) {
     return switch (inode) {
       case Inode.Directory directory -> directory.usage;
+      case Inode.Link link ->
+          links.isFirst(link) ? usage(link.file) : withoutReplicas(usage(link.file));
       case Inode.File file -> {
         Usage total = EMPTY_FILE;
         for (int i = 0; i < file.chunks.length; i++) {
@@ -98,6 +118,11 @@ final class InodeTree {
     Deque<Inode> todo = new ArrayDeque<>(List.of(top));
     while (!todo.isEmpty()) {
       switch (todo.removeLast()) {
+        case Inode.Link link -> {
+          if (links.isFirst(link)) {
+            todo.add(link.file);
+          }
+        }
         case Inode.Directory directory -> {
           if (directory.usage.storedBytes() > 0) {
             directory.children.forEach(todo::add);
@@ -120,6 +145,7 @@ final class InodeTree {
   long reservedBytes(Inode inode) {
     return switch (inode) {
       case Inode.Directory directory -> directory.reservedBytes;
+      case Inode.Link link -> reservedBytes(link.file);
       case Inode.File file ->
           file.chunks.length == 0
               ? 0
@@ -150,7 +176,12 @@ final class InodeTree {
   }
 
   private void fileChanged(FileId file, Usage change) {
-    Inode inode = fileOfChunk(file);
+    for (Inode entry : links.entries(fileOfChunk(file))) {
+      entryChanged(entry, links.isFirst(entry) ? change : withoutReplicas(change));
+    }
+  }
+
+  private void entryChanged(Inode inode, Usage change) {
     addToAncestors(inode, change, 1);
     // Replicas count only towards the owner of a chunk.
     retained.resized(
@@ -181,7 +212,8 @@ final class InodeTree {
   /** Checks a subtree's links, order and totals, and passes each file to the visitor. */
   void invariant(Inode top, Consumer<Inode.File> visitor) {
     check(inodes.get(top.id) == top, "index entry", top);
-    if (top instanceof Inode.File file) {
+    check(links.entries(top.named()).contains(top), "name", top);
+    if (top.named() instanceof Inode.File file && links.isFirst(top)) {
       visitor.accept(file);
     } else if (top instanceof Inode.Directory directory) {
       Usage total = Inode.Directory.EMPTY;

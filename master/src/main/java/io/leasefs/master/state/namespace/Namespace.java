@@ -8,6 +8,7 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Ordinal;
@@ -53,13 +54,15 @@ public final class Namespace {
   final InodeTable inodes = new InodeTable();
   private final Trash trash = new Trash();
   private final WriterTable writers = new WriterTable();
-  private final HoldTable holds = new HoldTable();
+  final HoldTable holds = new HoldTable();
+  private final RecentDeletions recentDeletions = new RecentDeletions();
   final FormerAncestors formerAncestors = new FormerAncestors();
   private final RestoreTable restores = new RestoreTable();
   private final NavigableSet<Inode> pendingDeletion =
       new TreeSet<>(Comparator.comparingLong(inode -> inode.id));
   final InodeTree tree;
-  private final SnapshotTable snapshots = new SnapshotTable();
+  private final SnapshotTable snapshots;
+  private final HardLinks links;
   private final ChunkReferences references;
   private final Quotas quotas;
   private final Inode.Directory root;
@@ -69,6 +72,8 @@ public final class Namespace {
   /** An empty namespace. */
   public Namespace(ChunkTable chunks) {
     tree = new InodeTree(inodes, chunks);
+    snapshots = new SnapshotTable(tree.links);
+    links = new HardLinks(this);
     quotas = new Quotas(this, chunks);
     references = new ChunkReferences(this, chunks);
     root =
@@ -80,6 +85,8 @@ public final class Namespace {
   /** Reads what {@link #capture} wrote. Call {@link #readOrigins} once the chunks are read. */
   public Namespace(ChunkTable chunks, StateSource source) {
     tree = new InodeTree(inodes, chunks);
+    snapshots = new SnapshotTable(tree.links);
+    links = new HardLinks(this);
     quotas = new Quotas(this, chunks);
     references = new ChunkReferences(this, chunks);
     lastIndex = source.number();
@@ -130,7 +137,13 @@ public final class Namespace {
   // ---------------------------------------------------------------- looking up
 
   public @Nullable Inode find(FileId file) {
-    return inodes.get(file.value());
+    Inode inode = findEntry(file);
+    return inode instanceof Inode.Link ? null : inode;
+  }
+
+  /** Like {@link #find}, but also finds a hard link by its own id. */
+  public @Nullable Inode findEntry(FileId id) {
+    return inodes.get(id.value());
   }
 
   Inode known(long id) {
@@ -142,7 +155,12 @@ public final class Namespace {
   }
 
   public Inode require(FilePath path) {
-    Inode inode = findOrNull(path);
+    return requireEntry(path).named();
+  }
+
+  /** Like {@link #require}, but returns a hard link instead of its file. */
+  public Inode requireEntry(FilePath path) {
+    Inode inode = entryOrNull(path);
     if (inode == null) {
       throw ErrorReason.NO_SUCH_PATH.at(path.text());
     }
@@ -150,7 +168,12 @@ public final class Namespace {
   }
 
   /** The inode at this path, or null. Throws if an ancestor is a file. */
-  public @Nullable Inode findOrNull(FilePath requested) {
+  public @Nullable Inode findOrNull(FilePath path) {
+    Inode entry = entryOrNull(path);
+    return entry == null ? null : entry.named();
+  }
+
+  @Nullable Inode entryOrNull(FilePath requested) {
     FilePath path = canonical(requested);
     if (path.anchor().isPresent()) {
       return deletedFile(path);
@@ -191,6 +214,10 @@ public final class Namespace {
     if (path.anchor().isPresent()) {
       throw ErrorReason.NO_SUCH_PATH.at(requested.text());
     }
+    if (requested.anchor().map(this::find).filter(links::hasSeveralNames).isPresent()) {
+      throw LeaseFsException.at(
+          requested.text(), ErrorCode.INVALID_ARGUMENT, "has hard links; name one by its path");
+    }
     return path;
   }
 
@@ -202,11 +229,10 @@ public final class Namespace {
   }
 
   public Inode.File requireFile(FilePath path) {
-    return switch (require(path)) {
-      case Inode.File file -> file;
-      case Inode.Directory directory ->
-          throw LeaseFsException.at(path.text(), ErrorCode.IS_A_DIRECTORY, "is a directory");
-    };
+    if (require(path) instanceof Inode.File file) {
+      return file;
+    }
+    throw LeaseFsException.at(path.text(), ErrorCode.IS_A_DIRECTORY, "is a directory");
   }
 
   /** Like {@link #requireFile(FilePath)}, but also refuses a symbolic link. */
@@ -226,6 +252,10 @@ public final class Namespace {
   }
 
   public Place placeOf(Inode inode) {
+    if (tree.links.isLinked(inode)) {
+      Place place = placeOf(links.mainEntry(inode));
+      return place == Place.DELETING && !holders(inode).isEmpty() ? Place.TRASH : place;
+    }
     Inode top = inode;
     for (Inode.Directory parent = top.parent; parent != null; parent = parent.parent) {
       top = parent;
@@ -239,7 +269,7 @@ public final class Namespace {
   /** The inode's path, or the path that it had before it was deleted. */
   public FilePath pathOf(Inode inode) {
     Deque<String> names = new ArrayDeque<>();
-    Inode top = inode;
+    Inode top = links.mainEntry(inode);
     for (Inode.Directory parent = top.parent; parent != null; parent = parent.parent) {
       names.addFirst(top.nameText());
       top = parent;
@@ -273,6 +303,14 @@ public final class Namespace {
 
   public ChunkReferences references() {
     return references;
+  }
+
+  public HardLinks links() {
+    return links;
+  }
+
+  public RecentDeletions recentDeletions() {
+    return recentDeletions;
   }
 
   public Quotas quotas() {
@@ -332,10 +370,18 @@ public final class Namespace {
     edit(inode).extras = old.withXattrs(xattrs);
   }
 
+  public void setExactTimes(Inode inode, ExactTimes times) {
+    InodeExtras old = Objects.requireNonNullElse(inode.extras, InodeExtras.EMPTY);
+    if (!old.times().equals(times)) {
+      edit(inode).extras = old.withTimes(times);
+    }
+  }
+
   /** The file's content may be about to change. */
   public void newContentVersion(Inode.File file, long ordinal) {
-    if (file.extras != null) {
-      edit(file).extras = new InodeExtras(ordinal, file.linkTarget(), file.xattrs());
+    if (file.extras != null && file.extras.contentVersion() != InodeExtras.DERIVED) {
+      edit(file).extras =
+          new InodeExtras(ordinal, file.linkTarget(), file.xattrs(), file.exactTimes());
     }
   }
 
@@ -470,7 +516,7 @@ public final class Namespace {
     checkQuota(slot, 0);
     InodeAttributes attributes = owned(LINK_ATTRIBUTES, user, slot.existing());
     Inode link = addFile(slot.existing(), ids.getAsLong(), slot.name(), attributes, wallMillis);
-    edit(link).extras = new InodeExtras(0, Optional.of(target), Xattrs.NONE);
+    edit(link).extras = new InodeExtras(0, Optional.of(target), Xattrs.NONE, ExactTimes.NONE);
     return link;
   }
 
@@ -485,12 +531,12 @@ public final class Namespace {
       long wallMillis) {
     FilePath path = entryPath(create.path());
     checkNotReserved(path.name());
-    Inode existing = findOrNull(path);
+    Inode existing = entryOrNull(path);
     if (existing instanceof Inode.Directory) {
       throw LeaseFsException.at(path.text(), ErrorCode.IS_A_DIRECTORY, "is a directory");
     }
     if (existing != null && ifExists != IfExists.FAIL) {
-      writers.checkReplace(path, existing.id, id);
+      writers.checkReplace(path, existing.named().id, id);
       quotas.checkAdd(existing.parent, lengthBytes, 1, existing);
       remove(existing, path, ifExists, user, ordinal, wallMillis);
     }
@@ -528,7 +574,8 @@ public final class Namespace {
       long ordinal,
       long wallMillis) {
     checkRetention(existing, ifExists);
-    if (ifExists == IfExists.DELETE) {
+    if (ifExists == IfExists.DELETE
+        || (ifExists == IfExists.TRASH_EXPENDABLE && links.isSpare(existing))) {
       deletePermanently(existing, wallMillis);
     } else {
       boolean expendable = ifExists == IfExists.TRASH_EXPENDABLE;
@@ -539,7 +586,7 @@ public final class Namespace {
 
   /** Checks that an inode fits the limits on retained bytes, if removing it leaves it stored. */
   private void checkRetention(Inode inode, IfExists removal) {
-    if (removal == IfExists.TRASH || !holders(inode).isEmpty()) {
+    if (removal == IfExists.TRASH || (!holders(inode.named()).isEmpty() && !links.isSpare(inode))) {
       quotas.checkRetain(inode);
     }
   }
@@ -553,13 +600,14 @@ public final class Namespace {
       long wallMillis) {
     FilePath from = entryPath(source);
     FilePath to = entryPath(destination);
-    Inode moved = require(from);
+    Inode moved = requireEntry(from);
     if (moved == root) {
       throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be moved");
     }
     checkNotReserved(to.name());
-    Inode existing = findOrNull(to);
-    if (existing == moved) {
+    Inode existing = entryOrNull(to);
+    if (existing == moved
+        || (existing != null && existing.named() == moved.named() && ifExists != IfExists.FAIL)) {
       return moved;
     }
     if (to.isWithin(from)) {
@@ -578,7 +626,7 @@ public final class Namespace {
     }
     quotas.checkMove(moved, 0, target, existing);
     if (existing != null) {
-      writers.checkReplace(to, existing.id, moved.id);
+      writers.checkReplace(to, existing.named().id, moved.named().id);
       remove(existing, to, ifExists, user, ordinal, wallMillis);
     }
     detach(moved, wallMillis);
@@ -637,7 +685,7 @@ public final class Namespace {
       long ordinal,
       long wallMillis) {
     FilePath path = entryPath(requested);
-    Inode inode = require(path);
+    Inode inode = requireEntry(path);
     if (inode == root) {
       throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be deleted");
     }
@@ -654,8 +702,8 @@ public final class Namespace {
     FilePath path = entryPath(requested);
     if (findOrNull(path) != null) {
       checkNotReserved(path.name());
-      Inode.File existing = requireFile(path);
-      writers.checkReplaceWithToken(path, existing.id, 0);
+      writers.checkReplaceWithToken(path, requireFile(path).id, 0);
+      Inode existing = requireEntry(path);
       checkRetention(existing, IfExists.DELETE);
       deletePermanently(existing, wallMillis);
     }
@@ -672,6 +720,16 @@ public final class Namespace {
     formerAncestors.add(inode, Objects.requireNonNull(inode.parent));
     Inode.Directory origin = detach(inode, wallMillis);
     tree.retained.remove(inode); // A snapshot has a charge already.
+    deleteDetached(inode, origin);
+    if (inode instanceof Inode.Link link
+        && (placeOf(link.file) == Place.VISIBLE || !links.hasSeveralNames(link.file))) {
+      purge(link);
+    }
+  }
+
+  /** Permanently deletes an inode that has no parent and no links. */
+  void deleteDetached(Inode inode, Inode.@Nullable Directory origin) {
+    recentDeletions.add(inode);
     deleteUnlessHeld(inode);
     charge(inode, origin);
   }
@@ -736,6 +794,25 @@ public final class Namespace {
     recharge(file);
   }
 
+  /**
+   * Like {@link #hold}, but also takes back a file that was deleted by name and awaits its purge.
+   */
+  public Inode.File holdOpen(FilePath path, SessionId session) {
+    if (path.parent().isRoot()
+        && path.anchor().map(this::find).orElse(null) instanceof Inode.File file
+        && pendingDeletion.contains(file)
+        && kindOf(file) == Kind.PURGING) {
+      quotas.checkRetain(file);
+      holds.hold(file.id, session);
+      pendingDeletion.remove(file);
+      deleteUnlessHeld(file);
+      return file;
+    }
+    Inode.File file = requireFile(path);
+    hold(file, session);
+    return file;
+  }
+
   /** Ends a hold, and returns whether it existed. */
   public boolean release(long file, SessionId session) {
     boolean held = holds.holders(file).contains(session);
@@ -791,6 +868,10 @@ public final class Namespace {
 
   /** Removes a file or an empty directory that is pending deletion. */
   public void purge(Inode inode) {
+    Inode.Directory origin = tree.retained.above(inode);
+    if (inode instanceof Inode.Link last && !links.hasSeveralNames(last.file)) {
+      formerAncestors.inherit(last.file, last);
+    }
     tree.retained.purge(inode);
     if (inode.parent != null) {
       tree.unlink(inode);
@@ -803,6 +884,10 @@ public final class Namespace {
     formerAncestors.remove(inode);
     restores.forget(inode.id);
     references.forget(inode.id);
+    recentDeletions.remove(inode);
+    if (inode instanceof Inode.Link link) {
+      links.purged(link, origin);
+    }
   }
 
   /** Empty directories and free files that are pending deletion. Stops walking at the limit. */
@@ -853,6 +938,9 @@ public final class Namespace {
   /** Returns the former parent. */
   private Inode.Directory detach(Inode child, long wallMillis) {
     Inode.Directory parent = tree.unlink(child);
+    if (child instanceof Inode.Link link) {
+      edit(link.file).changedMillis = wallMillis;
+    }
     edit(parent).setModified(wallMillis);
     return parent;
   }
@@ -929,7 +1017,7 @@ public final class Namespace {
     for (long id : holds.unlinked()) {
       found += check(known(id), Place.TRASH, eachFile);
     }
-    found += snapshots.inodeCount();
+    found += snapshots.inodeCount() + tree.links.fileCount();
     if (snapshots.staged != null) {
       found += check(snapshots.staged.root, Place.TRASH, eachFile);
     }
@@ -938,6 +1026,7 @@ public final class Namespace {
     }
     writers.invariant(inodes);
     holds.invariant(inodes);
+    tree.links.invariant(inodes);
     tree.retained.invariant(
         inodes, (top, kind) -> kind == kindOf(top) ? chargedBytes(top, kind) : -1);
   }

@@ -56,10 +56,39 @@ public final class OperationPermissions {
     access.require(path, inode, FileMode.WRITE);
   }
 
+  /** As with Linux's protected_hardlinks, a user cannot pin a file that they may not change. */
+  public void checkLink(FilePath path, FilePath existing) {
+    Inode file = access.resolve(existing).inode();
+    if (file != null && !access.owns(file)) {
+      access.require(existing, file, FileMode.READ | FileMode.WRITE);
+    }
+    checkCreate(path, false);
+  }
+
+  public void checkExchange(FilePath path, FilePath other) {
+    checkDelete(path, false);
+    checkDelete(other, false);
+  }
+
+  public void checkSetTimes(FilePath path) {
+    Inode inode = access.resolve(path).inode();
+    if (inode != null && !access.owns(inode)) {
+      access.require(path, inode, FileMode.WRITE);
+    }
+  }
+
   public void checkHold(FilePath path) {
     Inode inode = access.resolve(path).inode();
     if (inode != null) {
       access.checkLocate(new FileId(inode.id));
+    }
+  }
+
+  /** A file that awaits its purge is found only by its id. */
+  public void checkHoldOpen(FilePath path) {
+    checkHold(path);
+    if (path.parent().isRoot()) {
+      path.anchor().ifPresent(access::checkLocate);
     }
   }
 
@@ -152,7 +181,7 @@ public final class OperationPermissions {
   private void checkStickyEntry(FilePath requested, Inode entry) {
     if (!access.owns(entry)) {
       throw access.denied(
-          requested, "does not own " + access.describe(entry) + " or its sticky directory");
+          requested, "does not own " + access.describe(entry.named()) + " or its sticky directory");
     }
   }
 

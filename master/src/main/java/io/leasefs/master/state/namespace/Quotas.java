@@ -1,6 +1,8 @@
 package io.leasefs.master.state.namespace;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.LinkedHashMultiset;
+import com.google.common.collect.Multiset;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -69,18 +71,56 @@ public final class Quotas {
    */
   public long room(Inode inode) {
     long room = Long.MAX_VALUE;
-    Inode.Directory first = inode instanceof Inode.Directory directory ? directory : inode.parent;
-    for (Inode.Directory at = limited(first); at != null; at = limited(at.parent)) {
-      room = Math.min(room, room(at.quota.maxBytes(), bytes(at)));
+    for (Multiset.Entry<Inode.Directory> names : limitsOf(inode).entrySet()) {
+      Inode.Directory at = names.getElement();
+      room = Math.min(room, room(at.quota.maxBytes(), bytes(at), names.getCount()));
     }
-    for (Inode.Directory at = originOf(inode); at != null; at = retained.above(at)) {
-      room = Math.min(room, room(at.quota.maxRetainedBytes(), RetainedTable.keptBytes(at)));
+    for (Multiset.Entry<Inode.Directory> names : originsOf(inode).entrySet()) {
+      Inode.Directory at = names.getElement();
+      room =
+          Math.min(
+              room,
+              room(at.quota.maxRetainedBytes(), RetainedTable.keptBytes(at), names.getCount()));
     }
     return room;
   }
 
-  private static long room(long limit, long used) {
-    return limit == Quota.UNLIMITED ? Long.MAX_VALUE : limit - used;
+  /** The directories whose quotas count an inode, each once for every name below it. */
+  private Multiset<Inode.Directory> limitsOf(Inode inode) {
+    Multiset<Inode.Directory> found = LinkedHashMultiset.create();
+    for (Inode entry : countedEntries(inode)) {
+      Inode.Directory first = entry instanceof Inode.Directory directory ? directory : entry.parent;
+      for (Inode.Directory at = limited(first); at != null; at = limited(at.parent)) {
+        found.add(at);
+      }
+    }
+    return found;
+  }
+
+  /** Like {@link #limitsOf}, for the directories that are charged for its deleted names. */
+  private Multiset<Inode.Directory> originsOf(Inode inode) {
+    Multiset<Inode.Directory> found = LinkedHashMultiset.create();
+    for (Inode entry : countedEntries(inode)) {
+      for (Inode.Directory at = originOf(entry); at != null; at = retained.above(at)) {
+        found.add(at);
+      }
+    }
+    return found;
+  }
+
+  /** A name that only awaits its purge does not limit a file that has a better one. */
+  private List<Inode> countedEntries(Inode inode) {
+    if (!tree.links.isLinked(inode)) {
+      return List.of(inode);
+    }
+    Inode main = namespace.links().mainEntry(inode);
+    return tree.links.entries(inode).stream()
+        .filter(entry -> entry == main || namespace.placeOf(entry) != FileEntry.Place.DELETING)
+        .toList();
+  }
+
+  private static long room(long limit, long used, int names) {
+    return limit == Quota.UNLIMITED ? Long.MAX_VALUE : Math.floorDiv(limit - used, names);
   }
 
   // ---------------------------------------------------------------- files and bytes
@@ -98,19 +138,31 @@ public final class Quotas {
    * own reservation returns.
    */
   public void checkGrowth(Inode.File file, long bytes) {
-    for (Inode.Directory at = limited(file.parent); at != null; at = limited(at.parent)) {
-      check(at, bytes, 0, null, tree.reservedBytes(file));
-    }
-    for (Inode.Directory at = originOf(file); at != null; at = retained.above(at)) {
-      checkRetained(at, bytes);
+    limitsOf(file)
+        .forEachEntry(
+            (at, names) -> check(at, names * bytes, 0, null, names * tree.reservedBytes(file)));
+    originsOf(file).forEachEntry((at, names) -> checkRetained(at, names * bytes));
+  }
+
+  /** Checks giving a file one more name, under which it counts in full. */
+  void checkLink(Inode.File file, Inode.Directory directory) {
+    for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
+      check(at, bytes(file), 1, file, 0);
     }
   }
 
   /** Checks the bytes that a chunk of a fixed capacity reserves when it is created or reopened. */
-  public void checkOpenChunk(Inode.@Nullable Directory directory, long bytes) {
-    for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
-      checkLimit(at, "bytes", at.quota.maxBytes(), bytes(at), bytes, ErrorReason.OPEN_CHUNK_QUOTA);
-    }
+  public void checkOpenChunk(Inode fileOrDirectory, long bytes) {
+    limitsOf(fileOrDirectory)
+        .forEachEntry(
+            (at, names) ->
+                checkLimit(
+                    at,
+                    "bytes",
+                    at.quota.maxBytes(),
+                    bytes(at),
+                    names * bytes,
+                    ErrorReason.OPEN_CHUNK_QUOTA));
   }
 
   /** Checks moving an inode, which gains {@code extraBytes} in the same step, into a directory. */
@@ -132,10 +184,11 @@ public final class Quotas {
 
   /** Checks moving the content of the sources into the target. */
   public void checkConcat(Inode.File target, Iterable<Inode.File> sources) {
-    for (Inode.Directory at = limited(target.parent); at != null; at = limited(at.parent)) {
+    for (Multiset.Entry<Inode.Directory> names : limitsOf(target).entrySet()) {
+      Inode.Directory at = names.getElement();
       long added = 0;
       for (Inode.File source : sources) {
-        added += contains(at, source) ? 0 : bytes(source);
+        added += (names.getCount() - (tree.links.isWithin(source, at) ? 1L : 0L)) * bytes(source);
       }
       check(at, added, 0, null, 0);
     }
@@ -264,7 +317,8 @@ public final class Quotas {
       List<ChunkHandle> found = new ArrayList<>();
       for (ChunkHandle chunk : Iterables.concat(chunks.unsealed(), chunks.changing())) {
         Inode file = namespace.requireFile(chunks.get(chunk).spec().file());
-        if (chunks.reservedBytes(chunk) > 0 && subtrees.stream().anyMatch(file::isWithin)) {
+        if (chunks.reservedBytes(chunk) > 0
+            && subtrees.stream().anyMatch(top -> tree.links.isWithin(file, top))) {
           found.add(chunk);
         }
         if (found.size() == MAX_SEALS) {
@@ -299,7 +353,7 @@ public final class Quotas {
   private static long inodes(@Nullable Inode inode) {
     return switch (inode) {
       case null -> 0;
-      case Inode.File _ -> 1;
+      case Inode.File _, Inode.Link _ -> 1;
       case Inode.Directory directory -> directory.usage.files() + directory.usage.folders();
     };
   }

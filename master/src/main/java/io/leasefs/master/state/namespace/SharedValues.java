@@ -30,7 +30,7 @@ final class SharedValues {
   InodeExtras share(InodeExtras read) {
     Optional<String> target = read.linkTarget().map(texts::share);
     return extras.share(
-        new InodeExtras(read.contentVersion(), target, xattrs.share(read.xattrs())));
+        new InodeExtras(read.contentVersion(), target, xattrs.share(read.xattrs()), read.times()));
   }
 
   private static long hash(long[] handles) {
@@ -38,7 +38,8 @@ final class SharedValues {
   }
 
   private static long hash(InodeExtras value) {
-    Hasher hasher = HASH.newHasher().putLong(value.contentVersion());
+    Hasher hasher =
+        HASH.newHasher().putLong(value.contentVersion()).putInt(value.times().hashCode());
     value.linkTarget().ifPresent(target -> hasher.putString(target, UTF_8));
     return put(hasher, value.xattrs()).hash().asLong();
   }

@@ -3,6 +3,7 @@ package io.leasefs.master.state.namespace;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
@@ -130,7 +131,7 @@ public final class SnapshotChanges {
         next = TreeCopy.next(source, next)) {
       rules.checkEntry(source, next);
       inodes.add(next);
-      room -= 1 + (next instanceof Inode.File file ? file.chunks.length : 0);
+      room -= 1 + (next.named() instanceof Inode.File file ? file.chunks.length : 0);
     }
     return new Slice(source, inodes, next == null);
   }
@@ -153,7 +154,7 @@ public final class SnapshotChanges {
               duplicate.apply(slice.source()));
       rest = rest.subList(1, rest.size());
     }
-    copy.extend(namespace, rest, duplicate);
+    copy.extend(namespace, rest, duplicate, ordinal);
     return copy;
   }
 
@@ -166,6 +167,9 @@ public final class SnapshotChanges {
             namespace.reserveIds(1, ordinal), clone || isRoot ? now : inode.createdMillis);
     if (clone) {
       copy.setModified(now);
+      if (copy.extras != null && !copy.extras.times().isEmpty()) {
+        copy.extras = copy.extras.withTimes(ExactTimes.NONE);
+      }
       copy.attributes =
           namespace.inodes.share(inode.attributes.withOwner(operation.call().user(), group));
       if (copy instanceof Inode.Directory directory) {
@@ -232,7 +236,7 @@ public final class SnapshotChanges {
 
   private Inode addClone(CopyTree operation, Inode root, long ordinal) {
     Inode.Directory parent = cloneParent(operation);
-    Inode existing = namespace.findOrNull(operation.target());
+    Inode existing = namespace.entryOrNull(operation.target());
     FilePath path = existing == null ? operation.target() : namespace.pathOf(existing);
     if (existing != null) {
       namespace.moveToTrash(
@@ -244,7 +248,7 @@ public final class SnapshotChanges {
   }
 
   private Inode.Directory cloneParent(CopyTree operation) {
-    Inode existing = namespace.findOrNull(operation.target());
+    Inode existing = namespace.entryOrNull(operation.target());
     return existing == null
         ? namespace.slotFor(operation.target(), false).existing()
         : Objects.requireNonNull(existing.parent);

@@ -60,7 +60,9 @@ public final class SnapshotGuard {
   boolean changes(List<Touch> touches, FileId tree) {
     Inode top = namespace.find(tree);
     return top != null
-        && touches.stream().map(this::changedBy).anyMatch(one -> one != null && one.isWithin(top));
+        && touches.stream()
+            .map(this::changedBy)
+            .anyMatch(one -> one != null && namespace.tree.links.isWithin(one, top));
   }
 
   public static LeaseFsException paused() {

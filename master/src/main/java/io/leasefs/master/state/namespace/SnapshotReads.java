@@ -115,6 +115,7 @@ public final class SnapshotReads {
   List<ChunkEntry> unsettledChunks(Inode top) {
     Stream<ChunkHandle> candidates =
         switch (top) {
+          case Inode.Link link -> Arrays.stream(link.file.chunks).mapToObj(ChunkHandle::new);
           case Inode.File file -> Arrays.stream(file.chunks).mapToObj(ChunkHandle::new);
           case Inode.Directory _ ->
               Stream.of(chunks.unsealed(), chunks.changing(), chunks.fixed())
@@ -127,7 +128,7 @@ public final class SnapshotReads {
         .filter(
             chunk -> {
               Inode file = namespace.requireFile(chunk.spec().file());
-              return file == top || (file.isListed() && file.isWithin(top));
+              return file == top || (file.isListed() && namespace.tree.links.isWithin(file, top));
             })
         .toList();
   }
@@ -140,7 +141,7 @@ public final class SnapshotReads {
   public boolean isWithin(FileId file, FileId tree) {
     Inode inode = namespace.find(file);
     Inode top = namespace.find(tree);
-    return inode != null && top != null && inode.isWithin(top);
+    return inode != null && top != null && namespace.tree.links.isWithin(inode, top);
   }
 
   public boolean hasStagedCopy() {

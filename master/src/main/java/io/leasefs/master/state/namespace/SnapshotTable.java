@@ -30,7 +30,11 @@ public final class SnapshotTable {
   /** The copy that is being made in slices. Its source must not change. */
   @Nullable TreeCopy staged;
 
-  SnapshotTable() {}
+  private final LinkTable links;
+
+  SnapshotTable(LinkTable links) {
+    this.links = links;
+  }
 
   /** The directory that holds the snapshots of this one, if it has any. */
   static Inode.@Nullable Directory of(Inode.Directory directory) {
@@ -46,7 +50,8 @@ public final class SnapshotTable {
 
   /** Whether the inode is part of a snapshot or of the staged copy. */
   boolean isReadOnly(Inode inode) {
-    for (Inode at = inode; at != null; at = at.parent) {
+    // If one name of a file is in a snapshot, all are.
+    for (Inode at = links.entries(inode).getFirst(); at != null; at = at.parent) {
       if (at.holdsSnapshots() || (staged != null && at == staged.root)) {
         return true;
       }
@@ -56,6 +61,9 @@ public final class SnapshotTable {
 
   /** Whether the inode is part of the source of the staged copy. */
   public boolean isFrozen(Inode inode) {
+    if (links.isLinked(inode)) {
+      return links.entries(inode).stream().anyMatch(this::isFrozen);
+    }
     for (Inode at = inode; at != null && staged != null; at = at.parent) {
       if (at.id == staged.source) {
         return true;

@@ -6,7 +6,9 @@ import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,9 @@ final class TreeCopy {
   final Inode root;
   private final ClientId client;
   private final long sequence;
+
+  /** The id of the copy of each file with hard links that has been met. */
+  private final Map<Long, Long> linkedCopies = new TreeMap<>();
 
   /** The last inode that was copied, and its copy. */
   private long lastSource;
@@ -59,7 +64,8 @@ final class TreeCopy {
   }
 
   /** Adds the copies of the next inodes of the source. */
-  void extend(Namespace namespace, List<Inode> inodes, UnaryOperator<Inode> duplicate) {
+  void extend(
+      Namespace namespace, List<Inode> inodes, UnaryOperator<Inode> duplicate, long ordinal) {
     Inode from = namespace.known(lastSource);
     Inode to = namespace.known(lastCopy);
     for (Inode inode : inodes) {
@@ -67,13 +73,29 @@ final class TreeCopy {
         from = Objects.requireNonNull(from.parent);
         to = Objects.requireNonNull(to.parent);
       }
-      Inode copy = duplicate.apply(inode);
+      Inode copy =
+          inode instanceof Inode.Link link
+              ? copyLink(namespace, link, duplicate, ordinal)
+              : duplicate.apply(inode);
       namespace.tree.link((Inode.Directory) to, copy);
       from = inode;
       to = copy;
     }
     lastSource = from.id;
     lastCopy = to.id;
+  }
+
+  /** The names that a file has within the source become the names of one new file. */
+  private Inode copyLink(
+      Namespace namespace, Inode.Link link, UnaryOperator<Inode> duplicate, long ordinal) {
+    Long earlier = linkedCopies.get(link.file.id);
+    if (earlier != null) {
+      return namespace.links().addName((Inode.File) namespace.known(earlier), link.name, ordinal);
+    }
+    Inode copy = duplicate.apply(link.file);
+    copy.name = link.name;
+    linkedCopies.put(link.file.id, copy.id);
+    return copy;
   }
 
   void write(StateSink sink) {
@@ -85,6 +107,12 @@ final class TreeCopy {
     sink.number(root.id);
     sink.number(lastSource);
     sink.number(lastCopy);
+    sink.number(linkedCopies.size());
+    linkedCopies.forEach(
+        (file, copy) -> {
+          sink.number(file);
+          sink.number(copy);
+        });
   }
 
   static TreeCopy read(StateSource source, InodeTable inodes) {
@@ -97,6 +125,9 @@ final class TreeCopy {
             InodeCodec.directory(inodes, source.number()));
     copy.lastSource = source.number();
     copy.lastCopy = source.number();
+    for (long left = source.format() >= 8 ? source.number() : 0; left > 0; left--) {
+      copy.linkedCopies.put(source.number(), source.number());
+    }
     return copy;
   }
 }

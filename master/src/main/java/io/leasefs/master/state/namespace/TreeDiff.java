@@ -80,7 +80,7 @@ final class TreeDiff {
 
   private static @Nullable Inode listed(Inode.Directory directory, byte[] name) {
     Inode child = directory.children.get(name);
-    return child != null && child.isListed() ? child : null;
+    return child != null && child.isListed() ? child.named() : null;
   }
 
   private void compare(String path, @Nullable Inode old, @Nullable Inode now) {

@@ -27,6 +27,7 @@ import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.format.TimesCodec;
 import java.util.Optional;
 
 /** Writes and reads the stored results of requests in a checkpoint. */
@@ -164,6 +165,8 @@ final class ResultCodec {
           sink.number(status.details().changedMillis());
           sink.number(status.details().contentVersion());
           sink.text(status.details().linkTarget().orElse(""));
+          sink.number(status.details().links());
+          TimesCodec.write(sink, status.details().times());
         });
   }
 
@@ -192,6 +195,8 @@ final class ResultCodec {
                 source.number(),
                 source.number(),
                 Optional.of(source.text()).filter(target -> !target.isEmpty()),
-                Xattrs.NONE)));
+                Xattrs.NONE,
+                source.format() >= 8 ? (int) source.number() : 1,
+                TimesCodec.read(source))));
   }
 }

@@ -1,0 +1,37 @@
+package io.leasefs.master.state.format;
+
+import io.leasefs.common.model.ExactTimes;
+import java.time.Instant;
+import java.util.Optional;
+
+/** Writes and reads {@link ExactTimes} in a checkpoint. */
+public final class TimesCodec {
+  private TimesCodec() {}
+
+  public static void write(StateSink sink, ExactTimes times) {
+    writeTime(sink, times.accessed());
+    writeTime(sink, times.modified());
+  }
+
+  public static ExactTimes read(StateSource source) {
+    if (source.format() < 8) {
+      return ExactTimes.NONE;
+    }
+    ExactTimes times = new ExactTimes(readTime(source), readTime(source));
+    return times.isEmpty() ? ExactTimes.NONE : times;
+  }
+
+  private static void writeTime(StateSink sink, Optional<Instant> time) {
+    sink.flag(time.isPresent());
+    if (time.isPresent()) {
+      sink.number(time.get().getEpochSecond());
+      sink.number(time.get().getNano());
+    }
+  }
+
+  private static Optional<Instant> readTime(StateSource source) {
+    return source.flag()
+        ? Optional.of(ExactTimes.instant(source.number(), source.number()))
+        : Optional.empty();
+  }
+}

@@ -1,0 +1,53 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import java.util.Objects;
+
+/** Exchanges two directory entries in one step. A rejection has changed nothing. */
+public final class EntryExchange {
+  private EntryExchange() {}
+
+  /** Returns the entry that is at the first path afterwards. */
+  public static Inode apply(
+      Namespace namespace, FilePath path, FilePath otherPath, long wallMillis) {
+    FilePath here = namespace.entryPath(path);
+    FilePath there = namespace.entryPath(otherPath);
+    Inode one = namespace.requireEntry(here);
+    Inode other = namespace.requireEntry(there);
+    if (one.named() == other.named()) {
+      return one;
+    }
+    if (one.isWithin(other) || other.isWithin(one)) {
+      throw LeaseFsException.at(
+          here.text(),
+          ErrorCode.INVALID_ARGUMENT,
+          "cannot be exchanged with " + there + ", because one contains the other");
+    }
+    checkMove(namespace, one, other, there);
+    checkMove(namespace, other, one, here);
+    Inode.Directory parent = namespace.tree.unlink(one);
+    Inode.Directory otherParent = namespace.tree.unlink(other);
+    place(namespace, one, otherParent, there, wallMillis);
+    place(namespace, other, parent, here, wallMillis);
+    return other;
+  }
+
+  private static void checkMove(Namespace namespace, Inode moved, Inode replaced, FilePath to) {
+    Namespace.checkNotReserved(to.name());
+    if (moved instanceof Inode.Directory directory
+        && !InodeTree.pathsFit(directory, Namespace.bytes(to.text()).length)) {
+      throw CopyRules.tooLong(to);
+    }
+    namespace.writers().checkReplace(to, replaced.named().id, moved.named().id);
+    namespace.quotas().checkMove(moved, 0, Objects.requireNonNull(replaced.parent), replaced);
+  }
+
+  private static void place(
+      Namespace namespace, Inode entry, Inode.Directory parent, FilePath path, long wallMillis) {
+    namespace.edit(entry).name = Namespace.bytes(path.name());
+    namespace.edit(entry.named()).changedMillis = wallMillis;
+    namespace.attach(parent, entry, wallMillis);
+  }
+}

@@ -1,0 +1,66 @@
+package io.leasefs.master.state.namespace;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** The names of the files that have hard links, oldest first. A checkpoint has only the links. */
+final class LinkTable {
+  private final Map<Long, List<Inode>> byFile = new HashMap<>();
+
+  boolean isLinked(Inode inode) {
+    return inode.parent == null && byFile.containsKey(inode.id);
+  }
+
+  /** The links of a linked file, including deleted ones. Any other inode is its own entry. */
+  List<Inode> entries(Inode inode) {
+    List<Inode> links = inode.parent == null ? byFile.get(inode.id) : null;
+    return links == null ? List.of(inode) : links;
+  }
+
+  /** Whether the entry is the one under which its file's replicas are counted. */
+  boolean isFirst(Inode entry) {
+    return entries(entry.named()).getFirst() == entry;
+  }
+
+  /** Whether the inode is the other one, or has a name below it. */
+  boolean isWithin(Inode inode, Inode top) {
+    return isLinked(inode)
+        ? inode == top.named() || entries(inode).stream().anyMatch(link -> link.isWithin(top))
+        : inode.isWithin(top);
+  }
+
+  void add(Inode.Link link) {
+    byFile.computeIfAbsent(link.file.id, _ -> new ArrayList<>(2)).add(link);
+  }
+
+  void remove(Inode.Link link) {
+    List<Inode> links = Objects.requireNonNull(byFile.get(link.file.id));
+    links.remove(link);
+    if (links.isEmpty()) {
+      byFile.remove(link.file.id);
+    }
+  }
+
+  int fileCount() {
+    return byFile.size();
+  }
+
+  void invariant(InodeTable inodes) {
+    byFile.forEach(
+        (file, links) -> {
+          long previous = file;
+          for (Inode link : links) {
+            if (link.id <= previous
+                || inodes.get(link.id) != link
+                || inodes.get(file) != link.named()
+                || link.named().parent != null) {
+              throw new IllegalStateException("file " + file + ": wrong link " + link.id);
+            }
+            previous = link.id;
+          }
+        });
+  }
+}
