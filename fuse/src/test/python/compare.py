@@ -3,6 +3,7 @@
 usage: compare.py MOUNTED_DIRECTORY LOCAL_DIRECTORY SEED STEPS
 """
 
+import ctypes
 import errno
 import fcntl
 import mmap
@@ -13,6 +14,9 @@ import sys
 
 NAMES = ["a", "b", "c", "é"]
 MAX_OPEN = 6
+AT_FDCWD = -100
+RENAME_EXCHANGE = 2
+LIBC = ctypes.CDLL(None, use_errno=True)
 
 
 class Side:
@@ -59,8 +63,14 @@ class Side:
             return os.copy_file_range(self.file(slot), target.fileno(), 1 << 40, 0)
 
     def set_time(self, relative, seconds):
-        os.utime(self.path(relative), (seconds, seconds))
-        return os.stat(self.path(relative)).st_mtime
+        os.utime(self.path(relative), ns=(seconds * 1_000_000_007, seconds * 1_000_000_001))
+        status = os.stat(self.path(relative))
+        return status.st_atime_ns, status.st_mtime_ns
+
+    def exchange(self, one, other):
+        first, second = os.fsencode(self.path(one)), os.fsencode(self.path(other))
+        if LIBC.renameat2(AT_FDCWD, first, AT_FDCWD, second, RENAME_EXCHANGE) != 0:
+            raise OSError(ctypes.get_errno(), "exchange")
 
     def tree(self):
         found = {}
@@ -73,7 +83,9 @@ class Side:
 
 def describe(status):
     length = None if stat.S_ISDIR(status.st_mode) else status.st_size
-    return oct(status.st_mode), length, status.st_uid, status.st_gid, status.st_nlink == 0
+    # Not every local file system counts subdirectories.
+    links = None if stat.S_ISDIR(status.st_mode) else status.st_nlink
+    return oct(status.st_mode), length, status.st_uid, status.st_gid, links
 
 
 def content(path):
@@ -130,6 +142,8 @@ def random_call(rng):
         "rmdir": (3, lambda s: os.rmdir(s.path(p))),
         "unlink": (4, lambda s: os.unlink(s.path(p))),
         "rename": (5, lambda s: os.rename(s.path(p), s.path(q))),
+        "exchange": (1, lambda s: s.exchange(p, q)),
+        "link": (6, lambda s: os.link(s.path(p), s.path(q), follow_symlinks=False)),
         "symlink": (1, lambda s: os.symlink(target, s.path(p))),
         "readlink": (1, lambda s: os.readlink(s.path(p))),
         "mkfifo": (0.3, lambda s: os.mkfifo(s.path(p), mode)),

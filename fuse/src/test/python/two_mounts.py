@@ -99,6 +99,55 @@ class TwoMounts(unittest.TestCase):
             self.assertEqual((self.b / "f").read_bytes(), b"newer")
             self.assertEqual(reader.read(), b"old")
 
+    def test_reader_finishes_a_removed_file(self):
+        (self.a / "f").write_bytes(b"old")
+        with open(self.b / "f", "rb") as reader:
+            (self.a / "f").unlink()
+            time.sleep(5)  # Without a hold, the master would have purged it by now.
+            self.assertEqual((reader.read(), os.fstat(reader.fileno()).st_nlink), (b"old", 0))
+
+    def test_hard_links_are_never_stale(self):
+        (self.a / "f").write_bytes(b"")
+        inode = os.stat(self.b / "f").st_ino
+        for n in range(1, 4):
+            os.link(self.a / "f", self.a / "g")
+            self.assertEqual(os.stat(self.b / "f").st_nlink, 2)
+            (self.a / "g").write_bytes(b"x" * n)
+            self.assertEqual((self.b / "f").read_bytes(), b"x" * n)
+            self.assertEqual(os.stat(self.b / "g").st_ino, inode)
+            (self.a / "g").unlink()
+            self.assertEqual(os.stat(self.b / "f").st_nlink, 1)
+
+    def test_times_set_before_the_first_close_are_exact(self):
+        for name in "fgh":
+            with open(self.a / name, "wb", buffering=0) as file:
+                file.write(b"x")
+                os.utime(file.fileno(), ns=(1_000_000_001, 2_000_000_002))
+        status = os.stat(self.b / "h")
+        self.assertEqual((status.st_atime_ns, status.st_mtime_ns), (1_000_000_001, 2_000_000_002))
+
+    def test_temporary_file_gets_a_name(self):
+        directory = os.open(self.a, os.O_RDONLY)
+        self.addCleanup(os.close, directory)
+        with open(os.open(self.a, os.O_TMPFILE | os.O_RDWR), "wb", buffering=0) as file:
+            file.write(b"one")
+            self.assertEqual((os.fstat(file.fileno()).st_nlink, os.listdir(self.b)), (0, []))
+            os.link(f"/proc/self/fd/{file.fileno()}", "f", dst_dir_fd=directory)
+            file.write(b"two")
+        self.assertEqual((self.b / "f").read_bytes(), b"onetwo")
+
+    def test_lock_of_an_open_file_ends_at_its_last_close(self):
+        with open(self.a / "f", "w") as other:
+            for _ in range(3):
+                with open(self.a / "f", "w") as holder:
+                    range_lock(holder, fcntl.F_OFD_SETLK, fcntl.F_WRLCK, 0, 0)
+                    duplicate = os.dup(holder.fileno())
+                os.stat(self.b / "f")  # Moves the lock to the master, where a release takes longer.
+                held = range_lock(other, fcntl.F_OFD_GETLK, fcntl.F_WRLCK, 0, 0)
+                os.close(duplicate)
+                free = range_lock(other, fcntl.F_OFD_GETLK, fcntl.F_WRLCK, 0, 0)
+                self.assertEqual((held[0], free[0]), (fcntl.F_WRLCK, fcntl.F_UNLCK))
+
     def test_copy_in_pieces_is_independent_of_its_source(self):
         piece = 17 << 20  # More than four chunks, so each piece is a clone.
         content = os.urandom(piece + 5000)

@@ -283,10 +283,20 @@ class ClusterFileSystemTest {
   }
 
   @Test
-  void writeToAFileThatAnotherMountRemovedFailsAtEveryClose() {
+  void fileThatAnotherMountRemovedStaysReadable() {
     mount.put(dir, "f", "a");
     OpenFile file = mount.open(dir, "f", READ_WRITE);
     other.fs.remove(dir, "f");
+    assertThat(mount.read(file)).isEqualTo("a");
+    assertThat(fs.getAttributes(file.inode()).links()).isZero();
+    mount.close(file);
+  }
+
+  @Test
+  void writeToAFileWhoseDirectoryWasDeletedFailsAtEveryClose() {
+    mount.put(dir, "f", "a");
+    OpenFile file = mount.open(dir, "f", READ_WRITE);
+    client.delete(path, true, true);
     mount.write(file, 1, "lost");
     assertThat(mount.errno(() -> fs.flush(file.handle(), PROCESS))).isEqualTo(Errno.ESTALE);
     assertThat(mount.errno(() -> fs.flush(file.handle(), PROCESS))).isEqualTo(Errno.ESTALE);

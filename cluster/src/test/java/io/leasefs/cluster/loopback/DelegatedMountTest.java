@@ -142,6 +142,27 @@ class DelegatedMountTest {
     assertThat(content(path + "/sub/open")).isEqualTo("unsent, and more");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void linkAndUnlinkKeepTheDelegation(boolean writeBack) {
+    mountAndObtainDelegation(writeBack);
+    long lookups = mount.lookups();
+    long sub = mount.fs.makeDirectory(ME, dir, "sub", 0750).inode();
+    long inode = mount.put(dir, "tmp", "object");
+    mount.fs.link(inode, sub, "one");
+    assertThat(mount.fs.link(inode, sub, "two").links()).isEqualTo(3);
+    mount.fs.remove(dir, "tmp");
+    Stat shown = mount.fs.lookUp(sub, "one");
+    assertThat(shown.links()).isEqualTo(2);
+    assertThat(mount.fs.getAttributes(dir).links()).isEqualTo(3);
+    assertThat(isDelegated()).isTrue();
+    assertThat(mount.lookups()).isEqualTo(lookups);
+
+    assertThat(content(path + "/sub/two")).isEqualTo("object");
+    assertSame(shown, client.stat(path + "/sub/one"));
+    assertThat(client.stat(path + "/sub/one").details().links()).isEqualTo(2);
+  }
+
   @Test
   void defaultModeHasEachChangeInTheClusterWhenItReturns() {
     mountAndObtainDelegation(false);

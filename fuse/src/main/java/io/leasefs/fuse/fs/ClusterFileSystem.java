@@ -148,6 +148,21 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
+  public void exchange(long parent, String name, long otherParent, String otherName) {
+    entries.exchange(inodes.get(parent), name, inodes.get(otherParent), otherName);
+  }
+
+  @Override
+  public Stat link(long inode, long parent, String name) {
+    return entries.link(inodes.get(inode), inodes.get(parent), name);
+  }
+
+  @Override
+  public Created createUnnamed(Caller caller, long parent, int mode, OpenFlags flags) {
+    return entries.createUnnamed(caller, inodes.get(parent), mode, flags);
+  }
+
+  @Override
   public Created create(Caller caller, long parent, String name, int mode, OpenFlags flags) {
     return entries.create(caller, inodes.get(parent), name, mode, flags);
   }
@@ -181,6 +196,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
       handle.flush();
     } finally {
       locks.unlock(handle, new HeldLocks.Owner(FileLock.Family.FCNTL, lockOwner));
+      handle.file.locks.descriptorClosed(number);
     }
   }
 
@@ -285,7 +301,8 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   /** Flushes the open files and the delayed changes. Fails if any were lost. */
   @Override
   public void close() {
-    try (pages) {
+    try (pages;
+        openFiles.holds) {
       fs.handles().flushAll();
     } finally {
       delegations.close();

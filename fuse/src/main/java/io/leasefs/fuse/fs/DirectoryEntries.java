@@ -1,6 +1,6 @@
 package io.leasefs.fuse.fs;
 
-import io.leasefs.client.AtomicPut;
+import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.Delegations;
 import io.leasefs.client.FileHandle;
@@ -18,8 +18,10 @@ import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.ErrnoException;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -121,13 +123,59 @@ final class DirectoryEntries {
     }
     boolean setgid = isSetgid(directory);
     FileStatus created;
-    try (AtomicPut put = fs.put(directory.addressOf(name), options, false)) {
-      created = put.commit(Optional.empty(), PublishOptions.NONE.withXattrs(type));
+    // Unlike an atomic put, this needs no temporary name, for which the path may have no room.
+    try (BulkWriter writer = fs.bulkWriter()) {
+      created =
+          LeaseFs.join(
+              writer.put(
+                  directory.addressOf(name),
+                  ByteBuffer.allocate(0),
+                  options,
+                  false,
+                  Optional.empty(),
+                  PublishOptions.NONE.withXattrs(type)));
     }
     FileStatus status = owners.assign(created, caller, setgid);
     // The reply to a change lacks the extended attributes.
     FileStatus complete = status.withDetails(status.details().withXattrs(type));
     return attributes.created(reference(directory, complete), complete);
+  }
+
+  /** Programs take EPERM to mean that there are no hard links, which is so with older masters. */
+  Stat link(Inode file, Inode directory, String name) {
+    String address = directory.addressOf(name);
+    FileStatus before = lookups.exactStatus(file);
+    FileStatus linked =
+        delegations
+            .link(file.id, before.path(), lookups.status(directory), name)
+            .orElseGet(
+                () ->
+                    Errors.mapping(
+                        ErrorCode.INVALID_ARGUMENT,
+                        Errno.EPERM,
+                        () -> fs.createLink(address, file.address())));
+    // The reply to a change lacks the extended attributes, which hold the type of a special file.
+    FileStatus complete =
+        linked.withDetails(linked.details().withXattrs(before.details().xattrs()));
+    return attributes.afterChange(reference(directory, complete), complete);
+  }
+
+  /** The file begins as an unfinished put, which no listing shows and no crash leaves behind. */
+  Operations.Created createUnnamed(
+      Operations.Caller caller, Inode directory, int mode, Operations.OpenFlags flags) {
+    boolean setgid = isSetgid(directory);
+    delegations.giveUp(directory.id);
+    String address = directory.address() + "/" + FilePath.HIDDEN_PREFIX + UUID.randomUUID();
+    FileHandle data = fs.handles().create(address, CreateOptions.DEFAULT.withMode(mode));
+    Operations.Created created = opened(caller, directory, data, setgid, flags);
+    try {
+      unlink(data.status(), () -> fs.delete(address, false, true));
+    } catch (RuntimeException failure) {
+      openFiles.release(openFiles.get(created.opened().handle()));
+      inodes.forget(created.stat().inode(), 1);
+      throw failure;
+    }
+    return created;
   }
 
   /** The kernel has found no such name, but other clients may create and remove it meanwhile. */
@@ -179,6 +227,15 @@ final class DirectoryEntries {
                 () ->
                     fs.handles()
                         .create(directory.addressOf(name), CreateOptions.DEFAULT.withMode(mode)));
+    return opened(caller, directory, data, setgid, flags);
+  }
+
+  private Operations.Created opened(
+      Operations.Caller caller,
+      Inode directory,
+      FileHandle data,
+      boolean setgid,
+      Operations.OpenFlags flags) {
     FileStatus status;
     try {
       status = owners.assign(data.status(), caller, setgid);
@@ -278,12 +335,27 @@ final class DirectoryEntries {
     }
   }
 
+  void exchange(Inode directory, String name, Inode otherDirectory, String otherName) {
+    FileStatus one = find(directory, name).orElseThrow(Errno.ENOENT::exception);
+    FileStatus other = find(otherDirectory, otherName).orElseThrow(Errno.ENOENT::exception);
+    delegations.beforePublishing(one.id());
+    delegations.beforePublishing(other.id());
+    move(
+        directory,
+        () -> fs.exchange(directory.addressOf(name), otherDirectory.addressOf(otherName)));
+    move(otherDirectory, () -> one.withPath(other.path()));
+  }
+
   private void move(Inode directory, Supplier<FileStatus> rename) {
     FileStatus status = orNoEntry(rename);
     inodes.find(status.id()).ifPresent(inode -> inode.seenIn(directory, status));
   }
 
   private void unlink(FileStatus status, Runnable removal) {
+    if (status.hasOtherNames()) {
+      removal.run();
+      return;
+    }
     openFiles.unlink(status.id(), removal);
     inodes.find(status.id()).ifPresent(inode -> inode.removedAs = status);
   }

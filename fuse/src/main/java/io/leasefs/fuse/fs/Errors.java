@@ -25,6 +25,7 @@ final class Errors {
     Errno errno =
         switch (cause.reason()) {
           case NO_SUCH_XATTR -> Errno.ENODATA;
+          case LINK_LIMIT -> Errno.EMLINK;
           case READ_ONLY_SNAPSHOT -> Errno.EROFS;
           case XATTRS_TOO_LARGE -> Errno.ENOSPC;
           default -> errnoOf(cause.code());

@@ -40,6 +40,7 @@ final class FileLocks {
   }
 
   Optional<FileLock> test(OpenHandle handle, FileLock lock) {
+    awaitReleases(handle, lock);
     return conflict(handle, lock, Duration.ZERO)
         .map(
             held ->
@@ -53,6 +54,7 @@ final class FileLocks {
   }
 
   void set(OpenHandle handle, FileLock lock, Operations.Waiter waiter) {
+    awaitReleases(handle, lock);
     boolean granted =
         trySet(handle, lock)
             || (lock.family() == FileLock.Family.FLOCK
@@ -65,6 +67,7 @@ final class FileLocks {
   }
 
   void await(OpenHandle handle, FileLock lock, Operations.Waiter waiter) {
+    awaitReleases(handle, lock);
     while (!trySet(handle, lock)) {
       if (lock.family() == FileLock.Family.FLOCK) {
         // As on Linux, a conversion gives up the old lock, so two of them cannot deadlock.
@@ -77,6 +80,13 @@ final class FileLocks {
       } while (conflict(handle, lock, POLL).isPresent());
     }
     undoIfGone(handle, lock, waiter);
+  }
+
+  private static void awaitReleases(OpenHandle handle, FileLock lock) {
+    if (lock.type() != FileLock.Type.UNLOCKED) {
+      handle.file.locks.awaitReleases(
+          handle.number, new HeldLocks.Owner(lock.family(), lock.owner()), rangeOf(lock));
+    }
   }
 
   /** A process that was killed while it waited has closed its files already. */
@@ -98,12 +108,16 @@ final class FileLocks {
 
   /** Removes the locks that belong to an open file. */
   void release(OpenHandle handle) {
-    handle.file.locks.byOwner.forEach(
-        (owner, holding) -> {
-          if (holding.handle() == handle.number) {
-            unlock(handle, owner);
-          }
-        });
+    try {
+      handle.file.locks.byOwner.forEach(
+          (owner, holding) -> {
+            if (holding.handle() == handle.number) {
+              unlock(handle, owner);
+            }
+          });
+    } finally {
+      handle.file.locks.released(handle.number);
+    }
   }
 
   private boolean trySet(OpenHandle handle, FileLock lock) {

@@ -6,9 +6,13 @@ import io.leasefs.fuse.kernel.FileLock;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
 /** What the lock owners of one mount hold on one file. Changes need this object's monitor. */
 final class HeldLocks {
+  /** How long after a {@code close} the release of its open file is expected. */
+  private static final long RELEASE_NANOS = 250_000_000L;
+
   /** A process or an open file, as the kernel identifies it. */
   record Owner(FileLock.Family family, long id) {}
 
@@ -20,6 +24,51 @@ final class HeldLocks {
   record Holding(RangeLocks session, long handle, List<LockRange> ranges) {}
 
   final Map<Owner, Holding> byOwner = new ConcurrentHashMap<>();
+
+  /** When a descriptor of each handle with locks was last closed. */
+  private final Map<Long, Long> closedNanos = new ConcurrentHashMap<>();
+
+  void descriptorClosed(long handle) {
+    if (byOwner.values().stream().anyMatch(holding -> holding.handle() == handle)) {
+      closedNanos.put(handle, System.nanoTime());
+    }
+  }
+
+  void released(long handle) {
+    if (closedNanos.remove(handle) != null) {
+      synchronized (this) {
+        notifyAll();
+      }
+    }
+  }
+
+  /**
+   * Waits for the locks that a {@code close} may just have ended. The kernel does not say which
+   * close is the last, and releases the open file only after that call has returned. By then it may
+   * have given the same owner id to another open file.
+   */
+  void awaitReleases(long asking, Owner owner, LockRange wanted) {
+    byOwner.forEach(
+        (other, holding) -> {
+          Long closed = closedNanos.get(holding.handle());
+          if (closed != null
+              && holding.handle() != asking
+              && other.family() == owner.family()
+              && (other.equals(owner) || holding.ranges().stream().anyMatch(wanted::excludes))) {
+            awaitRelease(holding.handle(), closed + RELEASE_NANOS);
+          }
+        });
+  }
+
+  private synchronized void awaitRelease(long handle, long deadlineNanos) {
+    try {
+      while (closedNanos.containsKey(handle) && deadlineNanos - System.nanoTime() > 0) {
+        TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
 
   /** Whether an owner believes that it holds a lock whose session has ended. */
   boolean areLost() {

@@ -26,7 +26,7 @@ final class Inode {
   /** Whether the kernel has asked for it by number, and so can be told to invalidate it. */
   volatile boolean confirmed;
 
-  /** Its last status, if this mount has removed its name; otherwise null. */
+  /** Its last status, if this mount has removed its last name; otherwise null. */
   volatile @Nullable FileStatus removedAs;
 
   /** The content to which the kernel's cached pages belong; null if that is unknown. */

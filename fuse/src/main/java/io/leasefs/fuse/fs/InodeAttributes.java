@@ -8,12 +8,14 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.ErrnoException;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -86,12 +88,19 @@ final class InodeAttributes {
     return new Stat(
         inode.number,
         FileTypes.of(status) | (status.mode() & Stat.PERMISSION_MASK),
-        inode.isUnlinked() ? 0 : 1,
+        inode.isUnlinked() ? 0 : status.details().links(),
         owners.users.idOf(status.owner()),
         owners.groups.idOf(status.group()),
         FileTypes.deviceOf(status),
         link.map(target -> (long) target.getBytes(UTF_8).length).orElse(length),
-        Math.max(status.modifiedMillis(), writtenMillis),
+        status
+            .details()
+            .times()
+            .accessed()
+            .orElseGet(() -> Instant.ofEpochMilli(status.createdMillis())),
+        writtenMillis > status.modifiedMillis()
+            ? Instant.ofEpochMilli(writtenMillis)
+            : status.modifiedTime(),
         Math.max(status.details().changedMillis(), writtenMillis),
         cacheable ? leases.grant(inode, status, nameValid) : Duration.ZERO,
         nameValid);
@@ -130,8 +139,11 @@ final class InodeAttributes {
       // Programs that unpack files set the mode with which they have just created them.
       mode = mode.filter(wanted -> wanted != lookups.status(inode).mode());
     }
-    if (mode.isPresent() || modified.isPresent() || owner.isPresent()) {
-      applied = change(inode, owner, mode, modified.stream().boxed().findFirst());
+    if (mode.isPresent()
+        || modified.isPresent()
+        || owner.isPresent()
+        || changes.times().exceedsMillis()) {
+      applied = change(inode, owner, mode, modified.stream().boxed().findFirst(), changes.times());
     }
     return applied == null ? get(inode) : afterChange(inode, applied);
   }
@@ -140,21 +152,33 @@ final class InodeAttributes {
       Inode inode,
       Optional<PathChange.SetOwner> owner,
       Optional<Integer> mode,
-      Optional<Long> modified) {
-    boolean others = mode.isPresent() || modified.isPresent();
+      Optional<Long> modified,
+      ExactTimes times) {
+    boolean others = mode.isPresent() || modified.isPresent() || times.exceedsMillis();
     // The mode goes first, so that the new owner's file never has the setuid bit.
     List<PathChange> changes = new ArrayList<>();
     if (others) {
       changes.add(new PathChange.SetAttributes(Optional.empty(), mode, modified));
     }
+    if (times.exceedsMillis()) {
+      changes.add(new PathChange.SetTimes(times));
+    }
     owner.ifPresent(changes::add);
     return delegations
         .change(inode.id, inode.path, changes)
+        .or(() -> times.exceedsMillis() ? tryTogether(inode, changes) : Optional.empty())
         .orElseGet(
             () ->
                 others
                     ? setWithOwner(inode, owner, mode, modified)
                     : owners.apply(inode.id, owner.orElseThrow()));
+  }
+
+  /** Empty with older masters, which keep only the modification time, in milliseconds. */
+  private Optional<FileStatus> tryTogether(Inode inode, List<PathChange> changes) {
+    FilePath path = FilePath.ofId(inode.id);
+    return fs.tryAtomically(changes.stream().map(change -> change.at(path)).toList())
+        .map(List::getLast);
   }
 
   /** A {@code chown} clears the setuid bit, which the new owner's file must never have. */
@@ -185,7 +209,7 @@ final class InodeAttributes {
    * A change that was applied must not fail, so if the file is gone or the cluster silent by now,
    * the answer is what the change itself returned. The kernel does not cache that.
    */
-  private Stat afterChange(Inode inode, FileStatus applied) {
+  Stat afterChange(Inode inode, FileStatus applied) {
     try {
       return get(inode);
     } catch (LeaseFsException | ErrnoException failure) {

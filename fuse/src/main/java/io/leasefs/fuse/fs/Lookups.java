@@ -5,11 +5,14 @@ import io.leasefs.client.Delegations;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -20,11 +23,17 @@ final class Lookups {
   private final LeaseFs fs;
   private final AttributeLeases leases;
   private final Delegations delegations;
+  private volatile Predicate<FileId> reclaim = _ -> false;
 
   Lookups(LeaseFs fs, Delegations delegations, AttributeLeases leases) {
     this.delegations = delegations;
     this.fs = fs;
     this.leases = leases;
+  }
+
+  /** Sets what to try when a file has been deleted. It returns whether to look again. */
+  void whenMissing(Predicate<FileId> attempt) {
+    reclaim = attempt;
   }
 
   FileStatus status(Inode inode) {
@@ -39,6 +48,7 @@ final class Lookups {
     }
     FileStatus status =
         fs.find(inode.address())
+            .or(() -> reclaim.test(inode.id) ? fs.find(inode.address()) : Optional.empty())
             .or(() -> Optional.ofNullable(inode.removedAs))
             .orElseThrow(Errno.ESTALE::exception);
     inode.path = status.path();
@@ -101,7 +111,14 @@ final class Lookups {
       }
       reader.ifPresent(FileReader::close);
     }
-    return fs.open(inode.address());
+    try {
+      return fs.open(inode.address());
+    } catch (LeaseFsException failure) {
+      if (failure.code() != ErrorCode.NOT_FOUND || !reclaim.test(inode.id)) {
+        throw failure;
+      }
+      return fs.open(inode.address());
+    }
   }
 
   /** Whether no change of this file can have completed since the status was read. */

@@ -30,11 +30,15 @@ final class OpenFileTable {
   private final Map<Long, OpenHandle> handles = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
 
+  final OpenFileHolds holds;
+
   OpenFileTable(LeaseFs fs, Delegations delegations, Lookups lookups, PageInvalidator pages) {
     this.fs = fs;
     this.delegations = delegations;
     this.lookups = lookups;
     this.pages = pages;
+    this.holds = new OpenFileHolds(fs, delegations, files);
+    lookups.whenMissing(holds::reclaim);
     fs.handles().whenLost(this::lost);
   }
 
@@ -103,11 +107,12 @@ final class OpenFileTable {
       }
     }
     if (file == null) {
+      holds.beforeRemoval(id);
       removal.run();
       return;
     }
     try {
-      hold(file);
+      holds.afterRelease(id, () -> hold(file));
       removal.run();
     } finally {
       leave(file);

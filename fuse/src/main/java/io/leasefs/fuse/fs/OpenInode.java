@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 final class OpenInode {
   final Inode inode;
   final HeldLocks locks = new HeldLocks();
+  final long openedNanos = System.nanoTime();
   private final Runnable confirmLocks;
 
   /** The number of handles. Guarded by {@link OpenFileTable}. */

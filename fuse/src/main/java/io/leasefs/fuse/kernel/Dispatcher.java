@@ -19,6 +19,9 @@ final class Dispatcher {
   /** The largest read or write. It is also the largest record, so an append is never split. */
   static final int MAX_IO_BYTES = 1 << 20;
 
+  /** The name that the kernel sends for O_TMPFILE. */
+  private static final String UNNAMED = "/";
+
   private static final int MAX_LOCK_WAITERS = 500;
 
   private static final int CONNECTION_MAX_WRITE = 8;
@@ -30,6 +33,7 @@ final class Dispatcher {
   private static final int CAP_PARALLEL_DIROPS = 1 << 18;
 
   private static final int RENAME_NOREPLACE = 1;
+  private static final int RENAME_EXCHANGE = 2;
   private static final int XATTR_CREATE = 1;
   private static final int XATTR_REPLACE = 2;
   private static final int LOCK_SH = 1;
@@ -76,7 +80,7 @@ final class Dispatcher {
         connection + CONNECTION_WANT,
         capable & (CAP_POSIX_LOCKS | CAP_FLOCK_LOCKS | CAP_PARALLEL_DIROPS));
     NativeMemory.putInt(connection + CONNECTION_MAX_WRITE, MAX_IO_BYTES);
-    NativeMemory.putInt(connection + CONNECTION_TIME_GRANULARITY, 1_000_000);
+    NativeMemory.putInt(connection + CONNECTION_TIME_GRANULARITY, 1);
   }
 
   private void addNames() {
@@ -93,7 +97,7 @@ final class Dispatcher {
     addAction(Slot.UNLINK, r -> fs.remove(r.inode(), r.textAt(2)));
     addAction(Slot.RMDIR, r -> fs.remove(r.inode(), r.textAt(2)));
     addAction(Slot.RENAME, this::rename);
-    add(Slot.LINK, r -> r.fail(Errno.EPERM));
+    add(Slot.LINK, r -> entry(r, fs.link(r.inode(), r.longAt(2), r.textAt(3))));
     add(Slot.OPENDIR, this::openDirectory);
     add(Slot.READDIR, this::readDirectory);
     addAction(Slot.RELEASEDIR, r -> fs.releaseDirectory(r.handleAt(2)));
@@ -181,6 +185,10 @@ final class Dispatcher {
 
   private void rename(Request request) {
     int flags = request.intAt(5);
+    if (flags == RENAME_EXCHANGE) {
+      fs.exchange(request.inode(), request.textAt(2), request.longAt(3), request.textAt(4));
+      return;
+    }
     if ((flags & ~RENAME_NOREPLACE) != 0) {
       throw Errno.EINVAL.exception();
     }
@@ -220,13 +228,12 @@ final class Dispatcher {
 
   private void create(Request request) {
     long file = request.longAt(4);
+    String name = request.textAt(2);
+    Operations.OpenFlags flags = Structs.getFlags(file);
     Operations.Created created =
-        fs.create(
-            request.caller(),
-            request.inode(),
-            request.textAt(2),
-            mode(request),
-            Structs.getFlags(file));
+        name.equals(UNNAMED)
+            ? fs.createUnnamed(request.caller(), request.inode(), mode(request), flags)
+            : fs.create(request.caller(), request.inode(), name, mode(request), flags);
     if (!request.replyCreated(created, file)) {
       abandon(created.opened());
       fs.forget(created.stat().inode(), 1);

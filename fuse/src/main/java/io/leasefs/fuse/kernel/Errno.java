@@ -17,6 +17,7 @@ public enum Errno {
   EFBIG(27),
   ENOSPC(28),
   EROFS(30),
+  EMLINK(31),
   ERANGE(34),
   ENAMETOOLONG(36),
   ENOLCK(37),

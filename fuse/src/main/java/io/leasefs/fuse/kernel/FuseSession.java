@@ -21,6 +21,8 @@ public final class FuseSession implements KernelCache {
   private static final int BUFFER_STRUCT_BYTES = 64;
   private static final int BUFFER_MEMORY = 16;
   private static final int HEADER_OPCODE = 4;
+  private static final int OPCODE_CREATE = 35;
+  private static final int OPCODE_TMPFILE = 51;
   private static final int OPCODE_STATX = 52;
   private static final int OPCODE_UNKNOWN = 0x7fff;
   private static final Path DEVICE = Path.of("/dev/fuse");
@@ -131,7 +133,9 @@ public final class FuseSession implements KernelCache {
         if (idleThreads.decrementAndGet() == 0) {
           addThread(mounted);
         }
-        refuseStatx(NativeMemory.getLong(buffer + BUFFER_MEMORY));
+        long header = NativeMemory.getLong(buffer + BUFFER_MEMORY);
+        refuseStatx(header);
+        passTmpfileAsCreate(header);
         fuse.process.call(mounted, buffer);
         idleThreads.incrementAndGet();
       } else if (received != -Errno.EINTR.number) {
@@ -148,6 +152,15 @@ public final class FuseSession implements KernelCache {
   private static void refuseStatx(long header) {
     if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_STATX) {
       NativeMemory.putInt(header + HEADER_OPCODE, OPCODE_UNKNOWN);
+    }
+  }
+
+  /**
+   * libfuse 3.14 does not know this request, which has the same arguments and reply as a create.
+   */
+  private static void passTmpfileAsCreate(long header) {
+    if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_TMPFILE) {
+      NativeMemory.putInt(header + HEADER_OPCODE, OPCODE_CREATE);
     }
   }
 

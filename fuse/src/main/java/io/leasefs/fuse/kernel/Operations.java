@@ -1,5 +1,6 @@
 package io.leasefs.fuse.kernel;
 
+import io.leasefs.common.model.ExactTimes;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -17,14 +18,29 @@ public interface Operations {
   /** The user and group of the process that creates a file. */
   record Caller(int uid, int gid) {}
 
-  /** The attributes to set. {@code touch} sets the modification time to the present. */
+  /**
+   * The attributes to set. {@code touch} sets the modification time to the present. {@code times}
+   * has the access time, and the modification time with its nanoseconds.
+   */
   record Changes(
       OptionalInt mode,
       OptionalInt uid,
       OptionalInt gid,
       OptionalLong lengthBytes,
       OptionalLong modifiedMillis,
-      boolean touch) {}
+      boolean touch,
+      ExactTimes times) {
+    /** Changes without exact times. */
+    public Changes(
+        OptionalInt mode,
+        OptionalInt uid,
+        OptionalInt gid,
+        OptionalLong lengthBytes,
+        OptionalLong modifiedMillis,
+        boolean touch) {
+      this(mode, uid, gid, lengthBytes, modifiedMillis, touch, ExactTimes.NONE);
+    }
+  }
 
   /** The flags with which a file is opened. */
   record OpenFlags(
@@ -102,6 +118,13 @@ public interface Operations {
   void remove(long parent, String name);
 
   void rename(long parent, String name, long newParent, String newName, boolean replace);
+
+  void exchange(long parent, String name, long otherParent, String otherName);
+
+  Stat link(long inode, long parent, String name);
+
+  /** Creates a file without a name, for O_TMPFILE. */
+  Created createUnnamed(Caller caller, long parent, int mode, OpenFlags flags);
 
   Created create(Caller caller, long parent, String name, int mode, OpenFlags flags);
 

@@ -1,6 +1,7 @@
 package io.leasefs.fuse.kernel;
 
 import java.time.Duration;
+import java.time.Instant;
 
 /**
  * The attributes of an inode.
@@ -18,7 +19,8 @@ public record Stat(
     int gid,
     long device,
     long lengthBytes,
-    long modifiedMillis,
+    Instant accessed,
+    Instant modified,
     long changedMillis,
     Duration valid,
     Duration nameValid) {
@@ -27,4 +29,8 @@ public record Stat(
   public static final int REGULAR = 0100000;
   public static final int SYMLINK = 0120000;
   public static final int PERMISSION_MASK = 07777;
+
+  public long modifiedMillis() {
+    return modified.toEpochMilli();
+  }
 }

@@ -5,6 +5,8 @@ import static io.leasefs.fuse.kernel.NativeMemory.getLong;
 import static io.leasefs.fuse.kernel.NativeMemory.putInt;
 import static io.leasefs.fuse.kernel.NativeMemory.putLong;
 
+import io.leasefs.common.model.ExactTimes;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -44,7 +46,9 @@ final class Structs {
   private static final int SET_UID = 1 << 1;
   private static final int SET_GID = 1 << 2;
   private static final int SET_SIZE = 1 << 3;
+  private static final int SET_ATIME = 1 << 4;
   private static final int SET_MTIME = 1 << 5;
+  private static final int SET_ATIME_NOW = 1 << 7;
   private static final int SET_MTIME_NOW = 1 << 8;
 
   private static final int O_ACCMODE = 3;
@@ -83,9 +87,9 @@ final class Structs {
     putLong(at + STAT_SIZE, stat.lengthBytes());
     putInt(at + STAT_BLOCK_SIZE, PREFERRED_IO_BYTES);
     putLong(at + STAT_BLOCKS, Math.ceilDiv(stat.lengthBytes(), 512));
-    putTime(at + STAT_ATIME, stat.modifiedMillis());
-    putTime(at + STAT_MTIME, stat.modifiedMillis());
-    putTime(at + STAT_CTIME, stat.changedMillis());
+    putTime(at + STAT_ATIME, stat.accessed());
+    putTime(at + STAT_MTIME, stat.modified());
+    putTime(at + STAT_CTIME, Instant.ofEpochMilli(stat.changedMillis()));
   }
 
   /** Writes the part of a {@code struct stat} that a directory entry needs. */
@@ -94,15 +98,16 @@ final class Structs {
     putInt(at + STAT_MODE, mode);
   }
 
-  private static void putTime(long at, long millis) {
-    putLong(at, Math.floorDiv(millis, 1000));
-    putLong(at + 8, Math.floorMod(millis, 1000) * 1_000_000L);
+  private static void putTime(long at, Instant time) {
+    putLong(at, time.getEpochSecond());
+    putLong(at + 8, time.getNano());
   }
 
   /** Times beyond the range of milliseconds are clamped. */
-  private static long getMillis(long at) {
-    long limit = Long.MAX_VALUE / 1000 - 1;
-    return Math.clamp(getLong(at), -limit, limit) * 1000 + getLong(at + 8) / 1_000_000;
+  private static Optional<Instant> timeIf(int bit, long at) {
+    return bit == 0
+        ? Optional.empty()
+        : Optional.of(ExactTimes.clamped(getLong(at), getLong(at + 8)));
   }
 
   /** Writes a {@code struct fuse_entry_param}. */
@@ -121,13 +126,19 @@ final class Structs {
   /** Reads the fields of a {@code struct stat} that the FUSE_SET_ATTR bits select. */
   static Operations.Changes getChanges(long at, int bits) {
     boolean touch = (bits & SET_MTIME_NOW) != 0;
+    Optional<Instant> modified = timeIf(touch ? 0 : bits & SET_MTIME, at + STAT_MTIME);
+    Optional<Instant> accessed =
+        (bits & SET_ATIME_NOW) != 0
+            ? Optional.of(Instant.ofEpochMilli(System.currentTimeMillis()))
+            : timeIf(bits & SET_ATIME, at + STAT_ATIME);
     return new Operations.Changes(
         intIf(bits & SET_MODE, getInt(at + STAT_MODE) & Stat.PERMISSION_MASK),
         intIf(bits & SET_UID, getInt(at + STAT_UID)),
         intIf(bits & SET_GID, getInt(at + STAT_GID)),
         longIf(bits & SET_SIZE, getLong(at + STAT_SIZE)),
-        longIf(touch ? 0 : bits & SET_MTIME, getMillis(at + STAT_MTIME)),
-        touch);
+        modified.stream().mapToLong(Instant::toEpochMilli).findFirst(),
+        touch,
+        new ExactTimes(accessed, modified));
   }
 
   private static OptionalInt intIf(int bit, int value) {
