@@ -4,28 +4,29 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.FileRows;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
-    description = "Create a symbolic link.",
+    description = "Create a hard or symbolic link.",
     footer =
         """
 
-        A mount follows links. Commands list, copy, move and remove the link itself.
+        A hard link is another name of the same file.
+        A mount follows symbolic links. Commands list, copy, move and remove the link itself.
 
         Examples:
           leasefs mkdir -p /releases/2
           leasefs ln -s 2 /releases/current
+          leasefs touch /releases/2/notes
+          leasefs ln /releases/2/notes /releases/notes
         """)
 final class LnCommand extends BaseCommand {
   @Option(
       names = {"-s", "--symbolic"},
-      description = "Required, because there are no hard links.")
+      description = "Create a symbolic link instead of a hard link.")
   private boolean symbolic;
 
   @Parameters(index = "0", paramLabel = "TARGET", description = "What the link points to.")
@@ -39,16 +40,13 @@ final class LnCommand extends BaseCommand {
 
   @Override
   protected int run() {
-    if (!symbolic) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "hard links are not supported",
-          "create a symbolic link with -s, or a copy that shares data with 'leasefs cp --reflink'");
-    }
+
     boolean directory = client().find(path).filter(FileStatus::folder).isPresent();
     String name = target.replaceFirst("/+$", "").replaceFirst("(?s).*/", "");
     String link = new Destination(path, directory, 1).of(name, false);
-    out().answer(FileRows.json(client().createSymlink(link, target)), "");
+    FileStatus created =
+        symbolic ? client().createSymlink(link, target) : client().createLink(link, target);
+    out().answer(FileRows.json(created), "");
     return ExitCode.DONE;
   }
 }

@@ -58,18 +58,19 @@ final class StatFormat {
       case "%F" -> type(status);
       case "%U" -> FileStatus.displayName(status.owner());
       case "%G" -> FileStatus.displayName(status.group());
+      case "%h" -> Integer.toString(status.details().links());
       case "%i" -> Long.toString(status.id().value());
       case "%Y" -> Long.toString(Math.floorDiv(status.modifiedMillis(), 1000));
       case "%W" -> Long.toString(Math.floorDiv(status.createdMillis(), 1000));
       case "%Z" -> Long.toString(Math.floorDiv(status.details().changedMillis(), 1000));
       case "%z" -> TIME.format(Instant.ofEpochMilli(status.details().changedMillis()));
-      case "%y" -> TIME.format(Instant.ofEpochMilli(status.modifiedMillis()));
+      case "%y" -> TIME.format(status.modifiedTime());
       case "%w" -> TIME.format(Instant.ofEpochMilli(status.createdMillis()));
       default ->
           throw new LeaseFsException(
               ErrorCode.INVALID_ARGUMENT,
               "--format: " + text + " is not supported",
-              "use %n, %s, %a, %A, %F, %U, %G, %i, %y, %Y, %w, %W, %z, %Z or %%");
+              "use %n, %s, %a, %A, %F, %U, %G, %h, %i, %y, %Y, %w, %W, %z, %Z or %%");
     };
   }
 

@@ -13,6 +13,7 @@ public final class FileRows {
 
   public static Map<String, Object> json(FileStatus status) {
     Map<String, Object> object = new LinkedHashMap<>(common(status));
+    object.put("links", status.details().links());
     status.details().linkTarget().ifPresent(target -> object.put("linkTarget", target));
     if (!status.details().xattrs().isEmpty()) {
       object.put("xattrs", List.copyOf(status.details().xattrs().names()));

@@ -9,8 +9,10 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
@@ -22,6 +24,7 @@ import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
@@ -127,7 +130,8 @@ final class ClusterTree implements FileTree<FilePath> {
 
   private TreeEntry<FilePath> listed(FileStatus status) {
     try {
-      return entry(client.withFlushedLength(status));
+      return entry(client.withFlushedLength(status))
+          .withFileKey(status.hasOtherNames() ? status.id() : null);
     } catch (LeaseFsException e) {
       return TreeEntry.unsupported(status.path(), status.path().name(), e);
     }
@@ -176,6 +180,34 @@ final class ClusterTree implements FileTree<FilePath> {
     }
     FileStatus _ = client.createSymlink(path.text(), source.linkTarget());
     setTime(path, time.apply(source.modifiedMillis()));
+  }
+
+  /** A link carries no fencing token. As for a symbolic link, replacing takes two steps. */
+  @Override
+  public boolean hardLink(FilePath path, FilePath existing, TreeEntry<?> source) {
+    try {
+      return token == 0 && tryLink(path, existing);
+    } catch (LeaseFsException failure) {
+      if (failure.code() != ErrorCode.ALREADY_EXISTS || writeMode != WriteMode.REPLACE) {
+        throw failure;
+      }
+    }
+    client.delete(path.text());
+    return tryLink(path, existing);
+  }
+
+  /** Returns false if the masters are too old, or the file has too many names. */
+  private boolean tryLink(FilePath path, FilePath existing) {
+    try {
+      return client
+          .tryAtomically(List.of(new PathChange.CreateLink(existing).at(path)))
+          .isPresent();
+    } catch (LeaseFsException failure) {
+      if (failure.reason() != ErrorReason.LINK_LIMIT) {
+        throw failure;
+      }
+      return false;
+    }
   }
 
   @Override

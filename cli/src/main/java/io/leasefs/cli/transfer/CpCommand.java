@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
     footer =
         """
 
-        With -r, symbolic links are copied as links.
+        With -r, symbolic links are copied as links, and hard links within a tree are kept.
 
         With --reflink, a copy shares its source's chunks until either is overwritten. A new
         directory is then one instant of its source, unless -p, --include or --exclude is given.

@@ -44,6 +44,9 @@ interface FileTree<P> {
   /** Creates a symbolic link with the target and time of {@code source}. */
   void link(P path, TreeEntry<?> source) throws IOException;
 
+  /** Gives a file another name. Returns false if this tree cannot, so that it must be copied. */
+  boolean hardLink(P path, P existing, TreeEntry<?> source) throws IOException;
+
   /** Whether a {@link #write} that failed in this way may succeed while no other is running. */
   default boolean mayWriteAlone(Throwable failure) {
     return false;

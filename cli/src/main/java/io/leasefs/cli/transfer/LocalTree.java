@@ -130,7 +130,8 @@ final class LocalTree implements FileTree<Path> {
       if (attributes.isSymbolicLink()) {
         return switch (links) {
           case KEEP ->
-              TreeEntry.link(path, name, attributes.lastModifiedTime().toMillis(), readLink(path));
+              TreeEntry.link(path, name, attributes.lastModifiedTime().toMillis(), readLink(path))
+                  .withFileKey(fileKey(path, attributes));
           case FOLLOW -> follow(path);
           case TRANSLATE -> entry(path, name, attributes);
         };
@@ -138,12 +139,20 @@ final class LocalTree implements FileTree<Path> {
       if (attributes.isRegularFile() && standsForLink(name)) {
         throw refusal(path, "this name is reserved for stored links", "copy it without --links");
       }
-      return entry(path, name, attributes);
+      return entry(path, name, attributes).withFileKey(fileKey(path, attributes));
     } catch (IOException e) {
       return TreeEntry.unsupported(path, name, LocalFailure.of(e));
     } catch (LeaseFsException e) {
       return TreeEntry.unsupported(path, name, e);
     }
+  }
+
+  private static @Nullable Object fileKey(Path path, BasicFileAttributes attributes)
+      throws IOException {
+    return !attributes.isDirectory()
+            && (Integer) Files.getAttribute(path, "unix:nlink", NOFOLLOW_LINKS) > 1
+        ? attributes.fileKey()
+        : null;
   }
 
   private static TreeEntry<Path> follow(Path link) throws IOException {
@@ -213,12 +222,35 @@ final class LocalTree implements FileTree<Path> {
             });
   }
 
+  @Override
+  public boolean hardLink(Path path, Path existing, TreeEntry<?> source) throws IOException {
+    if (standsForLink(source.name())) {
+      return false;
+    }
+    checkWritable(path);
+    Path partial = partialFor(path);
+    try {
+      Files.createLink(partial, existing);
+    } catch (FileSystemException unsupported) {
+      return false;
+    }
+    try {
+      publish(partial, path);
+      return true;
+    } finally {
+      Files.deleteIfExists(partial);
+    }
+  }
+
+  private static Path partialFor(Path target) {
+    return target.resolveSibling(
+        ".leasefs-get-" + Long.toHexString(ThreadLocalRandom.current().nextLong()) + ".part");
+  }
+
   /** Creates an entry under a temporary name, and then gives it its own. */
   private long create(Path target, TreeEntry<?> source, Content content) throws IOException {
     checkWritable(target);
-    Path partial =
-        target.resolveSibling(
-            ".leasefs-get-" + Long.toHexString(ThreadLocalRandom.current().nextLong()) + ".part");
+    Path partial = partialFor(target);
     try {
       long length = content.writeTo(partial);
       setAttributes(partial, source, target);

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The calling thread walks the sorted listings of source and target together, depth first and
  * without recursion, while a {@link TaskWindow} creates the directories and copies the files. It
- * holds only the listings of the current path and the files in flight. A directory gets its mode
- * and time after its last entry.
+ * holds only the listings of the current path, the files in flight and those with hard links. A
+ * directory gets its mode and time after its last entry.
  */
 final class TreeCopy<S, T> {
   /** Which files that exist in the target are left as they are. */
@@ -49,6 +49,7 @@ final class TreeCopy<S, T> {
   private final TaskWindow tasks;
   private final TreeFilter topFilter;
   private final FileCopy<S, T> files;
+  private final FirstNames<T> firstNames = new FirstNames<>();
   private final Deque<Directory> walk = new ArrayDeque<>();
 
   /** Second attempts, each of which runs alone. The walk pauses for them, so they stay few. */
@@ -123,14 +124,22 @@ final class TreeCopy<S, T> {
     source.checkSupported();
     checkSameKind(source, existing);
     T target = to.child(parent.target, source.name());
+    FirstNames.First<T> first = firstNames.before(source, target);
     if (source.isDirectory()) {
       if (existing == null) {
         parent.beforeChange();
       }
       enter(parent, source, target, existing);
-    } else if (existing == null || !isCurrent(existing, source)) {
+    } else if (first != null && first.isSameFile(existing)) {
+      report.unchanged();
+    } else if (existing == null
+        || (first != null && rules.skip() != Skip.ALL)
+        || !isCurrent(existing, source)) {
       copy(parent, source, target);
     } else {
+      if (rules.skip() != Skip.ALL) {
+        firstNames.add(source, new FirstNames.First<>(target, DONE, existing.fileKey()));
+      }
       report.unchanged();
       if (rules.skip() != Skip.ALL && !source.isLink() && !hasAttributes(existing, source)) {
         report.action("chmod", String.valueOf(target));
@@ -270,6 +279,7 @@ final class TreeCopy<S, T> {
     parent.beforeChange();
     report.started();
     if (rules.dryRun()) {
+      firstNames.add(source, new FirstNames.First<>(target, DONE, null));
       report.copied(String.valueOf(target), source.lengthBytes());
       return;
     }
@@ -278,22 +288,34 @@ final class TreeCopy<S, T> {
   }
 
   private void submit(Directory parent, TreeEntry<S> source, T target, boolean alone) {
-    var _ =
+    FirstNames.First<T> first = firstNames.before(source, target);
+    CompletableFuture<Long> placed =
         tasks.submit(
-            parent.created,
-            () -> files.start(source, target),
+            first == null
+                ? parent.created
+                : CompletableFuture.allOf(parent.created, first.placed()),
+            () ->
+                first != null && to.hardLink(target, first.path(), source)
+                    ? CompletableFuture.completedFuture(source.lengthBytes())
+                    : files.start(source, target),
             length -> {
               report.copied(String.valueOf(target), length);
               release(parent);
             },
             failure -> {
               if (!alone && to.mayWriteAlone(failure)) {
-                retries.add(() -> submit(parent, source, target, true));
+                Runnable retry = () -> submit(parent, source, target, true);
+                if (first == null && source.fileKey() != null) {
+                  retries.addFirst(retry); // Its other names need it.
+                } else {
+                  retries.add(retry);
+                }
                 return;
               }
               report.copyFailed(String.valueOf(source.path()), failure);
               release(parent);
             });
+    firstNames.add(source, new FirstNames.First<>(target, placed, null));
   }
 
   /** Sets the attributes of an entry, then releases the directory that holds it. */

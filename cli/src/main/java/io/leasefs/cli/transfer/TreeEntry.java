@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param options the mode and, for an entry of the cluster, its storage settings
  * @param linkTarget the target of a {@code LINK}; otherwise empty
  * @param problem why an {@code UNSUPPORTED} entry cannot be copied
+ * @param fileKey equal for the names of one file; null if it has only one
  */
 record TreeEntry<P>(
     P path,
@@ -21,7 +22,8 @@ record TreeEntry<P>(
     long modifiedMillis,
     CreateOptions options,
     String linkTarget,
-    @Nullable LeaseFsException problem) {
+    @Nullable LeaseFsException problem,
+    @Nullable Object fileKey) {
   enum Kind {
     FILE("a file"),
     DIRECTORY("a directory"),
@@ -35,6 +37,18 @@ record TreeEntry<P>(
     }
   }
 
+  TreeEntry(
+      P path,
+      String name,
+      Kind kind,
+      long lengthBytes,
+      long modifiedMillis,
+      CreateOptions options,
+      String linkTarget,
+      @Nullable LeaseFsException problem) {
+    this(path, name, kind, lengthBytes, modifiedMillis, options, linkTarget, problem, null);
+  }
+
   static <P> TreeEntry<P> link(P path, String name, long modifiedMillis, String target) {
     return new TreeEntry<>(
         path, name, Kind.LINK, 0, modifiedMillis, CreateOptions.DEFAULT, target, null);
@@ -42,6 +56,11 @@ record TreeEntry<P>(
 
   static <P> TreeEntry<P> unsupported(P path, String name, LeaseFsException problem) {
     return new TreeEntry<>(path, name, Kind.UNSUPPORTED, 0, 0, CreateOptions.DEFAULT, "", problem);
+  }
+
+  TreeEntry<P> withFileKey(@Nullable Object key) {
+    return new TreeEntry<>(
+        path, name, kind, lengthBytes, modifiedMillis, options, linkTarget, problem, key);
   }
 
   boolean isDirectory() {

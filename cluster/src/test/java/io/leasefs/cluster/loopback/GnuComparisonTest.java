@@ -228,7 +228,6 @@ class GnuComparisonTest {
         "stat --format {size} @/n",
         "ls -t -S @",
         "truncate -s /0 @/n",
-        "ln @/n @/hard",
         "find @ -perm 644",
         "find @ -mount",
         "find @ -delete -name n",

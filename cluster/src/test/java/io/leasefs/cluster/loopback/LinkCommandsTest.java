@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands show and copy symbolic links, and never follow those of the cluster. */
+/** Commands show and copy links, and never follow the symbolic links of the cluster. */
 class LinkCommandsTest {
   private static InProcessCluster cluster;
 
@@ -82,6 +82,27 @@ class LinkCommandsTest {
     assertThat(target("single")).isEqualTo("file");
     ok("put -r copy /back");
     assertThat(ok("stat -c {linkTarget} /back/gone").out()).isEqualTo("../gone\n");
+  }
+
+  @Test
+  void copiesKeepHardLinks() throws IOException {
+    createTree("/hard");
+    ok("mkdir /hard/d");
+    ok("ln /hard/file /hard/d");
+    ok("ln /hard/link /hard/d");
+    assertThat(run("ln /hard/d /hard/e").err()).contains("/hard/d: is a directory");
+    ok("cp -a /hard /hard-copy");
+    ok("get -r /hard-copy t");
+    assertThat(Files.isSameFile(local.resolve("t/file"), local.resolve("t/d/file"))).isTrue();
+    ok("put -r t /hard-back");
+    assertThat(
+            ok("stat -c %h /hard/file /hard-copy/file /hard-back/file /hard-back/link").outLines())
+        .containsOnly("2");
+    assertThat(ok("sync t /hard-back").err()).contains("0 copied");
+    Files.writeString(local.resolve("t/file"), "longer");
+    Files.createLink(local.resolve("t/third"), local.resolve("t/file"));
+    ok("sync t /hard-back");
+    assertThat(ok("stat -c %h,%s /hard-back/file /hard-back/third").outLines()).containsOnly("3,6");
   }
 
   @Test
