@@ -32,6 +32,7 @@ import io.leasefs.simulator.workload.DelegationWorkload;
 import io.leasefs.simulator.workload.DeletionWorkload;
 import io.leasefs.simulator.workload.EditWorkload;
 import io.leasefs.simulator.workload.ExclusiveWorkload;
+import io.leasefs.simulator.workload.LinkWorkload;
 import io.leasefs.simulator.workload.LockWorkload;
 import io.leasefs.simulator.workload.OpenFileWorkload;
 import io.leasefs.simulator.workload.QuotaRules;
@@ -117,6 +118,7 @@ public final class Simulation {
   private static final long OPEN_FILES = 0x6f70656e66696c65L;
   private static final long ATTRIBUTES = 0x7861747472730000L;
   private static final long DELEGATIONS = 0x64656c6567617465L;
+  private static final long LINKS = 0x6c696e6b73000000L;
   private static final long RANGE_LOCKS = 0x72616e6765730000L;
 
   /** In some seeds, clients take this file over from each other with increasing fencing tokens. */
@@ -683,6 +685,9 @@ public final class Simulation {
             DelegationWorkload.create(
                 world, process, swarm, delegations, mode, new SplitMixRandom(random.nextLong())));
       }
+    }
+    if (runs(Workload.LINKS) && position < 2) {
+      client.run(new LinkWorkload(world, client.stack(), delegations, streamOf(LINKS)));
     }
     if (snapshots != null && position < 2) {
       client.run(new SnapshotWorkload(client.stack(), snapshots, streamOf(SNAPSHOTS)));

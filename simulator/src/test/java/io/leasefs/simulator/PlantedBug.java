@@ -62,7 +62,8 @@ record PlantedBug(
           Workload.ATTRIBUTES,
           Workload.RANGE_LOCKS,
           Workload.OPEN_FILES,
-          Workload.DELEGATIONS);
+          Workload.DELEGATIONS,
+          Workload.LINKS);
 
   /** All that there are, by name: the project's own, or those of {@code -Dplanted.folder}. */
   static List<PlantedBug> all() {

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  */
 public final class CacheWorkload {
   private static final long MILLI = 1_000_000;
-  private static final List<FilePath> CHANGED =
+  static final List<FilePath> CHANGED =
       Stream.of("/c/a", "/c/b", "/c/a/x", "/c/b/x", "/c/a/x/y").map(FilePath::new).toList();
 
   /** Includes files that {@link SmallFileWorkload} writes, reopens and deletes. */

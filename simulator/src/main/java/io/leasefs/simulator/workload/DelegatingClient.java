@@ -178,6 +178,23 @@ final class DelegatingClient {
         () -> atMaster(address(from, name), new PathChange.Rename(address(to, newName), true)));
   }
 
+  CompletableFuture<FileStatus> link(FileStatus file, FileStatus directory, String name) {
+    return attempt(
+        client -> client.link(file.id(), file.path(), directory, name),
+        () ->
+            atMaster(
+                address(directory, name), new PathChange.CreateLink(FilePath.ofId(file.id()))));
+  }
+
+  CompletableFuture<FileStatus> exchange(FileStatus one, FileStatus other) {
+    return ifDelegating(
+            client ->
+                client
+                    .beforePublishing(one.id())
+                    .thenCompose(_ -> client.beforePublishing(other.id())))
+        .thenCompose(_ -> atMaster(one.path(), new PathChange.Exchange(other.path())));
+  }
+
   CompletableFuture<FileStatus> change(FileStatus entry, PathChange change) {
     return attempt(
         client -> client.change(entry.id(), entry.path(), List.of(change)),
@@ -222,7 +239,7 @@ final class DelegatingClient {
     return FilePath.ofId(directory.id()).child(name);
   }
 
-  private CompletableFuture<FileStatus> atMaster(FilePath path, PathChange change) {
+  CompletableFuture<FileStatus> atMaster(FilePath path, PathChange change) {
     var batch = new SmallFiles.Batch(List.of(change.at(path)), List.of(), false);
     return stack
         .router

@@ -35,7 +35,9 @@ public enum Workload {
   /** Buffered writes through the open files of the mount and NIO. */
   OPEN_FILES(4),
   /** Mounts that work under delegations, in both modes. */
-  DELEGATIONS(4);
+  DELEGATIONS(4),
+  /** Hard links and exchanges, with and without delegations. */
+  LINKS(4);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

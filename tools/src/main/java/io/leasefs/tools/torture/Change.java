@@ -76,6 +76,29 @@ sealed interface Change {
     }
   }
 
+  /** The model has no shared files, so a later change of the content must be {@link Both}. */
+  record Link(String name, String existing) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      return clear(tree, name, IfExists.FAIL).with(name, require(tree.files(), existing));
+    }
+  }
+
+  /** One atomic change that shows under two names. */
+  record Both(Change one, Change other) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      return other.apply(one.apply(tree));
+    }
+  }
+
+  record Exchange(String name, String other) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      return tree.with(name, require(tree.files(), other)).with(other, require(tree.files(), name));
+    }
+  }
+
   /** A change that requires a file to have this content. */
   record IfUnchanged(String name, Content expected, Change change) implements Change {
     @Override

@@ -44,5 +44,12 @@ interface FileCalls {
   /** Replaces an existing target. */
   void rename(String from, String to) throws IOException;
 
+  void link(String path, String existing) throws IOException;
+
+  int linkCount(String path) throws IOException;
+
+  /** Only for a mount. */
+  void exchange(String path, String other) throws IOException;
+
   void delete(String path) throws IOException;
 }

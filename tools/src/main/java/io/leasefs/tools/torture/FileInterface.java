@@ -108,6 +108,23 @@ final class FileInterface implements FileView {
     syncParent(route, to);
   }
 
+  void link(String path, String existing) {
+    Route route = route();
+    route.run(() -> calls.link(route.path(path), route.path(existing)));
+    syncParent(route, path);
+  }
+
+  int linkCount(String path) {
+    Route route = route();
+    return route.call(() -> calls.linkCount(route.path(path)));
+  }
+
+  void exchange(String path, String other) {
+    Route route = route();
+    route.run(() -> calls.exchange(route.path(path), route.path(other)));
+    syncParent(route, path);
+  }
+
   void delete(String path) {
     Route route = route();
     route.run(() -> calls.delete(route.path(path)));

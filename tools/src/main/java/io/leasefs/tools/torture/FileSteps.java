@@ -62,6 +62,7 @@ final class FileSteps {
         step("append", this::appendWithRival),
         step("truncate", this::truncate),
         step("rename", this::rename),
+        step("link", this::link),
         step("delete", this::delete),
         step("list", this::listWhileRemoving),
         step("read", this::read));
@@ -75,6 +76,11 @@ final class FileSteps {
   /** For a mount. */
   Step burstStep() {
     return step("burst", directory -> new Burst(files.withoutSyncs(), directory).run(rival));
+  }
+
+  /** For a mount. */
+  Step exchangeStep() {
+    return step("exchange", this::exchange);
   }
 
   private Step step(String operation, Workload.Action action) {
@@ -189,6 +195,39 @@ final class FileSteps {
     directory.change(
         new Change.Rename(from, to, IfExists.DELETE),
         () -> files.rename(directory.path(from), directory.path(to)));
+  }
+
+  /** Leaves the file with one name, as the other steps expect. */
+  private void link(CheckedDirectory directory) {
+    String first = anyFile(directory);
+    String second = directory.newName();
+    checkLinkCount(directory, first, 1);
+    directory.change(
+        new Change.Link(second, first),
+        () -> files.link(directory.path(second), directory.path(first)));
+    checkLinkCount(directory, first, 2);
+    int length = directory.random().nextInt(directory.length(first) + 1);
+    try (Handle file = files.open(directory.path(second), WRITE)) {
+      directory.change(
+          new Change.Both(new Change.Truncate(first, length), new Change.Truncate(second, length)),
+          () -> file.truncate(length));
+    }
+    directory.checkRead(first, rival.read(directory.path(first)));
+    directory.change(new Change.Delete(first, true), () -> files.delete(directory.path(first)));
+    checkLinkCount(directory, second, 1);
+  }
+
+  private void checkLinkCount(CheckedDirectory directory, String name, int expected) {
+    int count = rival.linkCount(directory.path(name));
+    Violation.unless(count == expected, name + " has " + count + " links, expected " + expected);
+  }
+
+  private void exchange(CheckedDirectory directory) {
+    String name = anyFile(directory);
+    String other = directory.newFile(1 << 10);
+    directory.change(
+        new Change.Exchange(name, other),
+        () -> files.exchange(directory.path(name), directory.path(other)));
   }
 
   private void delete(CheckedDirectory directory) {

@@ -22,6 +22,7 @@ record InterfaceWorkload(String name, List<Step> steps, List<FileView> views) im
       steps.addAll(ofMount.steps());
       steps.add(ofMount.lockStep());
       steps.add(ofMount.burstStep());
+      steps.add(ofMount.exchangeStep());
     }
     steps.addAll(new FileSteps(nio, mounts.isEmpty() ? nio : mounts.getFirst()).steps());
     List<FileView> views = new ArrayList<>(mounts);

@@ -141,6 +141,21 @@ final class PathCalls implements FileCalls {
   }
 
   @Override
+  public void link(String path, String existing) throws IOException {
+    Files.createLink(files.getPath(path), files.getPath(existing));
+  }
+
+  @Override
+  public int linkCount(String path) throws IOException {
+    return (Integer) Files.getAttribute(files.getPath(path), "unix:nlink");
+  }
+
+  @Override
+  public void exchange(String path, String other) throws IOException {
+    NativeExchange.call(path, other);
+  }
+
+  @Override
   public void delete(String path) throws IOException {
     Files.delete(files.getPath(path));
   }

@@ -6,7 +6,10 @@ import io.leasefs.tools.torture.Change.IfExists;
 import java.time.Duration;
 import java.util.List;
 
-/** Renames files, also with a timeout so short that faults leave outcomes unknown. */
+/**
+ * Links, exchanges and renames files, also with a timeout so short that faults leave outcomes
+ * unknown.
+ */
 final class RenameWorkload implements Workload {
   private static final int FILE_BYTES = 32 << 10;
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
@@ -27,6 +30,8 @@ final class RenameWorkload implements Workload {
     return List.of(
         new Step("rename", this::move),
         new Step("rename-overwrite", this::overwrite),
+        new Step("hard-link", this::link),
+        new Step("exchange", this::exchange),
         new Step("short-timeout", this::withShortTimeout));
   }
 
@@ -47,6 +52,31 @@ final class RenameWorkload implements Workload {
             directory
                 .client()
                 .rename(directory.path(from), directory.path(to), RenameMode.OVERWRITE));
+  }
+
+  private void link(CheckedDirectory directory) throws InterruptedException {
+    LeaseFs client = directory.client();
+    String first = directory.newFile(FILE_BYTES);
+    String second = directory.newSubdirectoryName();
+    directory.change(
+        new Change.Link(second, first),
+        () -> client.createLink(directory.path(second), directory.path(first)));
+    int length = directory.random().nextInt(directory.length(first) + 1);
+    directory.change(
+        new Change.Both(new Change.Truncate(first, length), new Change.Truncate(second, length)),
+        () -> client.truncate(directory.path(second), length));
+    if (directory.random().nextBoolean()) {
+      directory.verify();
+      directory.delete(first, true);
+    }
+  }
+
+  private void exchange(CheckedDirectory directory) {
+    String name = directory.newFile(FILE_BYTES);
+    String other = directory.newFile(FILE_BYTES);
+    directory.change(
+        new Change.Exchange(name, other),
+        () -> directory.client().exchange(directory.path(name), directory.path(other)));
   }
 
   private void withShortTimeout(CheckedDirectory directory) {
