@@ -7,7 +7,9 @@ import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.file.OpenFile;
 import io.leasefs.client.file.OpenFileTable;
+import io.leasefs.client.write.HiddenSibling;
 import io.leasefs.client.write.Writers;
+import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -31,6 +33,7 @@ public final class FileHandles {
   private final LeaseFs client;
   private final Writers writers;
   private final StreamBuffers buffers;
+  private final RandomSource random;
   private final OpenFileTable table;
   private final List<BiConsumer<FileId, LeaseFsException>> lossListeners =
       new CopyOnWriteArrayList<>();
@@ -39,6 +42,7 @@ public final class FileHandles {
     this.client = client;
     this.writers = writers;
     this.buffers = context.buffers();
+    this.random = context.edges().random();
     this.table =
         new OpenFileTable(
             context,
@@ -75,6 +79,16 @@ public final class FileHandles {
         return open(creator.status());
       }
     }
+    AsyncAppender creator = writers.createInBatch(options.request(path).asExclusive(false));
+    return handle(table.adopt(creator), creator.status());
+  }
+
+  /**
+   * Like {@link #create}, for a file that listings omit. It is deleted with the client's session,
+   * unless it is renamed by its id.
+   */
+  public FileHandle createHidden(String directory, CreateOptions options) {
+    FilePath path = HiddenSibling.of(FilePath.parse(directory).child("unnamed"), random.nextLong());
     AsyncAppender creator = writers.createInBatch(options.request(path).asExclusive(false));
     return handle(table.adopt(creator), creator.status());
   }

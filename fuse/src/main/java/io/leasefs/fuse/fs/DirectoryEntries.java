@@ -21,7 +21,6 @@ import io.leasefs.fuse.kernel.Stat;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -145,9 +144,10 @@ final class DirectoryEntries {
   Stat link(Inode file, Inode directory, String name) {
     String address = directory.addressOf(name);
     FileStatus before = lookups.exactStatus(file);
+    FilePath lastPath = file.isUnlinked() ? directory.path.child(name) : before.path();
     FileStatus linked =
         delegations
-            .link(file.id, before.path(), lookups.status(directory), name)
+            .link(file.id, lastPath, lookups.status(directory), name)
             .orElseGet(
                 () ->
                     Errors.mapping(
@@ -165,8 +165,9 @@ final class DirectoryEntries {
       Operations.Caller caller, Inode directory, int mode, Operations.OpenFlags flags) {
     boolean setgid = isSetgid(directory);
     delegations.giveUp(directory.id);
-    String address = directory.address() + "/" + FilePath.HIDDEN_PREFIX + UUID.randomUUID();
-    FileHandle data = fs.handles().create(address, CreateOptions.DEFAULT.withMode(mode));
+    FileHandle data =
+        fs.handles().createHidden(directory.address(), CreateOptions.DEFAULT.withMode(mode));
+    String address = FilePath.ofId(data.status().id()).text();
     Operations.Created created = opened(caller, directory, data, setgid, flags);
     try {
       unlink(data.status(), () -> fs.delete(address, false, true));

@@ -134,13 +134,14 @@ final class Lookups {
     return ifPresent(() -> fs.stat(inode.path.text())).filter(found -> found.id().equals(inode.id));
   }
 
-  /** Returns empty for every failure that a concurrent rename can cause. */
+  /** Returns empty for every failure that a concurrent rename or a hidden name can cause. */
   private static <T> Optional<T> ifPresent(Supplier<T> byPath) {
     return Tolerated.get(
         byPath,
         ErrorCode.NOT_FOUND,
         ErrorCode.NOT_A_DIRECTORY,
         ErrorCode.IS_A_DIRECTORY,
+        ErrorCode.INVALID_PATH,
         ErrorCode.PERMISSION);
   }
 }
