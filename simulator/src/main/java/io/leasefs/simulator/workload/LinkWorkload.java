@@ -32,7 +32,7 @@ public final class LinkWorkload extends SteppedWorkload {
   private static final String NAME = "LINKS";
   private static final int STEPS = 4;
   private static final int CHANGES = 10;
-  private static final FilePath ROOT = new FilePath("/links");
+  static final FilePath ROOT = new FilePath("/links");
   private static final Set<ErrorCode> REFUSALS =
       Set.of(
           ErrorCode.NOT_FOUND,

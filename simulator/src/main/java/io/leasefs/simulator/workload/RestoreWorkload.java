@@ -26,10 +26,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -130,7 +132,11 @@ public final class RestoreWorkload {
     }
     // A holder replaces the chunk of a small file that it writes again.
     files.stream()
-        .filter(file -> sharesChunks || file.path().isWithin(DelegationRules.ROOT))
+        .filter(
+            file ->
+                sharesChunks
+                    || file.path().isWithin(DelegationRules.ROOT)
+                    || file.path().isWithin(LinkWorkload.ROOT))
         .forEach(file -> findDroppedChunk(saved, file));
     if (loop.isOver()) {
       return;
@@ -154,9 +160,11 @@ public final class RestoreWorkload {
     reported.forEach(file -> delete(client, file.path()));
     emptyTrash(client);
     Collections.shuffle(readable, random);
+    Set<FileId> appended = new HashSet<>();
     readable.stream()
         .filter(file -> !file.path().isWithin(QuotaWorkload.ROOT))
         .filter(file -> Trees.snapshotOf(file.path()).isEmpty())
+        .filter(file -> appended.add(file.id())) // A file may have several names.
         .limit(APPENDED_FILES)
         .forEach(file -> append(client, file));
     awaitRest(client, readable);
