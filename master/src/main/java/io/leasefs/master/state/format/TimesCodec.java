@@ -24,8 +24,9 @@ public final class TimesCodec {
   private static void writeTime(StateSink sink, Optional<Instant> time) {
     sink.flag(time.isPresent());
     if (time.isPresent()) {
-      sink.number(time.get().getEpochSecond());
-      sink.number(time.get().getNano());
+      Instant present = time.get();
+      sink.number(present.getEpochSecond());
+      sink.number(present.getNano());
     }
   }
 
