@@ -81,6 +81,11 @@ final class CopyReceiver implements CopyTarget.Factory {
     }
 
     @Override
+    public void writeZeros(long count) throws IOException {
+      install.writeZeros(count);
+    }
+
+    @Override
     public long length() {
       return install.length();
     }
@@ -123,6 +128,11 @@ final class CopyReceiver implements CopyTarget.Factory {
             "the copy of chunk " + command.chunk() + " is corrupt at offset " + offset);
       }
       content.put(payload.duplicate());
+    }
+
+    @Override
+    public void writeZeros(long count) {
+      content.position((int) count);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.read.BoundedExecutor;
+import io.leasefs.chunkserver.read.DataFinder;
 import io.leasefs.chunkserver.read.Pump;
 import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaAction;
@@ -21,6 +22,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -171,7 +173,12 @@ final class ReadService {
     long wanted = Math.min(request.lengthBytes(), extent.committedLength() - request.offset());
     new Pump<>(
             executor,
-            new Source(content, extent, request.offset(), request.offset() + Math.max(0, wanted)),
+            new Source(
+                content,
+                extent,
+                request.offset(),
+                request.offset() + Math.max(0, wanted),
+                request.findsData()),
             parts,
             future)
         .start();
@@ -180,7 +187,8 @@ final class ReadService {
   /** Reads a range of one chunk's committed bytes in parts. */
   private final class Source implements Pump.Source<ReadPart, ReadEnd> {
     private final ReplicaContent content;
-    private final ReadEnd extent;
+    private final boolean findsData;
+    private ReadEnd extent;
     private final long end;
     private long offset;
 
@@ -189,7 +197,8 @@ final class ReadService {
      */
     private int step = PART_BYTES;
 
-    Source(ReplicaContent content, ReadEnd extent, long offset, long end) {
+    Source(ReplicaContent content, ReadEnd extent, long offset, long end, boolean findsData) {
+      this.findsData = findsData;
       this.content = content;
       this.extent = extent;
       this.offset = offset;
@@ -198,6 +207,10 @@ final class ReadService {
 
     @Override
     public boolean next(Sink<ReadPart> sink) throws IOException {
+      if (findsData) {
+        findData();
+        return false;
+      }
       if (offset >= end) {
         return false;
       }
@@ -227,6 +240,18 @@ final class ReadService {
         buffers.give(buffer);
       }
       return offset < end;
+    }
+
+    private void findData() throws IOException {
+      ByteBuffer buffer = buffers.take();
+      try {
+        var run = new DataFinder(content, extent.committedLength(), buffer).find(offset);
+        extent =
+            new ReadEnd(
+                extent.committedLength(), extent.version(), extent.sealed(), Optional.of(run));
+      } finally {
+        buffers.give(buffer);
+      }
     }
 
     @Override

@@ -6,9 +6,13 @@ import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.OpenFile;
 import io.leasefs.client.file.Resize;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.HoleChange;
+import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -22,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Buffered bytes are sent after about a second, separate ranges in any order. If they are lost,
  * the writer's next write or flush fails, and so do its next sync and every close. A write past the
- * end fills the gap with zeros.
+ * end leaves a hole.
  *
  * <p>Thread-safe. Failures are unchecked {@code LeaseFsException}s. An interrupt ends a wait, but
  * not the work that it waited for.
@@ -129,12 +133,52 @@ public final class FileHandle implements AutoCloseable {
     if (length.isPresent()) {
       return length.getAsLong();
     }
-    boolean unused = Waits.join(file.beforeRead());
-    FileReader current;
-    synchronized (this) {
-      current = currentReader();
+    return flushedReader().length();
+  }
+
+  /** As {@link FileReader#findData}. */
+  public Optional<DataRange> findData(long offset) {
+    OptionalLong length = file.readInMemory(0, ByteBuffer.allocate(0));
+    if (length.isPresent()) {
+      return Optional.of(new DataRange(offset, length.getAsLong()))
+          .filter(rest -> rest.start() < rest.end());
     }
-    return current.length();
+    return flushedReader().findData(offset);
+  }
+
+  private FileReader flushedReader() {
+    boolean unused = Waits.join(file.beforeRead());
+    synchronized (this) {
+      return currentReader();
+    }
+  }
+
+  /**
+   * Makes a range read as zeros and frees its space. The length stays. Like a long write, this is
+   * not atomic.
+   */
+  public void punchHole(long offset, long length) {
+    if (offset < 0 || length < 0) {
+      throw new IllegalArgumentException(length + " bytes at offset " + offset);
+    }
+    long end = offset + Math.min(length, length() - offset);
+    if (end - offset < Frame.PIECE) {
+      writeZeros(offset, end);
+    } else {
+      Waits.change(descriptor.freeChunks(new HoleChange.Punch(offset, end)));
+      for (long at = offset; at < end; ) {
+        DataRange data = findData(at).orElse(new DataRange(end, end));
+        writeZeros(data.start(), Math.min(end, data.end()));
+        at = data.end();
+      }
+    }
+    flush();
+  }
+
+  private void writeZeros(long from, long end) {
+    for (long at = from; at < end; at += Zeros.MAX_BYTES) {
+      write(at, Zeros.of((int) Math.min(Zeros.MAX_BYTES, end - at)));
+    }
   }
 
   /** Buffers the remaining bytes. */
@@ -177,12 +221,12 @@ public final class FileHandle implements AutoCloseable {
     }
   }
 
-  /** Sets the length, cutting off bytes or adding zeros. */
+  /** Sets the length, cutting off bytes or adding a hole. */
   public void setLength(long length) {
     resize(length, Resize.EXACTLY);
   }
 
-  /** Adds zeros if the file is shorter than this. */
+  /** Adds a hole if the file is shorter than this. */
   public void extend(long length) {
     resize(length, Resize.AT_LEAST);
   }

@@ -8,6 +8,7 @@ import io.leasefs.client.data.ReadCancellation;
 import io.leasefs.client.read.ReadAhead;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -15,6 +16,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ReadOnlyBufferException;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -59,6 +61,15 @@ public final class FileReader implements AutoCloseable {
   /** Returns the current length in bytes, including what open writers have flushed. */
   public long length() {
     return Waits.join(reader.length());
+  }
+
+  /**
+   * Returns the first bytes from the offset on that are in no hole; empty if only zeros follow. The
+   * next range may begin where this one ends. A stored block of 64 KiB of zeros counts as a hole.
+   */
+  public Optional<DataRange> findData(long offset) {
+    checkOpen();
+    return Waits.join(reader.findData(offset));
   }
 
   /**

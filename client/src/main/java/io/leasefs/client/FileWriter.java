@@ -72,6 +72,14 @@ public final class FileWriter extends OutputStream {
   }
 
   /**
+   * Appends zeros, which become a hole if there are 64 KiB or more. The file must have been empty
+   * when it was opened, and must have no other writer.
+   */
+  public void writeHole(long bytes) {
+    writer.writeHole(bytes);
+  }
+
+  /**
    * Waits until every replica has all bytes written so far and readers can see them, like HDFS
    * {@code hflush}.
    */

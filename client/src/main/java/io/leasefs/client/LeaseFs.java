@@ -8,6 +8,7 @@ import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.AsyncEditor;
+import io.leasefs.client.data.DataBytes;
 import io.leasefs.client.data.OpenFiles;
 import io.leasefs.client.data.WriteLimits;
 import io.leasefs.client.delegation.DelegationClient;
@@ -706,14 +707,14 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   /**
-   * Like {@link #hold} for up to {@link SmallFiles#MAX_BATCH} files in one logged step, including
+   * Like {@link #hold} for up to {@code SmallFiles.MAX_BATCH} files in one logged step, including
    * deleted ones that have not been purged yet. Skips those that cannot be held.
    */
   public void holdAll(List<FileId> ids) {
     session.seen(masters.changeEach("hold files", ids, new PathChange.HoldOpen()).session());
   }
 
-  /** Like {@link #release} for up to {@link SmallFiles#MAX_BATCH} files in one logged step. */
+  /** Like {@link #release} for up to {@code SmallFiles.MAX_BATCH} files in one logged step. */
   public void releaseAll(List<FileId> ids) {
     session.seen(masters.changeEach("release files", ids, new PathChange.Hold(false)).session());
   }
@@ -729,9 +730,16 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   /**
-   * Appends zeros until the file has at least this length. The zeros are stored. No bytes are
-   * overwritten, so the file may end up longer if another client appends meanwhile.
+   * Estimates the bytes that one replica of a file stores. That is its length unless it {@linkplain
+   * FileStatus#isSparse is sparse}, in which case its chunkservers are asked.
    */
+  public long dataBytes(FileStatus file) {
+    return file.isSparse()
+        ? Waits.join(DataBytes.measure(file, readers.uncachedSource()))
+        : file.lengthBytes();
+  }
+
+  /** Atomically makes a file at least this long, with a hole that reads as zeros. */
   public void extend(String path, long length) {
     extend(path, length, 0);
   }

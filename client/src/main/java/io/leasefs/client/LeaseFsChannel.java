@@ -24,8 +24,8 @@ import java.util.function.Supplier;
  *
  * <p>No data is buffered or cached: a write is replicated when it returns, and a read sees every
  * change that finished before it began. A write of up to 1 MiB within one chunk is atomic; other
- * writes are a series of such parts, in ascending order. Unlike a local file, a file cannot have
- * holes, so a write that starts past the end fails.
+ * writes are a series of such parts, in ascending order. A write that starts past the end fails;
+ * {@link LeaseFs#extend} adds a hole.
  *
  * <p>Thread-safe; changes run one at a time. The cause of an {@link IOException} is a {@link
  * LeaseFsException} with the error code. Interrupting a change closes the channel.

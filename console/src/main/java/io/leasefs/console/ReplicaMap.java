@@ -45,19 +45,18 @@ record ReplicaMap(List<Chunk> chunks, Optional<String> next) {
   static ReplicaMap of(Leader leader, FileId file, int from) {
     AdminApi admin = leader.admin();
     FileLayout layout = await(leader.files().layout(file, from, PAGE));
+    List<ChunkLayout> stored = layout.storedChunks();
     List<CompletableFuture<ChunkStatus>> replies =
-        layout.chunks().stream().map(chunk -> admin.chunk(chunk.handle())).toList();
+        stored.stream().map(chunk -> admin.chunk(chunk.handle())).toList();
     List<Chunk> chunks = new ArrayList<>();
     for (int i = 0; i < replies.size(); i++) {
       // A shared chunk knows only its index in the file that owns it.
-      int index = from + i;
+      int index = stored.get(i).index();
       Leader.find(replies.get(i)).ifPresent(status -> chunks.add(chunk(index, status)));
     }
     return new ReplicaMap(
         chunks,
-        layout.complete()
-            ? Optional.empty()
-            : Optional.of(Integer.toString(from + replies.size())));
+        layout.complete() ? Optional.empty() : Optional.of(Integer.toString(layout.nextIndex())));
   }
 
   private static Chunk chunk(int index, ChunkStatus status) {

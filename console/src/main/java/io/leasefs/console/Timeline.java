@@ -76,7 +76,7 @@ final class Timeline {
         .forEach(lease -> chunks.add(lease.chunk()));
     selected
         .flatMap(this::lastChunks)
-        .ifPresent(layout -> layout.chunks().forEach(chunk -> chunks.add(chunk.handle())));
+        .ifPresent(layout -> layout.storedChunks().forEach(chunk -> chunks.add(chunk.handle())));
     List<CompletableFuture<ChunkStatus>> replies = chunks.stream().map(admin::chunk).toList();
     return replies.stream()
         .flatMap(reply -> Leader.find(reply).stream())

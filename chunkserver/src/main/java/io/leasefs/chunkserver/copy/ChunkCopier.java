@@ -8,8 +8,10 @@ import io.leasefs.common.api.ChunkApi.CopyEnd;
 import io.leasefs.common.api.ChunkApi.CopyPart;
 import io.leasefs.common.api.ChunkApi.CopyRequest;
 import io.leasefs.common.api.ChunkApi.Sink;
+import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
@@ -37,7 +39,7 @@ import org.slf4j.event.Level;
  * recovery (protocol, section 4).
  *
  * <p>A copy on write goes the same way, from a replica of a shared chunk, usually the local one, to
- * a new handle (protocol, section 13).
+ * a new handle (protocol, section 13). The copy of a hole needs no source.
  *
  * <p>Limits the number of concurrent copies and the rate of each. Thread-safe.
  */
@@ -172,12 +174,22 @@ public final class ChunkCopier {
       executor.execute(
           () -> {
             try {
-              install = targets.begin(command);
-              pull();
+              CopyTarget target = targets.begin(command);
+              install = target;
+              if (command.original().filter(ChunkHandle::isHole).isPresent()) {
+                fill(target, command.seal().orElseThrow());
+              } else {
+                pull();
+              }
             } catch (IOException | LeaseFsException e) {
               giveUp(e);
             }
           });
+    }
+
+    private void fill(CopyTarget target, ChunkSeal seal) throws IOException {
+      target.writeZeros(seal.lengthBytes());
+      finishSealed(target, WholeChunk.snapshot(seal.serial(), command.version(), seal), seal);
     }
 
     private void pull() {
@@ -188,7 +200,8 @@ public final class ChunkCopier {
               command.original().orElse(command.chunk()),
               command.version(),
               command.learner().replica(),
-              serial);
+              serial,
+              true);
       CompletableFuture<CopyEnd> pull =
           command.original().isPresent()
                   && command.source().server().equals(command.learner().server())
@@ -378,6 +391,9 @@ public final class ChunkCopier {
         byte[] piece = new byte[payload.remaining()];
         payload.duplicate().get(piece);
         image.writeBytes(piece);
+      } else if (!payload.hasRemaining()) {
+        int zeros = Math.min(part.checksums().size(), Zeros.MAX_BYTES / Frame.PIECE) * Frame.PIECE;
+        copyTask.write(part.offset(), part.checksums(), Zeros.of(zeros));
       } else {
         copyTask.write(part.offset(), part.checksums(), payload);
         bytes.addAndGet(payload.remaining());

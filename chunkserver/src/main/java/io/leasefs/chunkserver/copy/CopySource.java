@@ -13,6 +13,7 @@ import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -170,7 +171,14 @@ public final class CopySource {
           throw restartRequired(request);
         }
         int length = part.payload().remaining();
-        sink.accept(new CopyPart(false, offset, part.checksums(), part.payload()));
+        boolean omitted =
+            request.omitsZeros() && length % Frame.PIECE == 0 && Zeros.areAll(part.payload());
+        sink.accept(
+            new CopyPart(
+                false,
+                offset,
+                part.checksums(),
+                omitted ? ByteBuffer.allocate(0) : part.payload()));
         offset += length;
       } finally {
         buffers.give(buffer);

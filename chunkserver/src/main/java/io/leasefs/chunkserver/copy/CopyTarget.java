@@ -29,6 +29,9 @@ public interface CopyTarget {
   /** Appends the next bytes; throws CORRUPT if they do not match their checksums. */
   void write(long offset, Checksums checksums, ByteBuffer payload) throws IOException;
 
+  /** Makes this many zeros the whole content. */
+  void writeZeros(long count) throws IOException;
+
   long length();
 
   /** The CRC32C of the bytes received. */

@@ -113,6 +113,12 @@ public final class FaultyDisk implements Disk {
     }
 
     @Override
+    public void writeZeros(long position, long count) throws IOException {
+      beforeChange(true);
+      file.writeZeros(position, count);
+    }
+
+    @Override
     public void writeUncached(ByteBuffer[] sources, long position) throws IOException {
       beforeChange(true);
       file.writeUncached(sources, position);

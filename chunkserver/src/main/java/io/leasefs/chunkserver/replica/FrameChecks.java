@@ -6,6 +6,7 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.FrameAnswer.Refused;
 import io.leasefs.common.api.MutationKind;
+import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkSpec;
@@ -58,6 +59,10 @@ final class FrameChecks {
 
   /** Whether the frame is a retry of the one that produced this result. */
   static boolean sameFrame(Result known, Frame frame) {
+    if (frame.pads()) {
+      return known.kind() == frame.kind()
+          && known.payloadChecksum() == Crc32c.ofZeros(known.payloadBytes());
+    }
     int length = frame.payload().remaining();
     return known.kind() == frame.kind()
         && known.payloadBytes() == length

@@ -11,6 +11,7 @@ import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.PeerMessage.Health;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.lease.LeaseTerms;
@@ -242,6 +243,8 @@ final class PrimaryRole {
     int bytes = frame.payload().remaining();
     long offset = frame.offset();
     long length = tail;
+    ByteBuffer payload = frame.payload();
+    Checksums checksums = frame.checksums();
     if (grant.fixedLength() > 0 && !FrameChecks.keepsLength(frame, tail)) {
       // The chunk may not grow. Seal it, because an appender moves to the next chunk only after a
       // committed seal.
@@ -267,6 +270,11 @@ final class PrimaryRole {
           return;
         }
         length = Math.max(tail, offset + bytes);
+        if (frame.pads() && offset > tail && offset - tail <= Frame.MAX_PAYLOAD) {
+          payload = Zeros.of((int) (offset - tail));
+          checksums = Checksums.of(payload, Frame.PIECE);
+          offset = tail;
+        }
       }
       case TRUNCATE -> length = offset;
       case SEAL -> offset = tail;
@@ -294,8 +302,8 @@ final class PrimaryRole {
             frame.floor(),
             length,
             seals ? Mutation.SEALS : 0,
-            frame.checksums(),
-            frame.payload()));
+            checksums,
+            payload));
     long sequence = frame.kind() == MutationKind.ABORT ? frame.offset() : frame.sequence();
     Result result = log.table().find(frame.session(), sequence);
     if (result != null) {

@@ -6,7 +6,9 @@ import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.chunkserver.store.journal.Fragments;
 import io.leasefs.chunkserver.store.journal.JournalHeader;
+import io.leasefs.chunkserver.store.journal.SparseWrites;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -51,8 +53,17 @@ public final class ChunkInstall {
           ErrorCode.CORRUPT,
           "copied data of chunk " + header.spec().handle() + " at " + offset + " is corrupt");
     }
-    data.write(payload.duplicate(), offset);
+    SparseWrites.write(data, payload, offset);
     table.append(payload.remaining(), Fragments.of(offset, payload, checksums));
+  }
+
+  /** Makes this many zeros the whole content. */
+  public void writeZeros(long count) throws IOException {
+    data.writeZeros(0, count);
+    table.resize(count);
+    for (int block = 0; block < table.blocks(); block++) {
+      table.set(block, Crc32c.ofZeros(table.lengthOf(block)));
+    }
   }
 
   /** The CRC32C of the bytes received. */

@@ -1,6 +1,7 @@
 package io.leasefs.chunkserver.store;
 
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ReplicaId;
@@ -78,6 +79,11 @@ final class MovableContent implements ReplicaContent {
   @Override
   public long overwriteEpoch() {
     return earlierEpochs + current.overwriteEpoch();
+  }
+
+  @Override
+  public BlockTable blocks() throws IOException {
+    return following(ReplicaContent::blocks);
   }
 
   @Override

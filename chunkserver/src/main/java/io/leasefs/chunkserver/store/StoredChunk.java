@@ -10,6 +10,7 @@ import io.leasefs.chunkserver.store.chunk.ChunkFile;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.chunkserver.store.directory.DescriptorCache;
+import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.chunkserver.store.journal.CorruptBlockException;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.error.ErrorCode;
@@ -110,6 +111,11 @@ public final class StoredChunk implements ReplicaContent {
   @Override
   public boolean isMovedOrDeleted() {
     return queue.isStopped();
+  }
+
+  @Override
+  public BlockTable blocks() {
+    return file.content().tableCopy();
   }
 
   @Override

@@ -116,7 +116,7 @@ final class ChunkCommand extends CommandGroup {
       Listing listing =
           out().listing(">#", "CHUNK", ">VERSION", ">SIZE", "PRIMARY", ">LEASE LEFT", "REPLICAS");
       FileLayout file = ChunkNames.layout(client(), path);
-      for (ChunkLayout position : file.chunks()) {
+      for (ChunkLayout position : file.storedChunks()) {
         ChunkStatus status = at(file, position, await(client().admin().chunk(position.handle())));
         ChunkLayout layout = status.layout();
         String primary = primary(status);

@@ -79,7 +79,7 @@ final class ChunkNames {
   }
 
   private static List<ChunkHandle> handles(FileLayout file) {
-    return file.chunks().stream().map(ChunkLayout::handle).toList();
+    return file.storedChunks().stream().map(ChunkLayout::handle).toList();
   }
 
   private static Optional<FileLayout> upload(LeaseFs client, FilePath target) {

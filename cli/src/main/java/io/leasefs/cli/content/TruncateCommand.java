@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
         """
 
         Each file is shortened atomically. The removed bytes do not go to the trash.
-        A file is extended by appending zeros, which take space. A missing file is not created.
+        A file is extended with a hole, which takes no space. A missing file is not created.
 
         N may begin with + (extend by), - (reduce by), < (at most), > (at least), / (round down
         to a multiple of) or %% (round up to a multiple of).

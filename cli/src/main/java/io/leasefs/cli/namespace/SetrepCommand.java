@@ -102,7 +102,7 @@ final class SetrepCommand extends WalkingCommand {
     Waiting waiting = waiting(file.path() + ": " + replicas + " replicas of every chunk");
     waiting.until(
         () ->
-            client().layoutById(file.id()).chunks().stream()
+            client().layoutById(file.id()).storedChunks().stream()
                 .allMatch(chunk -> chunk.configuration().members().size() == replicas));
   }
 }

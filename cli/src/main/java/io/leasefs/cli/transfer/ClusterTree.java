@@ -139,7 +139,7 @@ final class ClusterTree implements FileTree<FilePath> {
 
   @Override
   public InputStream open(TreeEntry<FilePath> file) {
-    return client.open(file.path().text()).stream();
+    return SparseInput.of(client.open(file.path().text()));
   }
 
   @Override
@@ -279,7 +279,7 @@ final class ClusterTree implements FileTree<FilePath> {
     try {
       long length;
       try {
-        length = Contents.copy(in, put.writer(), progress);
+        length = Contents.copy(in, put.writer(), put.writer()::writeHole, progress);
       } catch (LeaseFsException e) {
         throw put.notPut(e);
       }
@@ -301,7 +301,7 @@ final class ClusterTree implements FileTree<FilePath> {
       throws IOException {
     long length;
     try (FileWriter writer = client.create(path.text(), settings.apply(options))) {
-      length = Contents.copy(in, writer, progress);
+      length = Contents.copy(in, writer, writer::writeHole, progress);
     }
     setTime(path, modifiedMillis);
     return length;

@@ -1,14 +1,13 @@
 package io.leasefs.cli.transfer;
 
 import io.leasefs.client.FileReader;
+import io.leasefs.common.checksum.Crc32c;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
-import java.util.zip.CRC32C;
-import java.util.zip.CheckedInputStream;
 
 /** Copies ranges of files to a stream, in large pieces and with one buffer. */
 public final class Contents {
@@ -33,6 +32,15 @@ public final class Contents {
       progress.accept(length);
     }
     return copied;
+  }
+
+  /** Copies a whole stream, with its holes if it has any, and returns its length. */
+  static long copy(
+      InputStream in, OutputStream out, SparseInput.HoleWriter holes, LongConsumer progress)
+      throws IOException {
+    return in instanceof SparseInput file
+        ? file.copy(BUFFER.get(), out, holes, progress)
+        : copy(in, out, progress);
   }
 
   /**
@@ -104,8 +112,21 @@ public final class Contents {
 
   /** Returns the CRC32C of the rest of the stream. */
   static int checksum(InputStream in) throws IOException {
-    CRC32C crc = new CRC32C();
-    copy(new CheckedInputStream(in, crc), OutputStream.nullOutputStream(), _ -> {});
-    return (int) crc.getValue();
+    int[] crc = {0};
+    OutputStream out =
+        new OutputStream() {
+          @Override
+          public void write(int b) {
+            write(new byte[] {(byte) b}, 0, 1);
+          }
+
+          @Override
+          public void write(byte[] bytes, int from, int length) {
+            crc[0] =
+                Crc32c.combine(crc[0], Crc32c.of(ByteBuffer.wrap(bytes, from, length)), length);
+          }
+        };
+    copy(in, out, zeros -> crc[0] = Crc32c.combine(crc[0], Crc32c.ofZeros(zeros), zeros), _ -> {});
+    return crc[0];
   }
 }

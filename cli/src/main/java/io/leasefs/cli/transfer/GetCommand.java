@@ -5,6 +5,7 @@ import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
+import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkLayout;
@@ -12,6 +13,8 @@ import io.leasefs.common.model.FilePath;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -195,6 +198,11 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
               source.path() + ": is being written, so it has no checksum yet",
               "get it without --verify, or when it is closed");
         }
+        long zeros = chunk.handle().holeBytes();
+        if (zeros > 0 && isZeros(written, chunk.fileOffset(), zeros)) {
+          file.skipNBytes(zeros);
+          continue;
+        }
         InputStream part = ByteStreams.limit(file, chunk.seal().get().lengthBytes());
         if (Contents.checksum(part) != chunk.seal().get().checksum()) {
           throw new LeaseFsException(
@@ -206,5 +214,21 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
         }
       }
     }
+  }
+
+  /** Reads only the pages of the range that are in no local hole. */
+  private static boolean isZeros(Path path, long offset, long bytes) throws IOException {
+    LocalHoles holes = new LocalHoles(path);
+    ByteBuffer piece = ByteBuffer.allocate(1 << 16);
+    long end = offset + bytes;
+    try (FileChannel file = FileChannel.open(path)) {
+      for (long at = holes.holeEnd(offset); at < end; at = holes.holeEnd(at + piece.limit())) {
+        piece.clear().limit((int) Math.min(piece.capacity(), end - at));
+        if (file.read(piece, at) < 0 || !Zeros.areAll(piece.flip())) {
+          return false;
+        }
+      }
+    }
+    return true;
   }
 }

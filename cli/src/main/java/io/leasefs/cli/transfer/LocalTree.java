@@ -16,7 +16,7 @@ import io.leasefs.common.model.NameOrder;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
+import java.io.RandomAccessFile;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryIteratorException;
@@ -190,7 +190,7 @@ final class LocalTree implements FileTree<Path> {
   @Override
   public InputStream open(TreeEntry<Path> file) throws IOException {
     if (!standsForLink(file.name())) {
-      return UnchangedInput.open(file.path());
+      return new SparseInput(UnchangedInput.open(file.path()), new LocalHoles(file.path()));
     }
     return new ByteArrayInputStream(readLink(file.path()).getBytes(UTF_8));
   }
@@ -294,13 +294,22 @@ final class LocalTree implements FileTree<Path> {
   private long writeFile(Path partial, TreeEntry<?> source, InputStream in, LongConsumer progress)
       throws IOException {
     long length;
-    try (OutputStream out =
-        Channels.newOutputStream(
-            FileChannel.open(
-                partial,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(Modes.permissions(0600))))) {
-      length = Contents.copy(in, out, progress);
+    try (FileChannel out =
+        FileChannel.open(
+            partial,
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            PosixFilePermissions.asFileAttribute(Modes.permissions(0600)))) {
+      length =
+          Contents.copy(
+              in,
+              Channels.newOutputStream(out),
+              zeros -> out.position(out.position() + zeros),
+              progress);
+      if (out.size() < length) {
+        try (RandomAccessFile file = new RandomAccessFile(partial.toFile(), "rw")) {
+          file.setLength(length);
+        }
+      }
     }
     verifier.verify(source, partial);
     return length;

@@ -25,21 +25,23 @@ final class Throttle {
     if (shared == null) {
       return source;
     }
-    return new FilterInputStream(source) {
-      @Override
-      public int read() throws IOException {
-        shared.acquire();
-        return in.read();
-      }
+    InputStream limited =
+        new FilterInputStream(source) {
+          @Override
+          public int read() throws IOException {
+            shared.acquire();
+            return in.read();
+          }
 
-      @Override
-      public int read(byte[] buffer, int offset, int length) throws IOException {
-        int count = in.read(buffer, offset, (int) Math.min(length, maxReadBytes));
-        if (count > 0) {
-          shared.acquire(count);
-        }
-        return count;
-      }
-    };
+          @Override
+          public int read(byte[] buffer, int offset, int length) throws IOException {
+            int count = in.read(buffer, offset, (int) Math.min(length, maxReadBytes));
+            if (count > 0) {
+              shared.acquire(count);
+            }
+            return count;
+          }
+        };
+    return source instanceof SparseInput file ? file.through(limited) : limited;
   }
 }

@@ -2,6 +2,7 @@ package io.leasefs.client.data;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.model.FileStatus;
@@ -76,6 +77,11 @@ public final class AsyncAppender {
    */
   public CompletableFuture<Written> seal() {
     return writes.seal(stream, token);
+  }
+
+  /** Call it while no append is in flight. Fails with INVALID_ARGUMENT if a master is too old. */
+  public CompletableFuture<Void> makeHole(HoleChange hole) {
+    return writes.makeHole(hole);
   }
 
   /**

@@ -8,6 +8,8 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
+import io.leasefs.common.api.HoleChange;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.checksum.Checksums;
@@ -20,6 +22,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -30,18 +33,23 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Writes at offsets in one file and truncates it (protocol, section 8). While it is open, an editor
- * has a client id and a session to itself, so its sequence numbers and fencing token are
- * independent of the process's other writers.
+ * Writes at offsets in one file, truncates it and makes holes (protocol, section 8). While it is
+ * open, an editor has a client id and a session to itself, so its sequence numbers and fencing
+ * token are independent of the process's other writers.
  *
  * <p>Writes that do not overlap may run concurrently, and take effect in any order. Every other
  * call needs the editor to itself. Any thread may call; nothing blocks.
  */
 public final class AsyncEditor {
   private static final RetryPolicy PAUSES = new RetryPolicy(2_000_000, 250_000_000, 0);
+
+  /** A lookup may reopen a chunk or fill a hole, and too many of those at once would time out. */
+  private static final int MAX_LOOKUPS = 8;
 
   /**
    * One atomic write.
@@ -71,6 +79,7 @@ public final class AsyncEditor {
 
   private final AtomicLong knownLength;
   private volatile OpenFile opening;
+  private volatile boolean madeHole;
   private volatile CompletableFuture<Void> reopening = CompletableFuture.allOf();
   private volatile CompletableFuture<?> lastChange = CompletableFuture.completedFuture(true);
 
@@ -129,7 +138,7 @@ public final class AsyncEditor {
    * offset is past the end. Only after OUTCOME_UNKNOWN or FENCED may a failed write be in the file.
    */
   public CompletableFuture<Part> write(long offset, ByteBuffer data) {
-    Write write = new Write(offset, data);
+    Write write = new Write(offset, data, offset);
     lastChange = write.result;
     write.start();
     return write.result;
@@ -174,22 +183,141 @@ public final class AsyncEditor {
 
   /** Shortens the file atomically. Fails with INVALID_ARGUMENT if it is shorter than the length. */
   public CompletableFuture<Void> truncate(long length) {
-    cache.clear();
     knownLength.accumulateAndGet(length, Math::min);
-    CompletableFuture<Void> truncated = requestTruncation(length);
-    lastChange = truncated;
-    return FileErrors.withPath(path(), truncated);
+    return change("truncate ", (master, id) -> master.truncate(id, file, length));
   }
 
-  private CompletableFuture<Void> requestTruncation(long length) {
+  /**
+   * Like {@link #truncate}. If only bytes from after the last seal are cut off, the primary does
+   * that, and the chunk stays open.
+   */
+  public CompletableFuture<Void> shorten(long length) {
+    ChunkLayout chunk = cache.tailToCut(length).orElse(null);
+    if (chunk == null) {
+      return truncate(length);
+    }
+    knownLength.accumulateAndGet(length, Math::min);
+    noteWritten(chunk);
+    CompletableFuture<Void> cut =
+        attempt(
+                chunk,
+                frames(chunk, MutationKind.TRUNCATE, length, ByteBuffer.allocate(0)),
+                now() + timeoutNanos)
+            .thenCompose(
+                done -> {
+                  if (done.outcome().isNotApplied()) {
+                    return truncate(length);
+                  }
+                  if (done.outcome() instanceof WriteAttempt.ChunkRemoved) {
+                    throw removed(chunk);
+                  }
+                  return sync()
+                      .exceptionally(
+                          failure -> {
+                            throw unknownUnlessFinal(Futures.failureOf(failure));
+                          });
+                });
+    lastChange = cut;
+    return cut;
+  }
+
+  private Function<AttemptWindow.Slot, Frame> frames(
+      ChunkLayout chunk, MutationKind kind, long fileOffset, ByteBuffer payload) {
+    Checksums checksums = Checksums.of(payload, Frame.PIECE);
+    return slot ->
+        new Frame(
+            file,
+            chunk.handle(),
+            chunk.configuration().version(),
+            token,
+            opening.session(),
+            slot.sequence(),
+            slot.floor(),
+            0,
+            kind,
+            fileOffset - chunk.fileOffset(),
+            false,
+            checksums,
+            payload,
+            Optional.empty());
+  }
+
+  private static LeaseFsException removed(ChunkLayout chunk) {
+    return WriteAttempt.unknown("a truncate or a hole has removed chunk " + chunk.handle());
+  }
+
+  /**
+   * Atomically makes the file at least this long. A short gap is added to the last chunk, so that
+   * many of them do not split the file. Fails with INVALID_ARGUMENT if a master is too old.
+   *
+   * @param recentLength a length that the file has had
+   */
+  public CompletableFuture<Void> extend(long recentLength, long length) {
+    long gap = length - recentLength;
+    HoleChange hole = new HoleChange.Extend(length);
+    CompletableFuture<Void> extended =
+        recentLength == 0 || gap <= 0 || gap >= Frame.MAX_PAYLOAD
+            ? makeHole(hole)
+            : pad(recentLength, length)
+                .thenCompose(padded -> padded ? markSparse(gap) : makeHole(hole));
+    lastChange = extended;
+    return extended.thenRun(() -> knownLength.accumulateAndGet(length, Math::max));
+  }
+
+  /** Completes with false if the last chunk cannot grow that far. */
+  private CompletableFuture<Boolean> pad(long recentLength, long length) {
+    Write write = new Write(recentLength, ByteBuffer.allocate(0), length);
+    write.start();
+    return write
+        .result
+        .thenApply(part -> true)
+        .exceptionally(
+            thrown -> {
+              LeaseFsException failure = Futures.failureOf(thrown);
+              if (failure.code() != ErrorCode.INVALID_ARGUMENT
+                  && failure.code() != ErrorCode.NO_SPACE) {
+                throw failure;
+              }
+              return false;
+            });
+  }
+
+  /** Without the mark, only the estimate of the file's space is too high. */
+  private CompletableFuture<Void> markSparse(long gap) {
+    return gap < Frame.PIECE || isSparse()
+        ? CompletableFuture.allOf()
+        : makeHole(HoleChange.MARK).exceptionally(failure -> null);
+  }
+
+  /** Whether the file is known to be marked as sparse. */
+  public boolean isSparse() {
+    return madeHole || opening.status().isSparse();
+  }
+
+  /** Fails with INVALID_ARGUMENT if a master is too old. */
+  public CompletableFuture<Void> makeHole(HoleChange hole) {
+    return change("make a hole in ", (master, id) -> master.makeHole(id, file, hole))
+        .thenRun(() -> madeHole = true);
+  }
+
+  private CompletableFuture<Void> change(
+      String verb, BiFunction<MasterApi, RequestId, CompletableFuture<Void>> change) {
+    cache.clear();
+    CompletableFuture<Void> changed = request(verb, change);
+    lastChange = changed;
+    return FileErrors.withPath(path(), changed);
+  }
+
+  private CompletableFuture<Void> request(
+      String verb, BiFunction<MasterApi, RequestId, CompletableFuture<Void>> change) {
     AtomicInteger inDoubt = new AtomicInteger();
     return router
         .change(
-            "truncate " + path(),
+            verb + path(),
             (master, id) -> {
               inDoubt.incrementAndGet();
-              return master
-                  .truncate(id, file, length)
+              return change
+                  .apply(master, id)
                   .whenComplete(
                       (done, failure) -> {
                         if (failure != null && isRefusal(Futures.failureOf(failure))) {
@@ -201,7 +329,7 @@ public final class AsyncEditor {
             thrown -> {
               LeaseFsException failure = Futures.failureOf(thrown);
               if (failure.code() == ErrorCode.UNKNOWN_SESSION && inDoubt.get() == 0) {
-                return reopen().thenCompose(done -> requestTruncation(length));
+                return reopen().thenCompose(done -> request(verb, change));
               }
               throw isRefusal(failure) && inDoubt.get() == 0
                   ? failure
@@ -209,7 +337,7 @@ public final class AsyncEditor {
             });
   }
 
-  /** Whether this attempt of a truncation has certainly had no effect. */
+  /** Whether this attempt of a change has certainly had no effect. */
   private static boolean isRefusal(LeaseFsException failure) {
     return failure.code() == ErrorCode.UNKNOWN_SESSION || failure.code() == ErrorCode.NO_SPACE;
   }
@@ -330,12 +458,17 @@ public final class AsyncEditor {
   private final class Write {
     private final long offset;
     private final ByteBuffer data;
+
+    /** Differs from the offset for a {@linkplain Frame#pads padding}, which ends there. */
+    private final long frameOffset;
+
     private final long deadline = now() + timeoutNanos;
     private final CompletableFuture<Part> result = new CompletableFuture<>();
     private OpenFile locatedWith = opening;
     private int rounds;
 
-    Write(long offset, ByteBuffer data) {
+    Write(long offset, ByteBuffer data, long frameOffset) {
+      this.frameOffset = frameOffset;
       this.offset = offset;
       this.data = data;
     }
@@ -345,12 +478,25 @@ public final class AsyncEditor {
     }
 
     private void sendIfCached(Runnable otherwise) {
-      cache.find(offset, now()).ifPresentOrElse(chunk -> send(chunk, true), otherwise);
+      cache
+          .find(offset, now())
+          .filter(this::fits)
+          .ifPresentOrElse(chunk -> send(chunk, true), otherwise);
+    }
+
+    private boolean fits(@Nullable ChunkLayout chunk) {
+      return data.hasRemaining()
+          || (chunk != null && chunk.seal().isEmpty() && frameOffset <= WritableChunks.end(chunk));
     }
 
     /** Concurrent writes that probably fall into one chunk ask the master only once. */
     private void shareLookup() {
       long key = offset / opening.status().chunkBytes();
+      CompletableFuture<?>[] others = lookups.values().toArray(CompletableFuture<?>[]::new);
+      if (others.length >= MAX_LOOKUPS && !lookups.containsKey(key) && now() < deadline) {
+        Futures.onDone(CompletableFuture.anyOf(others), done -> start(), this::masterFailed);
+        return;
+      }
       CompletableFuture<Void> mine = new CompletableFuture<>();
       CompletableFuture<Void> running = lookups.putIfAbsent(key, mine);
       if (running == null) {
@@ -382,7 +528,7 @@ public final class AsyncEditor {
       ChunkLayout chunk = layout.chunks().isEmpty() ? null : layout.chunks().get(0);
       long end = chunk == null ? 0 : WritableChunks.end(chunk);
       knownLength.accumulateAndGet(layout.status().lengthBytes(), Math::max);
-      if (offset > end) {
+      if (offset > end || !fits(chunk)) {
         failPastEnd();
       } else if (chunk == null
           || (offset == end && chunk.withoutPlaceholder().seal().isPresent())) {
@@ -396,6 +542,9 @@ public final class AsyncEditor {
             this::masterFailed);
       } else if (offset < end && chunk.primary().isPresent()) {
         cache.add(chunk, requestedAt);
+        if (chunk.seal().isEmpty()) {
+          cache.setTail(layout);
+        }
         send(chunk, false);
       } else {
         retry("chunk " + chunk.handle() + " to have a primary and enough replicas");
@@ -406,32 +555,16 @@ public final class AsyncEditor {
       long room = WritableChunks.end(chunk) - offset;
       int bytes = (int) Math.min(room, Math.min(data.remaining(), Frame.MAX_PAYLOAD));
       ByteBuffer payload = data.slice(data.position(), bytes);
-      Checksums checksums = Checksums.of(payload, Frame.PIECE);
       noteWritten(chunk);
-      Function<AttemptWindow.Slot, Frame> frames =
-          slot ->
-              new Frame(
-                  file,
-                  chunk.handle(),
-                  chunk.configuration().version(),
-                  token,
-                  opening.session(),
-                  slot.sequence(),
-                  slot.floor(),
-                  0,
-                  MutationKind.WRITE,
-                  offset - chunk.fileOffset(),
-                  false,
-                  checksums,
-                  payload,
-                  Optional.empty());
       Futures.onDone(
-          attempt(chunk, frames, deadline),
-          done -> finished(done.frame(), bytes, cached, done.outcome()),
+          attempt(chunk, frames(chunk, MutationKind.WRITE, frameOffset, payload), deadline),
+          done -> finished(chunk, done.frame(), cached, done.outcome()),
           this::fail);
     }
 
-    private void finished(Frame frame, int bytes, boolean cached, WriteAttempt.Outcome outcome) {
+    private void finished(
+        ChunkLayout chunk, Frame frame, boolean cached, WriteAttempt.Outcome outcome) {
+      int bytes = frame.payload().remaining();
       if (outcome instanceof WriteAttempt.Applied applied) {
         FrameAnswer.Applied at = applied.answer();
         knownLength.accumulateAndGet(offset + bytes, Math::max);
@@ -463,7 +596,7 @@ public final class AsyncEditor {
           retry("the primary of chunk " + frame.chunk());
         }
       } else if (outcome instanceof WriteAttempt.ChunkRemoved removed) {
-        chunkRemoved(frame, bytes, !cached || removed.seenAfterSend());
+        chunkRemoved(chunk, bytes, !cached || removed.seenAfterSend());
       }
     }
 
@@ -472,14 +605,15 @@ public final class AsyncEditor {
      * truncate that removed its chunk. That is wrong if the truncate preceded the write, which a
      * cached layout does not rule out. A retry is wrong too, because the write may have been read.
      */
-    private void chunkRemoved(Frame frame, int bytes, boolean existedAtStart) {
+    private void chunkRemoved(ChunkLayout chunk, int bytes, boolean existedAtStart) {
       Futures.onDone(
           askMaster(),
           layout -> {
-            if (existedAtStart) {
+            // A hole in place of the last chunk does not undo a write beyond its end.
+            if (existedAtStart && (chunk.seal().isPresent() || !layout.status().isSparse())) {
               result.complete(new Part(bytes, Optional.empty()));
             } else {
-              fail(WriteAttempt.unknown("a truncate has removed chunk " + frame.chunk()));
+              fail(removed(chunk));
             }
           },
           failure -> fail(unknownUnlessFinal(failure)));
@@ -512,7 +646,7 @@ public final class AsyncEditor {
           new LeaseFsException(
               ErrorCode.INVALID_ARGUMENT,
               "offset " + offset + " is past the end of the file",
-              "files have no holes; write at or before the end"));
+              "extend the file first, or write at or before the end"));
     }
 
     private void fail(LeaseFsException failure) {

@@ -12,6 +12,8 @@ import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -143,6 +145,17 @@ public final class AsyncReader {
     return result;
   }
 
+  /** Returns the first bytes from the position on that are in no hole. More may follow at once. */
+  public CompletableFuture<Optional<DataRange>> findData(long position) {
+    if (position < 0) {
+      throw new IllegalArgumentException("negative position: " + position);
+    }
+    CompletableFuture<Optional<DataRange>> result = new CompletableFuture<>();
+    new RangeRead(position, ByteBuffer.allocate(0), new ReadCancellation())
+        .findData(position, result);
+    return result;
+  }
+
   /** Layouts that other readers fetched before this one was opened may predate a truncation. */
   private long oldestUsable() {
     return Math.max(openedAt, now() - source.cachedNanos());
@@ -218,11 +231,7 @@ public final class AsyncReader {
           end -> {
             target.position(part.position());
             if (chunk.seal().isPresent() && part.hasRemaining()) {
-              failed(
-                  new LeaseFsException(
-                      ErrorCode.STALE_VERSION, "chunk " + chunk.handle() + " ended early"),
-                  this::go,
-                  result);
+              failed(endedEarly(chunk), this::go, result);
             } else {
               partRead(chunk, askedAt, end);
             }
@@ -262,6 +271,61 @@ public final class AsyncReader {
       } else {
         answer.complete(found.sealedEnd());
       }
+    }
+
+    void findData(long at, CompletableFuture<Optional<DataRange>> answer) {
+      LocationCache.Found found = source.cache().find(file, at, notBefore);
+      ChunkLayout chunk = found.chunk().orElse(null);
+      if (chunk == null && !found.isEnd()) {
+        fetch(found.missingPage(), () -> findData(at, answer), answer);
+      } else if (chunk == null) {
+        noDataAsOf(found.askedAt(), at, answer);
+      } else if (chunk.isHole()) {
+        findData(WritableChunks.end(chunk), answer);
+      } else {
+        Futures.onDone(
+            source.reads().findData(chunk, at - chunk.fileOffset(), mode),
+            end -> searched(found, at, end, answer),
+            failure -> failed(failure, () -> findData(at, answer), answer));
+      }
+    }
+
+    private void searched(
+        LocationCache.Found found,
+        long at,
+        ReadEnd reply,
+        CompletableFuture<Optional<DataRange>> answer) {
+      ChunkLayout chunk = found.chunk().orElseThrow();
+      long base = chunk.fileOffset();
+      long limit = base + chunk.seal().map(ChunkSeal::lengthBytes).orElse(reply.committedLength());
+      long first = Math.min(limit, reply.data().map(run -> base + run.start()).orElse(at));
+      long end = Math.min(limit, reply.data().map(run -> base + run.end()).orElse(limit));
+      if (first < end) {
+        answer.complete(Optional.of(new DataRange(first, end)));
+      } else if (first > at) {
+        progressAt = now();
+        findData(first, answer);
+      } else if (chunk.seal().isEmpty()) {
+        noDataAsOf(found.askedAt(), at, answer);
+      } else {
+        failed(endedEarly(chunk), () -> findData(at, answer), answer);
+      }
+    }
+
+    /** As {@link #endsAsOf}. */
+    private void noDataAsOf(long askedAt, long at, CompletableFuture<Optional<DataRange>> answer) {
+      if (askedAt >= startedAt) {
+        answer.complete(Optional.empty());
+      } else {
+        source.cache().forget(file);
+        notBefore = startedAt;
+        findData(at, answer);
+      }
+    }
+
+    private static LeaseFsException endedEarly(ChunkLayout chunk) {
+      return new LeaseFsException(
+          ErrorCode.STALE_VERSION, "chunk " + chunk.handle() + " ended early");
     }
 
     private void fetch(int page, Runnable then, CompletableFuture<?> answer) {

@@ -10,6 +10,7 @@ import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Crc32c;
+import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -72,8 +73,41 @@ public final class ChunkReads {
       ByteBuffer target,
       ReadMode mode,
       ReadCancellation cancellation) {
+    if (chunk.isHole()) {
+      return readHole(chunk.handle().holeBytes(), offset, target, cancellation);
+    }
+    Reading reading = new Reading(chunk, offset, target, mode, false, cancellation);
+    reading.next();
+    return reading.result;
+  }
+
+  private static CompletableFuture<ReadEnd> readHole(
+      long length, long offset, ByteBuffer target, ReadCancellation cancellation) {
+    int bytes = (int) Math.min(target.remaining(), Math.max(0, length - offset));
+    synchronized (cancellation) {
+      if (cancellation.isCancelled()) {
+        return CompletableFuture.failedFuture(cancelled());
+      }
+      Zeros.fill(target.slice(target.position(), bytes));
+      target.position(target.position() + bytes);
+    }
+    return CompletableFuture.completedFuture(new ReadEnd(length, 1, true));
+  }
+
+  private static LeaseFsException cancelled() {
+    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "the read was cancelled");
+  }
+
+  /** Asks a replica for {@link ReadEnd#data}, which an older one leaves out. */
+  CompletableFuture<ReadEnd> findData(ChunkLayout chunk, long offset, ReadMode mode) {
     Reading reading =
-        new Reading(chunk, offset, target, mode, selector.candidates(chunk, mode), cancellation);
+        new Reading(
+            chunk.withoutPlaceholder(),
+            offset,
+            ByteBuffer.allocate(0),
+            mode,
+            true,
+            new ReadCancellation());
     reading.next();
     return reading.result;
   }
@@ -88,6 +122,7 @@ public final class ChunkReads {
     private final ByteBuffer target;
     private final int start;
     private final ReadMode mode;
+    private final boolean findsData;
     private final List<Location> candidates;
     private final ReadCancellation cancellation;
     private final CompletableFuture<ReadEnd> result = new CompletableFuture<>();
@@ -109,7 +144,7 @@ public final class ChunkReads {
         long offset,
         ByteBuffer target,
         ReadMode mode,
-        List<Location> candidates,
+        boolean findsData,
         ReadCancellation cancellation) {
       this.cancellation = cancellation;
       this.chunk = chunk;
@@ -117,7 +152,8 @@ public final class ChunkReads {
       this.target = target;
       this.start = target.position();
       this.mode = mode;
-      this.candidates = candidates;
+      this.findsData = findsData;
+      this.candidates = selector.candidates(chunk, mode);
     }
 
     private long reached() {
@@ -141,10 +177,7 @@ public final class ChunkReads {
           running.add(attempt);
         } else if (running.isEmpty()) {
           finished = true;
-          failure =
-              cancelled
-                  ? new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "the read was cancelled")
-                  : nobody();
+          failure = cancelled ? cancelled() : nobody();
         }
       }
       if (attempt != null) {
@@ -220,7 +253,8 @@ public final class ChunkReads {
                 chunk.seal(),
                 reached(),
                 target.remaining(),
-                mode);
+                mode,
+                findsData);
       }
 
       void begin() {

@@ -117,6 +117,9 @@ public final class FileSync {
   }
 
   private CompletableFuture<Void> force(ChunkLayout logged) {
+    if (logged.isHole()) {
+      return CompletableFuture.allOf();
+    }
     ChunkLayout chunk = logged.withoutPlaceholder();
     int members = chunk.configuration().members().size();
     int needed = chunk.seal().isPresent() ? Math.min(2, members) : members;

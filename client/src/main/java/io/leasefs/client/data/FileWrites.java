@@ -5,6 +5,7 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.concurrent.SerialExecutor;
@@ -101,6 +102,11 @@ final class FileWrites implements ChunkWrites.Listener {
 
   CompletableFuture<Written> seal(@Nullable WriteStream stream, long writerToken) {
     return submit(writerToken, ticket -> core.seal(ticket, stream, now()));
+  }
+
+  CompletableFuture<Void> makeHole(HoleChange hole) {
+    return router.change(
+        path() + ": make a hole", (master, id) -> master.makeHole(id, file(), hole));
   }
 
   private CompletableFuture<Written> submit(

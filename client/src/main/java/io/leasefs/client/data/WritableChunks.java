@@ -2,9 +2,11 @@ package io.leasefs.client.data;
 
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FileLayout;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Caches the layouts of one file's writable chunks, by file offset (protocol, section 8).
@@ -28,6 +30,9 @@ final class WritableChunks {
   }
 
   private final TreeMap<Long, Entry> entries = new TreeMap<>();
+
+  /** The file's last chunk while it is open, and the length that the master has logged. */
+  private @Nullable FileLayout tail;
 
   /** Returns the file offset at which the chunk ends or, if it can grow, is full. */
   static long end(ChunkLayout chunk) {
@@ -55,5 +60,21 @@ final class WritableChunks {
 
   synchronized void clear() {
     entries.clear();
+    tail = null;
+  }
+
+  synchronized void setTail(FileLayout openLastChunk) {
+    tail = openLastChunk;
+  }
+
+  /**
+   * Returns the open last chunk if it can be cut at this length. The logged length is constant
+   * within a version, and must stay a lower bound.
+   */
+  synchronized Optional<ChunkLayout> tailToCut(long length) {
+    return Optional.ofNullable(tail)
+        .filter(layout -> length >= layout.status().lengthBytes())
+        .map(layout -> layout.chunks().get(0))
+        .filter(chunk -> length > chunk.fileOffset() && length < end(chunk));
   }
 }

@@ -5,6 +5,7 @@ import io.leasefs.client.file.DelegatedFiles;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.Resize;
 import io.leasefs.client.small.Draft;
+import io.leasefs.common.api.Frame;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import java.nio.ByteBuffer;
@@ -182,15 +183,43 @@ final class DelegatedContent implements DelegatedFiles {
     update(
         file,
         node -> {
+          node.sparse |= offset - node.length >= Frame.PIECE;
           if (node.current) {
             node.length =
                 offset == Descriptor.APPEND
                     ? node.length + bytes
                     : Math.max(node.length, offset + bytes);
-            node.modified(Math.max(node.changedMillis, writtenMillis)); // They come in any order.
-            node.contentVersion = FileDetails.UNSETTLED;
+            written(node, writtenMillis);
           }
         });
+  }
+
+  @Override
+  public void resized(FileId file, long length, Resize direction, long millis) {
+    update(
+        file,
+        node -> {
+          if (node.current && direction.changes(node.length, length)) {
+            node.sparse |= length - node.length >= Frame.PIECE;
+            node.length = length;
+            written(node, millis);
+          }
+        });
+  }
+
+  @Override
+  public void punched(FileId file, long millis) {
+    update(
+        file,
+        node -> {
+          node.sparse = true;
+          written(node, millis);
+        });
+  }
+
+  private static void written(Node node, long millis) {
+    node.modified(Math.max(node.changedMillis, millis)); // They come in any order.
+    node.contentVersion = FileDetails.UNSETTLED;
   }
 
   @Override

@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +61,9 @@ final class Node {
   /** Whether the master keeps the file for this client when it is removed. */
   boolean held;
 
+  /** Whether the open writers may have made holes. */
+  boolean sparse;
+
   /** The last journal entry that concerns it. */
   long sequence;
 
@@ -92,6 +96,7 @@ final class Node {
   }
 
   void set(FileStatus status) {
+    sparse = false;
     fetched = status;
     mode = status.mode();
     owner = status.owner();
@@ -178,6 +183,7 @@ final class Node {
             fetched.details().linkTarget(),
             xattrs,
             links,
-            times.asOf(modifiedMillis)));
+            times.asOf(modifiedMillis),
+            sparse ? OptionalLong.of(0) : fetched.details().holeBytes()));
   }
 }

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Applies changes of names and attributes to the delegated trees as the master will, and adds them
@@ -126,7 +127,8 @@ final class TreeChanges {
             link,
             entry.xattrs(),
             directory ? 2 : 1,
-            ExactTimes.NONE));
+            ExactTimes.NONE,
+            OptionalLong.empty()));
   }
 
   /** Gives a file another name. One recall must cover all its names. */

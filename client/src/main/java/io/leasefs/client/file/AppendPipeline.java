@@ -79,17 +79,6 @@ final class AppendPipeline {
         failure -> extent.fail(failure, false));
   }
 
-  /** Appends zeros, and completes when they are acknowledged. */
-  CompletableFuture<Void> appendZeros(int bytes) {
-    CompletableFuture<Void> result = new CompletableFuture<>();
-    ByteBuffer zeros = ByteBuffer.allocate(bytes);
-    track(
-        appender.appendNext(zeros, Checksums.of(zeros, Frame.PIECE), false),
-        written -> result.complete(null),
-        result::completeExceptionally);
-    return result;
-  }
-
   private void track(
       CompletableFuture<Written> frame,
       Consumer<Written> onAcknowledged,

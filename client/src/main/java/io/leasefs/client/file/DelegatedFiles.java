@@ -71,6 +71,12 @@ public interface DelegatedFiles {
   /** Every replica has these bytes. */
   default void acknowledged(FileId file, long offset, int bytes, long writtenMillis) {}
 
+  /** The writers have changed the length as far as the direction allows. */
+  default void resized(FileId file, long length, Resize direction, long millis) {}
+
+  /** The writers have made holes within the file. */
+  default void punched(FileId file, long millis) {}
+
   /** The writers have changed the file in another way, or have failed. */
   default void changedByWriters(FileId file) {}
 

@@ -1,6 +1,7 @@
 package io.leasefs.client.file;
 
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.nio.ByteBuffer;
@@ -85,6 +86,11 @@ public final class Descriptor {
 
   public CompletableFuture<Void> resize(long length, Resize direction) {
     return file.resize(this, length, direction);
+  }
+
+  /** Turns some or all of the chunks within a range into holes. */
+  public CompletableFuture<Void> freeChunks(HoleChange.Punch range) {
+    return Steps.start(() -> file.freeChunks(this, range));
   }
 
   /** Completes when readers see all earlier writes to the file. */

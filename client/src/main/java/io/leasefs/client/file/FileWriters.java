@@ -4,15 +4,13 @@ import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.data.AsyncReader;
 import io.leasefs.client.data.FileSync;
-import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -30,11 +28,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class FileWriters {
   private static final long MAX_STREAM_NANOS = 10_000_000_000L;
-
-  /** Holes are stored as zeros, so one call must not be able to fill the cluster. */
-  private static final long MAX_GAP_BYTES = 16L << 30;
-
-  private static final int ZERO_FRAMES_PER_ROUND = 8;
 
   /** What the writers need to know of the file's descriptors. */
   interface Users {
@@ -88,6 +81,11 @@ final class FileWriters {
 
   boolean isOpen() {
     return isStreaming() || editor != null || appender != null;
+  }
+
+  /** The time that the writers will report when they close. */
+  Optional<Long> writtenMillis() {
+    return writtenMillis;
   }
 
   boolean isStreaming() {
@@ -201,7 +199,7 @@ final class FileWriters {
   private CompletableFuture<Void> shrink(long wanted, Resize direction) {
     othersUnsynced = true;
     return editor(true)
-        .thenCompose(open -> open.truncate(wanted))
+        .thenCompose(open -> open.shorten(wanted))
         .exceptionallyCompose(
             failure -> {
               if (!Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT)) {
@@ -212,52 +210,30 @@ final class FileWriters {
             });
   }
 
-  /** Appends zeros until the file has at least this length. */
+  /** Makes the file at least this long. */
   private CompletableFuture<Void> grow(long wanted) {
-    CompletableFuture<Void> result = new CompletableFuture<>();
-    growInRounds(wanted, result);
-    return result;
+    return editor(true).thenCompose(open -> Growth.extend(context, open, address, 0, wanted));
   }
 
-  private void growInRounds(long wanted, CompletableFuture<Void> result) {
-    Futures.onDone(
-        length().thenCompose(length -> appendZeros(wanted - length)),
-        reached -> {
-          if (reached) {
-            result.complete(null);
-          } else {
-            growInRounds(wanted, result);
-          }
-        },
-        result::completeExceptionally);
-  }
-
-  /** Appends some of the missing zeros, and returns whether they were all. */
-  private CompletableFuture<Boolean> appendZeros(long missing) {
-    if (missing <= 0) {
-      return CompletableFuture.completedFuture(true);
-    }
-    if (missing > MAX_GAP_BYTES) {
-      throw new LeaseFsException(
-          ErrorCode.RECORD_TOO_LARGE,
-          file.path() + ": a gap of " + missing + " bytes; at most " + MAX_GAP_BYTES,
-          "gaps are stored as zeros; extend the file in smaller steps");
-    }
-    long round = Math.min(missing, (long) ZERO_FRAMES_PER_ROUND * Frame.MAX_PAYLOAD);
-    return appender(true)
+  /** Frees the chunks within a range. The caller overwrites what is left of it. */
+  CompletableFuture<Void> freeChunks(HoleChange.Punch range, long nowMillis) {
+    return endStream(null)
+        .thenCompose(ended -> settle())
+        .thenCompose(settled -> editor(true))
         .thenCompose(
-            pipeline -> {
-              List<CompletableFuture<Void>> frames = new ArrayList<>();
-              for (long left = round; left > 0; left -= Frame.MAX_PAYLOAD) {
-                frames.add(pipeline.appendZeros((int) Math.min(left, Frame.MAX_PAYLOAD)));
+            open -> {
+              users.checkMayWrite();
+              writtenMillis = Optional.of(nowMillis);
+              if (range.end() - range.start() >= Frame.MAX_PAYLOAD) {
+                return open.makeHole(range);
               }
-              return pipeline
-                  .settle()
-                  .thenCompose(
-                      settled ->
-                          CompletableFuture.allOf(frames.toArray(CompletableFuture<?>[]::new)));
+              return open.isSparse() ? Steps.done() : open.makeHole(HoleChange.MARK);
             })
-        .thenApply(appended -> round == missing);
+        .exceptionallyCompose(
+            failure ->
+                Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT)
+                    ? Steps.done()
+                    : CompletableFuture.failedFuture(failure));
   }
 
   /** The exact length, or a failure. */

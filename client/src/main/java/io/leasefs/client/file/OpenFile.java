@@ -3,6 +3,7 @@ package io.leasefs.client.file;
 import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
@@ -21,6 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -349,26 +351,50 @@ public final class OpenFile {
     }
     return inMemory
         ? delegated.commit(id).thenRun(() -> throwLossAfter(before))
-        : resizeWithWriters(length, direction);
+        : change(
+            nowMillis ->
+                writers
+                    .resize(length, direction, nowMillis)
+                    .thenRun(() -> delegated.resized(id, length, direction, nowMillis)),
+            false);
   }
 
-  private CompletableFuture<Void> resizeWithWriters(long length, Resize direction) {
+  CompletableFuture<Void> freeChunks(Descriptor writer, HoleChange.Punch range) {
+    synchronized (this) {
+      writer.beforeWrite();
+    }
+    return change(
+        nowMillis ->
+            writers.freeChunks(range, nowMillis).thenRun(() -> delegated.punched(id, nowMillis)),
+        true);
+  }
+
+  /**
+   * @param willBeClosed whether the caller's close will close the writers. Those that are open
+   *     already are left to the descriptor that has written.
+   */
+  private CompletableFuture<Void> change(
+      LongFunction<CompletableFuture<Void>> change, boolean willBeClosed) {
     return after(
         () -> {
+          boolean staysOpen = willBeClosed || (writers.isOpen() && !writers.isStreaming());
           long nowMillis;
           synchronized (this) {
             nowMillis = nextWriteMillis();
             used();
           }
-          CompletableFuture<Void> resized =
-              inOrder(() -> writers.resize(length, direction, nowMillis))
+          CompletableFuture<Void> applied =
+              inOrder(() -> change.apply(nowMillis))
                   .whenComplete(
                       (done, failure) -> {
-                        delegated.changedByWriters(id);
+                        writers.writtenMillis().ifPresent(this::stampChange);
+                        if (failure != null) {
+                          delegated.changedByWriters(id);
+                        }
                         changed();
                       });
           return Steps.andFinally(
-              resized, () -> keepers > 0 ? writers.share(null) : writers.close(null));
+              applied, () -> staysOpen || keepers > 0 ? writers.share(null) : writers.close(null));
         });
   }
 
@@ -501,6 +527,10 @@ public final class OpenFile {
   private void changed() {
     invalidateReaders();
     listener.changed(id);
+  }
+
+  private synchronized void stampChange(long millis) {
+    writtenMillis = Math.max(writtenMillis, millis);
   }
 
   private void stampWrite() {

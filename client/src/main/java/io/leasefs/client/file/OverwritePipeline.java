@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * sequential writer's bytes. Only one write at a time may make the file longer.
  *
  * <p>After a failure, nothing is sent until all writes in flight have ended. The next frame's floor
- * then keeps a write with an unknown outcome from being applied after it. A write that was refused
- * because it starts past the end is repeated at that point, after zeros have filled the gap.
+ * then keeps a write with an unknown outcome from being applied after it. A write that starts past
+ * the end is sent at that point, after the file has been extended.
  */
 final class OverwritePipeline {
   private final long maxBytes;
@@ -36,7 +36,7 @@ final class OverwritePipeline {
 
   /**
    * @param claim decides whether an extent is still to be sent
-   * @param grow appends zeros up to a length; it is called while no write is in flight
+   * @param grow extends the file to a length; it is called while no write is in flight
    * @param requestSettle has {@link #settle} called soon; it runs on any thread
    */
   OverwritePipeline(
@@ -106,7 +106,7 @@ final class OverwritePipeline {
     final Extent extent;
     final boolean lengthens;
 
-    /** Completes when the extent has ended, or has been refused as past the end. */
+    /** Completes when the extent has ended, or may be past the end. */
     final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     private final AsyncEditor editor;
@@ -122,6 +122,14 @@ final class OverwritePipeline {
     }
 
     void start() {
+      if (extent.offset > editor.knownLength()) {
+        // Measuring the file is faster than resolving a refused write.
+        failed = true;
+        pastEnd = true;
+        requestSettle.run();
+        ended.complete(null);
+        return;
+      }
       Futures.ignore(
           Steps.start(this::writeRest)
               .whenComplete(

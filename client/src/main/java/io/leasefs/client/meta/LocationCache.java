@@ -38,7 +38,7 @@ public final class LocationCache {
   /**
    * Stores a page, unless one that was requested later has arrived first.
    *
-   * @param fromIndex the first requested chunk, a multiple of {@link #PAGE}
+   * @param fromIndex the first requested chunk, which is 0 or follows another page
    * @param askedAt when the request was sent, on this process's clock
    */
   public synchronized void put(FileLayout layout, int fromIndex, long askedAt) {
@@ -49,12 +49,12 @@ public final class LocationCache {
     }
     Page page = new Page(layout, askedAt);
     // Pages from before and after a truncation must not be combined.
-    Page previous = pages.get(fromIndex - PAGE);
-    if (previous != null && !adjoin(previous, page)) {
+    Map.Entry<Integer, Page> previous = pages.lowerEntry(fromIndex);
+    if (previous != null && !adjoin(previous.getValue(), page)) {
       pages.clear();
     }
-    Page next = pages.get(fromIndex + PAGE);
-    if (layout.complete() || (next != null && !adjoin(page, next))) {
+    Map.Entry<Integer, Page> next = pages.higherEntry(fromIndex);
+    if (layout.complete() || (next != null && !adjoin(page, next.getValue()))) {
       pages.tailMap(fromIndex, false).clear();
     }
     pages.put(fromIndex, page);
@@ -81,7 +81,7 @@ public final class LocationCache {
         Optional<ChunkLayout> chunk = within(page.layout(), offset);
         boolean goesOn = !page.layout().complete();
         if (chunk.isEmpty() && goesOn) {
-          index += PAGE;
+          index = page.layout().nextIndex();
           continue;
         }
         if (page.askedAt() < notBefore) {

@@ -132,7 +132,7 @@ public final class Lookups {
     FileId file = page.file();
     List<ChunkLayout> chunks = new ArrayList<>(page.chunks());
     while (!page.complete() && !page.chunks().isEmpty()) {
-      int from = chunks.size();
+      int from = page.nextIndex();
       page =
           Waits.join(
               FileErrors.withPath(

@@ -11,6 +11,8 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.zip.CRC32C;
@@ -58,7 +60,11 @@ public final class FileExtents {
               .seal()
               .filter(seal -> seal.lengthBytes() == bytes)
               .map(ChunkSeal::checksum)
-              .orElseGet(() -> readChecksum(chunk.fileOffset(), bytes));
+              .orElseGet(
+                  () ->
+                      chunk.isHole()
+                          ? Crc32c.ofZeros(bytes)
+                          : readChecksum(chunk.fileOffset(), bytes));
       crc = Crc32c.combine(crc, part, bytes);
       total += bytes;
     }
@@ -69,7 +75,8 @@ public final class FileExtents {
     if (chunk.seal().isPresent()) {
       return chunk.seal().get().lengthBytes();
     }
-    int next = chunk.index() + 1;
+    int next =
+        Collections.binarySearch(chunks, chunk, Comparator.comparingInt(ChunkLayout::index)) + 1;
     long end = next < chunks.size() ? chunks.get(next).fileOffset() : Waits.join(reader.length());
     return Math.max(0, Math.min(end - chunk.fileOffset(), chunk.spec().capacityBytes()));
   }

@@ -10,9 +10,11 @@ import io.leasefs.client.data.Written;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
@@ -34,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamWriter implements AutoCloseable {
   private static final int MIN_BUFFER_BYTES = 256;
+
+  /** Chunkservers leave a frame of this many zeros unallocated. */
+  private static final int ZERO_FRAME_BYTES = 256 << 10;
 
   private final AsyncAppender appender;
   private final FileSync fileSync;
@@ -61,6 +66,7 @@ public final class StreamWriter implements AutoCloseable {
   private Optional<AppendResult> newest = Optional.empty();
   private boolean closed;
   private boolean publishing;
+  private boolean sparse;
   private long written;
   private long acknowledged;
   private long inDoubt;
@@ -143,6 +149,57 @@ public final class StreamWriter implements AutoCloseable {
       buffer.put(slice);
       bytes.position(bytes.position() + part);
       written += part;
+    }
+  }
+
+  public synchronized void writeHole(long bytes) {
+    check();
+    if (bytes < 0 || status().lengthBytes() > 0) {
+      throw reported(
+          new LeaseFsException(
+              ErrorCode.INVALID_ARGUMENT,
+              status().path() + ": a hole needs a new file and a length of 0 or more"));
+    }
+    if (bytes < Frame.PIECE) {
+      write(Zeros.of((int) bytes));
+    } else if (bytes >= Frame.MAX_PAYLOAD && tryMakeHole(new HoleChange.Extend(written + bytes))) {
+      written += bytes;
+      acknowledged += bytes;
+    } else {
+      sparse = sparse || tryMakeHole(HoleChange.MARK);
+      sendZeros(bytes);
+    }
+  }
+
+  /** Returns false if a master is too old. */
+  private boolean tryMakeHole(HoleChange hole) {
+    mayBeSmall = false;
+    flush();
+    try {
+      await(appender.makeHole(hole));
+      return true;
+    } catch (LeaseFsException failed) {
+      if (failed.code() != ErrorCode.INVALID_ARGUMENT) {
+        failure = failed;
+        inDoubt += hole instanceof HoleChange.Extend to ? to.lengthBytes() - written : 0;
+        throwFailure();
+      }
+      return false;
+    }
+  }
+
+  private void sendZeros(long bytes) {
+    if (current != null) {
+      send(current, false, false);
+    }
+    for (long left = bytes; left > 0; left -= ZERO_FRAME_BYTES) {
+      while (underWay.size() >= maxUnderWay) {
+        settleFirst();
+      }
+      check();
+      int part = (int) Math.min(left, ZERO_FRAME_BYTES);
+      written += part;
+      send(Loan.unpooled(Zeros.of(part).position(part)), false, false);
     }
   }
 

@@ -6,23 +6,20 @@ import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.file.FileContext;
+import io.leasefs.client.file.Growth;
 import io.leasefs.client.namespace.Lookups;
-import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Opens files for writing. Thread-safe. */
 public final class Writers {
-  private static final long EXTEND_STEP_BYTES = 16L << 20;
-
   /** A put in progress, whose content goes to the hidden file {@code sibling}. */
   public record Put(FilePath target, FilePath sibling, StreamWriter writer) {}
 
@@ -167,28 +164,18 @@ public final class Writers {
     }
   }
 
-  /** Appends zeros until the file has at least this length. */
+  /** Makes the file at least this long. */
   public void extend(String path, long length, long token) {
-    if (flushedLength(path) >= length) {
+    if (lookups.flushedStatus(path).lengthBytes() >= length) {
       return;
     }
-    try (StreamWriter writer = append(path, token)) {
-      String file =
-          masters.greeting().fileDetails() ? FilePath.ofId(writer.status().id()).text() : path;
-      ByteBuffer zeros = ByteBuffer.allocate(Frame.PIECE);
-      for (long missing = length - flushedLength(file);
-          missing > 0;
-          missing = length - flushedLength(file)) {
-        for (long left = Math.min(missing, EXTEND_STEP_BYTES); left > 0; left -= zeros.limit()) {
-          writer.write(zeros.clear().limit((int) Math.min(left, zeros.capacity())));
-        }
-        writer.flush();
-      }
+    AsyncEditor editor = openEditor(path, token);
+    try {
+      Waits.change(Growth.extend(context, editor, FilePath.parse(path), token, length));
+    } finally {
+      // If the close fails, the editor's session expires and closes the file.
+      Waits.change(editor.close().exceptionally(failure -> null));
     }
-  }
-
-  private long flushedLength(String path) {
-    return lookups.flushedStatus(path).lengthBytes();
   }
 
   private StreamWriter writer(AsyncAppender appender, boolean sealsAtClose, boolean endsSession) {

@@ -200,7 +200,7 @@ class ClusterFileSystemTest {
 
     assertThat(fs.setAttributes(file.inode(), length(5)).lengthBytes()).isEqualTo(5);
     assertThat(other.get(dir, "f")).isEqualTo("ab\0\0\0");
-    assertThat(mount.errno(() -> fs.setAttributes(file.inode(), length(1L << 40))))
+    assertThat(mount.errno(() -> fs.setAttributes(file.inode(), length(1L << 50))))
         .isEqualTo(Errno.EFBIG);
   }
 

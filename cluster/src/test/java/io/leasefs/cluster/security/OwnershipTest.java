@@ -20,6 +20,7 @@ import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.ChunkTokens.Access;
 import io.leasefs.common.api.ChunkTokens.Request;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.LockApi.RangeRequest;
@@ -135,6 +136,7 @@ class OwnershipTest {
     withRequestId("RecoverLease", id -> master.recoverLease(id, path(writable)));
     withRequestId("AddChunk", id -> master.addChunk(id, file(writable), -1, Optional.empty()));
     withRequestId("Truncate", id -> master.truncate(id, file(writable), 0));
+    withRequestId("MakeHole", id -> master.makeHole(id, file(writable), HoleChange.MARK));
     withRequestId("Close", id -> close(id, file(writable), 0));
     withRequestId("Concat", id -> master.concat(id, path(writable), List.of(PATH)));
     withRequestId("Mkdir", id -> master.mkdir(id, PATH, false, 0755));
@@ -211,6 +213,11 @@ class OwnershipTest {
         "open file",
         UNKNOWN_SESSION,
         () -> master.truncate(next(OTHER_ID), file(writable), 0));
+    add(
+        "MakeHole",
+        "open file",
+        UNKNOWN_SESSION,
+        () -> master.makeHole(next(OTHER_ID), file(writable), HoleChange.MARK));
   }
 
   private void addHandles() {

@@ -94,6 +94,7 @@ public interface ChunkApi {
    * @param offset bytes from the chunk's start
    * @param lengthBytes the maximum length; fewer bytes are returned at the end of the chunk
    * @param mode the required consistency
+   * @param findsData asks for {@link ReadEnd#data} instead of bytes
    */
   record ReadRequest(
       ChunkHandle chunk,
@@ -101,7 +102,18 @@ public interface ChunkApi {
       Optional<ChunkSeal> seal,
       long offset,
       long lengthBytes,
-      ReadMode mode) {}
+      ReadMode mode,
+      boolean findsData) {
+    public ReadRequest(
+        ChunkHandle chunk,
+        long version,
+        Optional<ChunkSeal> seal,
+        long offset,
+        long lengthBytes,
+        ReadMode mode) {
+      this(chunk, version, seal, offset, lengthBytes, mode, false);
+    }
+  }
 
   /** The consistency of a read. */
   enum ReadMode {
@@ -117,7 +129,19 @@ public interface ChunkApi {
   record ReadPart(long offset, Checksums checksums, ByteBuffer payload) {}
 
   /** The state of the chunk when the read was served. */
-  record ReadEnd(long committedLength, long version, boolean sealed) {}
+  record ReadEnd(long committedLength, long version, boolean sealed, Optional<DataRun> data) {
+    public ReadEnd(long committedLength, long version, boolean sealed) {
+      this(committedLength, version, sealed, Optional.empty());
+    }
+  }
+
+  /**
+   * The first blocks from a read's offset on that are not all zeros.
+   *
+   * @param end equal to {@code start} if the search has stopped there without finding any
+   * @param dataBytes an estimate of such blocks' bytes in the whole chunk
+   */
+  record DataRun(long start, long end, long dataBytes) {}
 
   /**
    * Forces this server's replica to disk, with every mutation acknowledged in the given version or
@@ -155,8 +179,17 @@ public interface ChunkApi {
   /** Copies a replica to a learner: first its state, then its data, then newer journal records. */
   CompletableFuture<CopyEnd> copy(CopyRequest request, Sink<CopyPart> parts);
 
-  /** Requests a copy starting at {@code fromSerial}, or the whole replica if that is 0. */
-  record CopyRequest(ChunkHandle chunk, long version, ReplicaId learner, long fromSerial) {}
+  /**
+   * Requests a copy starting at {@code fromSerial}, or the whole replica if that is 0.
+   *
+   * @param omitsZeros whether a part of whole pieces of zeros may come with only its checksums
+   */
+  record CopyRequest(
+      ChunkHandle chunk, long version, ReplicaId learner, long fromSerial, boolean omitsZeros) {
+    public CopyRequest(ChunkHandle chunk, long version, ReplicaId learner, long fromSerial) {
+      this(chunk, version, learner, fromSerial, false);
+    }
+  }
 
   /**
    * Part of a copy: the replica's serialized state if {@code image} is set, or else data at an

@@ -52,4 +52,9 @@ public record Frame(
 
   /** A frame at or above {@code floor + WINDOW} waits at the client. */
   public static final int WINDOW = 64;
+
+  /** Whether this is a WRITE without payload, which pads the chunk with zeros up to its offset. */
+  public boolean pads() {
+    return kind == MutationKind.WRITE && !payload.hasRemaining();
+  }
 }

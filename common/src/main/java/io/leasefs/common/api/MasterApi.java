@@ -490,6 +490,14 @@ public interface MasterApi extends LockApi, SnapshotApi {
     return unsupported("truncate");
   }
 
+  /**
+   * Adds holes to a file that the client has open. Fails with RECORD_TOO_LARGE if the file would be
+   * too long, and with INVALID_ARGUMENT until all masters support holes.
+   */
+  default CompletableFuture<Void> makeHole(RequestId id, FileId file, HoleChange change) {
+    return unsupported("holes");
+  }
+
   /** Changes the owner and the group, where present. */
   default CompletableFuture<FileStatus> setOwner(
       RequestId id, FilePath path, Optional<String> owner, Optional<String> group) {

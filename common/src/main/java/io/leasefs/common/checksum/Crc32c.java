@@ -28,6 +28,11 @@ public final class Crc32c {
     return (int) crc.getValue();
   }
 
+  /** The CRC of this many zeros. */
+  public static int ofZeros(long length) {
+    return combine(-1, -1, length);
+  }
+
   /** The CRC of A followed by B, given both and B's length in bytes. */
   public static int combine(int crcA, int crcB, long lengthB) {
     if (lengthB < 0) {

@@ -1,5 +1,6 @@
 package io.leasefs.common.edge;
 
+import io.leasefs.common.checksum.Zeros;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
@@ -44,6 +45,13 @@ public interface DiskFile extends Closeable {
    */
   default void writeUncached(ByteBuffer[] sources, long position) throws IOException {
     write(sources, position);
+  }
+
+  /** Has the effect of writing zeros, but leaves a hole if the file system can. */
+  default void writeZeros(long position, long count) throws IOException {
+    for (long done = 0; done < count; done += Zeros.MAX_BYTES) {
+      write(Zeros.of((int) Math.min(count - done, Zeros.MAX_BYTES)), position + done);
+    }
   }
 
   /** Length in bytes. */

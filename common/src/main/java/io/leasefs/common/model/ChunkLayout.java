@@ -36,6 +36,11 @@ public record ChunkLayout(
     return spec.handle();
   }
 
+  /** Whether this is a run of zeros without replicas. It is sealed, and may span many indexes. */
+  public boolean isHole() {
+    return handle().isHole();
+  }
+
   /** Where the primary is, if there is one and it can be reached. */
   public Optional<Location> primary() {
     return configuration

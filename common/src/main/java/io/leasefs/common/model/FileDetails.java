@@ -1,6 +1,7 @@
 package io.leasefs.common.model;
 
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * The attributes of a file or directory that older masters do not keep.
@@ -16,6 +17,8 @@ import java.util.Optional;
  *     always 1 from an older master
  * @param times the access time if one has been set, and the modification time if it has been set
  *     more exactly than in milliseconds
+ * @param holeBytes present for a sparse file: its bytes that are in no chunk. Its chunks may have
+ *     further holes.
  */
 public record FileDetails(
     long changedMillis,
@@ -23,7 +26,8 @@ public record FileDetails(
     Optional<String> linkTarget,
     Xattrs xattrs,
     int links,
-    ExactTimes times) {
+    ExactTimes times,
+    OptionalLong holeBytes) {
   /** A content version that matches nothing. */
   public static final long UNSETTLED = -1;
 
@@ -31,13 +35,20 @@ public record FileDetails(
   public static final FileDetails UNKNOWN =
       new FileDetails(0, UNSETTLED, Optional.empty(), Xattrs.NONE);
 
-  /** The details of a file with one name and no exact times. */
+  /** The details of a file with one name, no exact times and no holes. */
   public FileDetails(
       long changedMillis, long contentVersion, Optional<String> linkTarget, Xattrs xattrs) {
-    this(changedMillis, contentVersion, linkTarget, xattrs, 1, ExactTimes.NONE);
+    this(
+        changedMillis,
+        contentVersion,
+        linkTarget,
+        xattrs,
+        1,
+        ExactTimes.NONE,
+        OptionalLong.empty());
   }
 
   public FileDetails withXattrs(Xattrs all) {
-    return new FileDetails(changedMillis, contentVersion, linkTarget, all, links, times);
+    return new FileDetails(changedMillis, contentVersion, linkTarget, all, links, times, holeBytes);
   }
 }

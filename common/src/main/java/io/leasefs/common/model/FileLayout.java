@@ -16,6 +16,19 @@ public record FileLayout(
     chunks = List.copyOf(chunks);
   }
 
+  /** The chunks that have replicas. */
+  public List<ChunkLayout> storedChunks() {
+    return chunks.stream().filter(chunk -> !chunk.isHole()).toList();
+  }
+
+  /**
+   * Where the next part begins, if this one is neither empty nor complete. Such a part never ends
+   * with a hole.
+   */
+  public int nextIndex() {
+    return chunks.get(chunks.size() - 1).index() + 1;
+  }
+
   /** Returns this layout under another of the file's names. */
   public FileLayout withPath(FilePath path) {
     return status.path().equals(path)

@@ -188,6 +188,11 @@ public record FileStatus(
         other);
   }
 
+  /** Whether this file may have holes. */
+  public boolean isSparse() {
+    return details.holeBytes().isPresent();
+  }
+
   /** Returns this status under another of the file's names. */
   public FileStatus withPath(FilePath other) {
     return new FileStatus(

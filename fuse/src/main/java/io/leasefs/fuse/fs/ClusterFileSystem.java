@@ -221,6 +221,17 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
+  public void punchHole(long handle, long offset, long bytes) {
+    openFiles.get(handle).punchHole(offset, bytes);
+  }
+
+  @Override
+  public long seek(long number, long offset, boolean toHole) {
+    OpenHandle handle = openFiles.get(number);
+    return handle.seek(offset, toHole, () -> lookups.status(handle.file.inode).isSparse());
+  }
+
+  @Override
   public long copyRange(
       long source, long sourceOffset, long target, long targetOffset, long bytes) {
     return clones.copy(

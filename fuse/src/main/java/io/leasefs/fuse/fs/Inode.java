@@ -35,6 +35,9 @@ final class Inode {
   /** The length that the kernel was last told. */
   volatile long shownLength;
 
+  /** For a sparse file, the last estimate of its space. */
+  volatile SparseSizes.@Nullable Measured measured;
+
   Inode(long number, FileStatus status) {
     this.number = number;
     this.id = status.id();

@@ -29,6 +29,7 @@ final class InodeAttributes {
   private final AttributeLeases leases;
   private final OpenFileTable openFiles;
   private final Owners owners;
+  private final SparseSizes sizes;
 
   InodeAttributes(
       LeaseFs fs,
@@ -43,6 +44,7 @@ final class InodeAttributes {
     this.leases = leases;
     this.openFiles = openFiles;
     this.owners = owners;
+    this.sizes = new SparseSizes(fs::dataBytes, System::nanoTime);
   }
 
   Stat get(Inode inode) {
@@ -93,6 +95,7 @@ final class InodeAttributes {
         owners.groups.idOf(status.group()),
         FileTypes.deviceOf(status),
         link.map(target -> (long) target.getBytes(UTF_8).length).orElse(length),
+        status.isSparse() ? sizes.dataBytes(inode, status, pending.isPresent()) : length,
         status
             .details()
             .times()

@@ -2,10 +2,13 @@ package io.leasefs.fuse.fs;
 
 import io.leasefs.client.FileHandle;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.DataRange;
 import io.leasefs.fuse.kernel.CallingThread;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
 import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** One opening of a file by the kernel. It keeps the kernel's pages true to the client's handle. */
@@ -90,6 +93,37 @@ final class OpenHandle {
 
   private void endSplitAppend() {
     appends.take().ifPresent(record -> data.write(FileHandle.APPEND, record));
+  }
+
+  void punchHole(long offset, long bytes) {
+    checkLocks();
+    file.noteWrite();
+    hidingLostBytes(() -> data.punchHole(offset, bytes));
+  }
+
+  /** The end of the file counts as a hole. */
+  long seek(long offset, boolean toHole, BooleanSupplier sparse) {
+    checkLocks();
+    long length = data.length();
+    if (offset < 0 || offset >= length) {
+      throw Errno.ENXIO.exception();
+    }
+    if (!sparse.getAsBoolean()) {
+      return toHole ? length : offset;
+    }
+    if (file.mappable) {
+      pages.invalidate(file.inode); // The kernel writes them first.
+    }
+    Optional<DataRange> next = data.findData(offset);
+    if (!toHole) {
+      return next.orElseThrow(Errno.ENXIO::exception).start();
+    }
+    long at = offset;
+    while (next.isPresent() && next.get().start() == at) {
+      at = next.get().end();
+      next = data.findData(at);
+    }
+    return at;
   }
 
   /** Serves one {@code close}. */

@@ -13,8 +13,8 @@ import java.util.concurrent.Semaphore;
  * Builds libfuse's table of callbacks, each of which decodes a request and calls the file system.
  */
 final class Dispatcher {
-  /** The size of {@code struct fuse_lowlevel_ops} up to {@code copy_file_range}. */
-  static final long TABLE_BYTES = 43L * Long.BYTES;
+  /** The size of {@code struct fuse_lowlevel_ops} up to {@code lseek}. */
+  static final long TABLE_BYTES = 44L * Long.BYTES;
 
   /** The largest read or write. It is also the largest record, so an append is never split. */
   static final int MAX_IO_BYTES = 1 << 20;
@@ -39,6 +39,10 @@ final class Dispatcher {
   private static final int LOCK_SH = 1;
   private static final int LOCK_EX = 2;
   private static final int LOCK_NB = 4;
+  private static final int SEEK_HOLE = 4;
+  private static final int FALLOC_KEEP_SIZE = 1;
+  private static final int FALLOC_PUNCH_HOLE = 2;
+  private static final int FALLOC_ZERO_RANGE = 16;
 
   private static final ThreadLocal<MemorySegment> REPLY_BUFFER =
       ThreadLocal.withInitial(() -> Arena.global().allocate(MAX_IO_BYTES, 4096));
@@ -128,6 +132,9 @@ final class Dispatcher {
     addAction(Slot.FSYNC, r -> fs.sync(r.handleAt(3)));
     addAction(Slot.RELEASE, r -> fs.release(r.handleAt(2)));
     addAction(Slot.FALLOCATE, this::allocate);
+    add(
+        Slot.LSEEK,
+        r -> r.replyOffset(fs.seek(r.handleAt(4), r.longAt(2), r.intAt(3) == SEEK_HOLE)));
     add(
         Slot.COPY_FILE_RANGE,
         r ->
@@ -274,10 +281,16 @@ final class Dispatcher {
   }
 
   private void allocate(Request request) {
-    if (request.intAt(2) != 0) {
+    int mode = request.intAt(2);
+    int action = mode & ~FALLOC_KEEP_SIZE;
+    if (action == FALLOC_PUNCH_HOLE || action == FALLOC_ZERO_RANGE) {
+      fs.punchHole(request.handleAt(5), request.longAt(3), request.longAt(4));
+    } else if (mode != 0) {
       throw Errno.EOPNOTSUPP.exception();
     }
-    fs.allocate(request.handleAt(5), request.longAt(3) + request.longAt(4));
+    if ((mode & FALLOC_KEEP_SIZE) == 0) {
+      fs.allocate(request.handleAt(5), request.longAt(3) + request.longAt(4));
+    }
   }
 
   private static FileLock rangeLock(Request request) {

@@ -38,6 +38,7 @@ final class Libfuse {
   final NativeFunction replyStatfs;
   final NativeFunction replyXattrSize;
   final NativeFunction replyLock;
+  final NativeFunction replyLseek;
   private final MethodHandle replyAttributes;
 
   private Libfuse(SymbolLookup library) {
@@ -62,6 +63,7 @@ final class Libfuse {
     replyStatfs = new NativeFunction(library, "fuse_reply_statfs", 2);
     replyXattrSize = new NativeFunction(library, "fuse_reply_xattr", 2);
     replyLock = new NativeFunction(library, "fuse_reply_lock", 2);
+    replyLseek = new NativeFunction(library, "fuse_reply_lseek", 2);
     replyAttributes =
         Linker.nativeLinker()
             .downcallHandle(

@@ -146,6 +146,11 @@ public interface Operations {
   /** Makes a file at least this long. */
   void allocate(long handle, long lengthBytes);
 
+  void punchHole(long handle, long offset, long bytes);
+
+  /** Returns where the next hole or the next data begins, or fails with ENXIO. */
+  long seek(long handle, long offset, boolean toHole);
+
   /** Returns the number of bytes copied. After EOPNOTSUPP the kernel copies them itself. */
   long copyRange(long source, long sourceOffset, long target, long targetOffset, long bytes);
 

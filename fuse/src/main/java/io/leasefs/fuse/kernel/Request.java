@@ -124,6 +124,10 @@ final class Request implements Operations.Waiter {
     withStruct(at -> Structs.putConflict(at, conflict), at -> fuse.replyLock.call(id, at));
   }
 
+  void replyOffset(long offset) {
+    reply(fuse.replyLseek, id, offset);
+  }
+
   void replyWritten(long bytes) {
     reply(fuse.replyWrite, id, bytes);
   }

@@ -35,7 +35,8 @@ enum Slot {
   SETLK(32, 5),
   FLOCK(39, 4),
   FALLOCATE(40, 6),
-  COPY_FILE_RANGE(42, 9);
+  COPY_FILE_RANGE(42, 9),
+  LSEEK(43, 5);
 
   final int index;
   final int arity;

@@ -8,6 +8,7 @@ import java.time.Instant;
  *
  * @param mode the file type and the permission bits
  * @param device the number of a device file; otherwise 0
+ * @param dataBytes the bytes that are in no hole
  * @param valid how long the kernel may cache these attributes
  * @param nameValid how long it may cache the name by which it has asked
  */
@@ -19,6 +20,7 @@ public record Stat(
     int gid,
     long device,
     long lengthBytes,
+    long dataBytes,
     Instant accessed,
     Instant modified,
     long changedMillis,

@@ -86,7 +86,7 @@ final class Structs {
     putLong(at + STAT_DEVICE, stat.device());
     putLong(at + STAT_SIZE, stat.lengthBytes());
     putInt(at + STAT_BLOCK_SIZE, PREFERRED_IO_BYTES);
-    putLong(at + STAT_BLOCKS, Math.ceilDiv(stat.lengthBytes(), 512));
+    putLong(at + STAT_BLOCKS, Math.ceilDiv(stat.dataBytes(), 512));
     putTime(at + STAT_ATIME, stat.accessed());
     putTime(at + STAT_MTIME, stat.modified());
     putTime(at + STAT_CTIME, Instant.ofEpochMilli(stat.changedMillis()));

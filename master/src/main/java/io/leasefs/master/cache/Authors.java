@@ -43,6 +43,7 @@ final class Authors {
     return switch (operation) {
       case Operation.OpenForWrite o -> Optional.of(o.call());
       case Operation.OpenExclusive o -> Optional.of(o.call());
+      case Operation.MakeHole o -> Optional.of(o.call());
       case Operation.Truncate o -> Optional.of(o.call());
       case Operation.WriteFiles o when o.batch().changes().stream().allMatch(Authors::onlyCloses) ->
           Optional.of(o.call());

@@ -113,6 +113,7 @@ public final class TrashCollector {
       batch.add(file);
       context.read(view -> view.file(file)).map(FileEntry::chunks).ifPresent(chunks::addAll);
     }
+    chunks.removeIf(ChunkHandle::isHole);
     Set<ChunkHandle> quarantined = new HashSet<>(chunks);
     quarantined.removeIf(chunk -> !orphans.hasQuarantinedReplica(chunk));
     inFlight = true;

@@ -6,6 +6,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SealedChunk;
+import io.leasefs.common.rpc.codec.DetailsCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.SmallFilesCodec;
 import io.leasefs.proto.v1.OperationProto;
@@ -24,6 +25,7 @@ final class FileOperationCodec {
       case Operation.OpenForWrite o -> to.setOpenForWrite(toProto(o)).build();
       case Operation.AddChunk o -> to.setAddChunk(toProto(o)).build();
       case Operation.CloseFile o -> to.setCloseFile(toProto(o)).build();
+      case Operation.MakeHole o -> to.setMakeHole(toProto(o)).build();
       case Operation.Truncate o -> to.setTruncate(toProto(o)).build();
       case Operation.OpenExclusive o -> to.setOpenExclusive(toProto(o)).build();
       case Operation.RecoverLease o -> to.setRecoverLease(toProto(o)).build();
@@ -190,6 +192,23 @@ final class FileOperationCodec {
         SharedFieldsCodec.toModel(from.getCall()),
         new FileId(from.getFile()),
         from.getLengthBytes(),
+        from.getWallMillis());
+  }
+
+  private static OperationProto.MakeHole toProto(Operation.MakeHole o) {
+    return OperationProto.MakeHole.newBuilder()
+        .setCall(SharedFieldsCodec.toProto(o.call()))
+        .setFile(o.file().value())
+        .setChange(DetailsCodec.toProto(o.change()))
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.MakeHole from) {
+    return new Operation.MakeHole(
+        SharedFieldsCodec.toModel(from.getCall()),
+        new FileId(from.getFile()),
+        DetailsCodec.toModel(from.getChange()),
         from.getWallMillis());
   }
 

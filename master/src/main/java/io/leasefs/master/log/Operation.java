@@ -1,5 +1,6 @@
 package io.leasefs.master.log;
 
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -361,6 +362,10 @@ public sealed interface Operation {
 
   /** Shortens a file that the client has open. BUSY while an affected chunk is in use. */
   record Truncate(ClientCall call, FileId file, long lengthBytes, long wallMillis)
+      implements FileOperation {}
+
+  /** Adds holes to a file that the client has open. BUSY while an affected chunk is in use. */
+  record MakeHole(ClientCall call, FileId file, HoleChange change, long wallMillis)
       implements FileOperation {}
 
   /** A single change, from an RPC that predates batches. */

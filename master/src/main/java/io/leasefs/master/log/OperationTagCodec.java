@@ -105,6 +105,7 @@ final class OperationTagCodec {
       case DELETE -> ChangePathCodec.toModel(from.getDelete());
       case RESTORE -> ChangePathCodec.toModel(from.getRestore());
       case SET_ATTRIBUTES -> ChangePathCodec.toModel(from.getSetAttributes());
+      case MAKE_HOLE -> FileOperationCodec.toModel(from.getMakeHole());
       case TRUNCATE -> FileOperationCodec.toModel(from.getTruncate());
       case OPEN_EXCLUSIVE -> FileOperationCodec.toModel(from.getOpenExclusive());
       case RECOVER_LEASE -> FileOperationCodec.toModel(from.getRecoverLease());

@@ -39,9 +39,9 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Gives a file its own copy of a shared chunk before the file changes it (protocol, section 13).
- * The {@link CopyPlacer} chooses the servers. A copy that fails is started again by the writer's
- * next request, on other servers if possible. Control loop only.
+ * Gives a file its own copy of a shared chunk before the file changes it (protocol, section 13). A
+ * hole is filled in the same way. The {@link CopyPlacer} chooses the servers. A copy that fails is
+ * started again by the writer's next request, on other servers if possible. Control loop only.
  */
 final class CopyOnWrite {
   private static final int MAX_COPIES = 1024;
@@ -54,10 +54,15 @@ final class CopyOnWrite {
   /** The least time that the other members get once enough have finished. */
   private static final long GRACE_NANOS = 1_000_000_000L;
 
+  /** The same for a hole, whose missing replica costs far more to repair than to wait for. */
+  private static final long HOLE_GRACE_NANOS = 3_000_000_000L;
+
   private static final long FAILURE_MEMORY_NANOS = 60_000_000_000L;
 
   /** Why the latest copy of a chunk failed, and the servers that have failed to make one. */
   private record Failure(Set<ServerId> servers, LeaseFsException reason, long nanos) {}
+
+  private record HoleWaiter(ChunkEntry hole, long deadline, Consumer<Boolean> then) {}
 
   private static final class Copy {
     /** The shared chunk, as it appears in the file. */
@@ -98,6 +103,9 @@ final class CopyOnWrite {
 
   private final Set<ChunkReference> running = new HashSet<>();
 
+  /** A hole has no entry whose changes {@link ChunkWaiters} could follow. */
+  private final List<HoleWaiter> holeWaiters = new ArrayList<>();
+
   /** The copies that chunkservers are making, by their new handles. */
   private final Map<ChunkHandle, Copy> ordered = new TreeMap<>();
 
@@ -126,6 +134,10 @@ final class CopyOnWrite {
    * @param source as it appears in the file that needs the copy
    */
   void copy(ChunkEntry source, long deadline, Consumer<Boolean> then) {
+    if (source.isHole()) {
+      fill(source, deadline, then);
+      return;
+    }
     changes
         .waiters()
         .await(
@@ -144,6 +156,23 @@ final class CopyOnWrite {
                       deadline,
                       _ -> then.accept(!isInPlace(source)));
             });
+  }
+
+  private void fill(ChunkEntry hole, long deadline, Consumer<Boolean> then) {
+    if (!running.contains(hole.owner())) {
+      start(hole);
+    }
+    holeWaiters.add(
+        new HoleWaiter(hole, holeWaiters.size() < MAX_COPIES ? deadline : Long.MIN_VALUE, then));
+    releaseHoleWaiters();
+  }
+
+  private void releaseHoleWaiters() {
+    long now = context.clock.nanos();
+    List<HoleWaiter> due = new ArrayList<>();
+    holeWaiters.removeIf(
+        one -> (one.deadline <= now || !running.contains(one.hole.owner())) && due.add(one));
+    due.forEach(one -> one.then.accept(!isInPlace(one.hole)));
   }
 
   /** Why the latest copy of the chunk failed, unless another is under way. */
@@ -173,6 +202,7 @@ final class CopyOnWrite {
   void tick() {
     failures.values().removeIf(last -> context.clock.nanos() - last.nanos() > FAILURE_MEMORY_NANOS);
     List.copyOf(ordered.keySet()).forEach(this::advance);
+    releaseHoleWaiters();
     for (ChunkHandle handle : context.read(StateView::reservedCopies)) {
       // An earlier leader's copy would keep its replicas for as long as the writer's session lasts.
       if (handle.value() <= context.startOrdinal) {
@@ -259,8 +289,9 @@ final class CopyOnWrite {
     long now = context.clock.nanos();
     boolean enough = stored.size() >= copy.minReplicas;
     if (enough) {
+      long grace = copy.source.isHole() ? HOLE_GRACE_NANOS : GRACE_NANOS;
       copy.deadlineNanos =
-          Math.min(copy.deadlineNanos, now + Math.max(GRACE_NANOS, now - copy.begunNanos));
+          Math.min(copy.deadlineNanos, now + Math.max(grace, now - copy.begunNanos));
     }
     if (!commands.isEmpty()
         && now < copy.deadlineNanos
@@ -287,11 +318,12 @@ final class CopyOnWrite {
 
   private Command command(Copy copy, ChunkHandle handle, Placement place) {
     ChunkEntry source = copy.source;
-    Member from = copy.sourceFor(place.server(), handle);
+    Member learner = new Member(place.server(), place.disk(), new ReplicaId(handle.value()));
+    Member from = source.isHole() ? learner : copy.sourceFor(place.server(), handle);
     ChunkSpec spec = source.spec();
     return new CopyCommand(
         new ChunkSpec(handle, spec.file(), spec.capacityBytes(), spec.durability()),
-        new Member(place.server(), place.disk(), new ReplicaId(handle.value())),
+        learner,
         1,
         from,
         context.address(from.server()),
@@ -345,6 +377,7 @@ final class CopyOnWrite {
   private void end(Copy copy) {
     running.remove(copy.source.owner());
     changes.sync(copy.source.handle());
+    releaseHoleWaiters();
   }
 
   private boolean isInPlace(ChunkEntry source) {

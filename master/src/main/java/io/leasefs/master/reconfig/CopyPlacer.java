@@ -38,6 +38,11 @@ final class CopyPlacer {
    * @param avoided used only if the copy cannot be made without them
    */
   List<Placement> places(ChunkEntry source, int replication, Set<ServerId> avoided) {
+    if (source.isHole()) {
+      boolean mayAvoid = placer.candidates(avoided).size() >= replication;
+      return placer.places(
+          replication, source.spec().capacityBytes(), mayAvoid ? avoided : Set.of());
+    }
     if (sources(source).isEmpty()) {
       throw new LeaseFsException(
           ErrorCode.TOO_FEW_SERVERS,

@@ -1,5 +1,6 @@
 package io.leasefs.master.reconfig;
 
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
@@ -162,6 +163,17 @@ public final class FileEdits {
     }
   }
 
+  /** Like {@link #prepareTruncate}, for new holes. */
+  public void prepareHoles(FileId file, HoleChange change, long deadline, Runnable then) {
+    List<ChunkEntry> busy = context.read(view -> view.chunksInTheWay(file, change));
+    if (busy.isEmpty() || !context.serving()) {
+      then.run();
+      return;
+    }
+    busy.forEach(this::seal);
+    afterChange(busy.getLast(), deadline, () -> prepareHoles(file, change, deadline, then), then);
+  }
+
   /** Why the chunk with the byte at this offset is still shared, if its copy has failed. */
   public Optional<LeaseFsException> copyFailureAt(FileId file, long offset) {
     return context
@@ -202,7 +214,7 @@ public final class FileEdits {
                 .filter(
                     chunk -> {
                       long kept = length - view.fileOffset(file, chunk.index());
-                      return kept > 0 && kept < chunk.loggedLength().orElse(0);
+                      return !chunk.isHole() && kept > 0 && kept < chunk.loggedLength().orElse(0);
                     }));
   }
 

@@ -78,6 +78,9 @@ public final class Reconfigurator {
 
   /** Called after a log entry has changed the chunk. */
   public void sync(ChunkHandle chunk) {
+    if (chunk.isHole()) {
+      return;
+    }
     ChunkEntry entry = context.chunk(chunk);
     if (entry == null) {
       leases.forget(chunk);

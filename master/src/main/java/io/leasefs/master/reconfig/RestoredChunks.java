@@ -231,7 +231,12 @@ public final class RestoredChunks {
               .ifPresent(context::chunkChanged);
           List<ChunkHandle> chunks = file.chunks();
           int next = entry.index() + 1;
-          if (next < chunks.size() && context.chunk(chunks.get(next)) == null) {
+          int left =
+              context
+                  .read(view -> view.file(file.file()))
+                  .map(now -> now.chunks().size())
+                  .orElse(0);
+          if (next < chunks.size() && left < chunks.size()) {
             chunks.subList(next, chunks.size()).forEach(sync);
           }
         });

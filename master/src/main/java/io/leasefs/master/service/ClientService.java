@@ -3,6 +3,7 @@ package io.leasefs.master.service;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -200,6 +201,11 @@ public final class ClientService implements MasterApi {
     return lengthBytes < 0
         ? Requests.invalid("negative length: " + lengthBytes)
         : edits.truncate(id, file, lengthBytes);
+  }
+
+  @Override
+  public CompletableFuture<Void> makeHole(RequestId id, FileId file, HoleChange change) {
+    return edits.makeHole(id, file, change);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.leasefs.master.service;
 
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -23,9 +24,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Serves the requests for writing at an offset and truncating. Thread-safe and non-blocking. */
+/**
+ * Serves the requests for writing at an offset, truncating and making holes. Thread-safe and
+ * non-blocking.
+ */
 final class EditService {
   private static final long SEAL_REPORT_NANOS = 100_000_000;
 
@@ -91,7 +98,66 @@ final class EditService {
   }
 
   CompletableFuture<Void> truncate(RequestId id, FileId file, long length) {
+    return edit(
+        id,
+        new Edit(
+            file,
+            (leader, then) -> leader.edits().prepareTruncate(file, length, deadline(leader), then),
+            (leader, call) -> truncation(leader, call, file, length),
+            leader -> leader.edits().chunksFrom(file, length)));
+  }
+
+  private static Operation truncation(
+      LeaderState leader, Operation.ClientCall call, FileId file, long length) {
+    Optional<LeaseFsException> noCopy = leader.edits().copyFailureOfTruncate(file, length);
+    if (noCopy.isPresent()) {
+      throw noCopy.get();
+    }
+    if (!leader.edits().canTrim(file, length)) {
+      throw new LeaseFsException(
+          ErrorCode.TOO_FEW_SERVERS,
+          "too few replicas of the chunk at offset " + length + " are available");
+    }
+    return new Operation.Truncate(call, file, length, leader.context().clock.wallMillis());
+  }
+
+  CompletableFuture<Void> makeHole(RequestId id, FileId file, HoleChange change) {
+    return edit(
+        id,
+        new Edit(
+            file,
+            (leader, then) -> leader.edits().prepareHoles(file, change, deadline(leader), then),
+            (leader, call) -> {
+              if (!call.upgradesRules() && !leader.context().read(StateView::hasCurrentRules)) {
+                throw new LeaseFsException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "an older master does not support holes",
+                    "upgrade the masters");
+              }
+              if (change instanceof HoleChange.Extend) {
+                leader.context().requireHeapRoom();
+              }
+              return new Operation.MakeHole(
+                  call, file, change, leader.context().clock.wallMillis());
+            },
+            _ -> List.of()));
+  }
+
+  /**
+   * A change of a file's list of chunks.
+   *
+   * @param prepare seals the chunks that are in its way, and then calls back
+   * @param changed the chunks that it may change without freeing them
+   */
+  private record Edit(
+      FileId file,
+      BiConsumer<LeaderState, Runnable> prepare,
+      BiFunction<LeaderState, Operation.ClientCall, Operation> operation,
+      Function<LeaderState, List<ChunkHandle>> changed) {}
+
+  private CompletableFuture<Void> edit(RequestId id, Edit edit) {
     Optional<Identity> caller = Caller.current();
+    FileId file = edit.file();
     return loop.later(
         (leader, reply) -> {
           Optional<SessionId> session =
@@ -101,22 +167,12 @@ final class EditService {
               && mayWrite(
                   leader, file, opening -> session.equals(Optional.of(opening.session())))) {
             leader.edits().beginTruncate(file);
-            leader
-                .edits()
-                .prepareTruncate(
-                    file,
-                    length,
-                    deadline(leader),
-                    () ->
-                        logTruncate(
-                            id,
-                            caller,
-                            file,
-                            length,
-                            reply,
-                            () -> leader.edits().endTruncate(file)));
+            edit.prepare()
+                .accept(
+                    leader,
+                    () -> log(id, caller, edit, reply, () -> leader.edits().endTruncate(file)));
           } else {
-            logTruncate(id, caller, file, length, reply, () -> {});
+            log(id, caller, edit, reply, () -> {});
           }
         });
   }
@@ -128,11 +184,10 @@ final class EditService {
     return client.flatMap(ClientEntry::session);
   }
 
-  private void logTruncate(
+  private void log(
       RequestId id,
       Optional<Identity> caller,
-      FileId file,
-      long length,
+      Edit edit,
       CompletableFuture<Void> reply,
       Runnable whenDone) {
     List<ChunkHandle> affected = new ArrayList<>();
@@ -141,24 +196,13 @@ final class EditService {
                 id,
                 caller,
                 (current, call) -> {
-                  Optional<LeaseFsException> noCopy =
-                      current.edits().copyFailureOfTruncate(file, length);
-                  if (noCopy.isPresent()) {
-                    throw noCopy.get();
-                  }
-                  if (!current.edits().canTrim(file, length)) {
-                    throw new LeaseFsException(
-                        ErrorCode.TOO_FEW_SERVERS,
-                        "too few replicas of the chunk at offset " + length + " are available");
-                  }
-                  affected.addAll(current.edits().chunksFrom(file, length));
-                  return new Operation.Truncate(
-                      call, file, length, current.context().clock.wallMillis());
+                  affected.addAll(edit.changed().apply(current));
+                  return edit.operation().apply(current, call);
                 },
                 (current, done) -> {
                   if (current.context().serving()) {
                     affected.forEach(current.changes()::sync);
-                    current.edits().fileChanged(file);
+                    current.edits().fileChanged(edit.file());
                   }
                   return done;
                 })

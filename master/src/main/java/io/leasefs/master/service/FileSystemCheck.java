@@ -223,6 +223,9 @@ final class FileSystemCheck {
 
   private void checkFile(StateView view, FileStatus file) {
     for (ChunkHandle chunk : view.file(file.id()).map(FileEntry::chunks).orElse(List.of())) {
+      if (chunk.isHole()) {
+        continue;
+      }
       view.chunk(chunk)
           .ifPresentOrElse(
               entry -> checkChunk(file.path(), entry),

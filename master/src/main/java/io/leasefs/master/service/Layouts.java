@@ -5,6 +5,7 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
@@ -79,16 +80,31 @@ public final class Layouts {
     FileEntry entry = view.file(file).orElseThrow();
     List<ChunkHandle> handles = entry.chunks();
     int from = Math.max(0, Math.min(fromIndex, handles.size()));
-    int to = (int) Math.min(handles.size(), (long) from + Math.max(0, limit));
     List<ChunkLayout> chunks = new ArrayList<>();
-    long offset = from < to ? view.fileOffset(file, from) : 0;
-    for (ChunkHandle handle : handles.subList(from, to)) {
+    long offset = limit > 0 ? view.fileOffset(file, from) : 0;
+    int next = from;
+    // Adjacent holes become one. A stored chunk follows, whose index tells where to go on.
+    while (next < handles.size()
+        && limit > 0
+        && (chunks.size() < limit || chunks.getLast().isHole())) {
+      int index = next;
+      long zeros = 0;
+      while (next < handles.size()
+          && handles.get(next).isHole()
+          && zeros + handles.get(next).holeBytes() <= ChunkHandle.MAX_HOLE_BYTES) {
+        zeros += handles.get(next++).holeBytes();
+      }
       ChunkEntry chunk =
-          view.chunk(handle).orElseThrow().at(new ChunkReference(file, from + chunks.size()));
+          zeros > 0
+              ? ChunkEntry.hole(
+                  new ChunkSpec(
+                      ChunkHandle.hole(zeros), file, entry.chunkBytes(), entry.durability()),
+                  index)
+              : view.chunk(handles.get(next++)).orElseThrow().at(new ChunkReference(file, index));
       chunks.add(chunk(view, chunk, offset, unreachable));
       offset += chunk.loggedLength().orElse(0);
     }
-    return new FileLayout(file, status, chunks, to == handles.size());
+    return new FileLayout(file, status, chunks, next == handles.size());
   }
 
   private ChunkLayout chunk(

@@ -214,6 +214,11 @@ public final class ChangeRules {
               List.of(new Touch.Extends(o.file())),
               _ -> {},
               (to, in) -> to.files.addChunk(o, in.session(), in.ordinal()));
+      case Operation.MakeHole o ->
+          rule(
+              List.of(new Touch.Writes(o.file())),
+              _ -> {},
+              (to, in) -> to.files.makeHole(o, in.session(), in.ordinal()));
       case Operation.Truncate o ->
           rule(
               List.of(new Touch.Writes(o.file())),

@@ -70,6 +70,9 @@ public final class Concatenation {
         chunks.put(chunk.movedTo(id, index, lastVersion));
         joined[index++] = handle;
       }
+      if (source.attributes.sparse()) {
+        namespace.markSparse(target);
+      }
       namespace.edit(source).chunks = new long[0];
       Inode.Directory parent = Objects.requireNonNull(source.parent);
       namespace.edit(parent).setModified(operation.wallMillis());

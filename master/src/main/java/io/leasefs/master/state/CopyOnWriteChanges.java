@@ -16,6 +16,7 @@ import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.FileEntry.Place;
+import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.Reservations;
@@ -75,7 +76,7 @@ final class CopyOnWriteChanges {
         || namespace.writers().openings(operation.file()).isEmpty()) {
       throw stale(operation, "is no longer in an open file");
     }
-    ChunkEntry source = chunks.get(operation.source());
+    ChunkEntry source = new FileReads(namespace, chunks).chunk(file, index);
     // A chunk that stopped being shared may have been overwritten since it was copied.
     if (!chunks.isImmutable(source)
         || !Truncation.isQuiescent(source)

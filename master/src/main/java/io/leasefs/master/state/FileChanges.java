@@ -189,7 +189,7 @@ final class FileChanges {
     Inode.File file = requireOpen(operation.file(), session);
     int count = file.chunks.length;
     // Truncation reuses indexes, so the client's index and seal may be those of a removed chunk.
-    boolean truncated = namespace.writers().wasTruncated(operation.file());
+    boolean truncated = namespace.references().reusesIndexes(operation.file());
     Optional<ChunkHandle> last = lastChunk(file);
     if (truncated && last.isPresent() && chunks.get(last.get()).loggedLength().isEmpty()) {
       return new Added(last.get(), count - 1, false);
@@ -277,6 +277,13 @@ final class FileChanges {
     Inode.File file = requireOpen(operation.file(), session);
     checkNotDeleted(file);
     Truncation.apply(namespace, chunks, file, operation, ordinal);
+    return Done.DONE;
+  }
+
+  Value makeHole(Operation.MakeHole operation, SessionId session, long ordinal) {
+    Inode.File file = requireOpen(operation.file(), session);
+    checkNotDeleted(file);
+    new Holes(namespace, chunks, file).apply(operation.change(), ordinal, operation.wallMillis());
     return Done.DONE;
   }
 

@@ -376,6 +376,13 @@ public final class MetadataState extends StateView {
         file -> {
           for (int i = 0; i < file.chunks.length; i++) {
             ChunkHandle handle = new ChunkHandle(file.chunks[i]);
+            if (handle.isHole()) {
+              check(
+                  file.attributes.sparse() && handle.holeBytes() <= file.chunkBytes(),
+                  "hole",
+                  file.id);
+              continue;
+            }
             ChunkEntry chunk = chunks.find(handle);
             if (chunk == null) {
               throw new IllegalStateException("file " + file.id + " has unknown chunk " + handle);

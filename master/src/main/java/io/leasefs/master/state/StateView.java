@@ -1,5 +1,6 @@
 package io.leasefs.master.state;
 
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
@@ -217,9 +218,16 @@ public abstract sealed class StateView permits MetadataState {
     return files.chunkAt(file, offset);
   }
 
-  /** Whether a truncation has ever removed a chunk of the file. */
+  /** Whether a truncation has ever removed a chunk of the file, or a hole may have replaced one. */
   public boolean wasTruncated(FileId file) {
-    return namespace.writers().wasTruncated(file);
+    return namespace.references().reusesIndexes(file);
+  }
+
+  /** The chunks that must be sealed before the change can be applied. */
+  public List<ChunkEntry> chunksInTheWay(FileId id, HoleChange change) {
+    return namespace.find(id) instanceof Inode.File file
+        ? new Holes(namespace, chunks, file).inTheWay(change)
+        : List.of();
   }
 
   /** All chunks with a pending change. */

@@ -34,6 +34,7 @@ public final class Truncation {
     List<ChunkEntry> removed = new ArrayList<>();
     ChunkEntry shortened = null;
     long end = 0;
+    long keptZeros = 0;
     for (long handle : file.chunks) {
       ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
       long start = end;
@@ -45,7 +46,10 @@ public final class Truncation {
         throw new LeaseFsException(
             ErrorCode.BUSY, "chunk " + chunk.handle() + " is still being written");
       }
-      if (start < length && chunks.isImmutable(chunk)) {
+      if (start < length && chunk.isHole()) {
+        removed.add(chunk);
+        keptZeros = length - start;
+      } else if (start < length && chunks.isImmutable(chunk)) {
         throw new LeaseFsException(
             ErrorCode.BUSY, "chunk " + chunk.handle() + " is shared and has not been copied yet");
       } else if (start < length) {
@@ -64,6 +68,9 @@ public final class Truncation {
     if (!removed.isEmpty()) {
       namespace.references().truncate(file, file.chunks.length - removed.size(), ordinal);
       namespace.writers().markTruncated(operation.file());
+    }
+    if (keptZeros > 0) {
+      namespace.references().addHoles(file, keptZeros);
     }
     if (shortened != null) {
       chunks.put(shortened);

@@ -164,7 +164,9 @@ public final class LeaderContext implements Reconfiguration.Servers {
 
   /** Announces that a chunk was created, changed or removed in the log. */
   public void chunkChanged(ChunkHandle chunk) {
-    chunkListeners.forEach(listener -> listener.accept(chunk));
+    if (!chunk.isHole()) {
+      chunkListeners.forEach(listener -> listener.accept(chunk));
+    }
   }
 
   public void onChunkChanged(Consumer<ChunkHandle> listener) {

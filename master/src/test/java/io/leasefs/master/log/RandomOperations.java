@@ -2,6 +2,7 @@ package io.leasefs.master.log;
 
 import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.LockApi.RangeRequest;
@@ -724,7 +725,15 @@ public final class RandomOperations {
 
   private Operation truncate() {
     FileId file = someEntry().map(chunk -> chunk.spec().file()).orElse(new FileId(1));
-    return new Operation.Truncate(call(), file, random.nextInt(3), wall);
+    return switch (random.nextInt(4)) {
+      case 0 ->
+          new Operation.MakeHole(
+              call(), file, new HoleChange.Extend(random.nextInt(3 << 20)), wall);
+      case 1 ->
+          new Operation.MakeHole(
+              call(), file, new HoleChange.Punch(random.nextInt(2), 1 << 20), wall);
+      default -> new Operation.Truncate(call(), file, random.nextInt(3), wall);
+    };
   }
 
   private Operation setAttributes() {

@@ -81,7 +81,7 @@ public enum Errno {
 
   private static final class Libc {
     static final MethodHandle STRERROR =
-        FileSystemSync.function(
+        SystemCalls.function(
             "strerror", FunctionDescriptor.of(ValueLayout.ADDRESS, ValueLayout.JAVA_INT));
   }
 }

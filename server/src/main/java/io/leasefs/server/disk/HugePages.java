@@ -19,11 +19,11 @@ public final class HugePages implements Supplier<ByteBuffer> {
   private static final int MADV_HUGEPAGE = 14;
 
   private static final MethodHandle ALIGNED_ALLOC =
-      FileSystemSync.function(
+      SystemCalls.function(
           "aligned_alloc",
           FunctionDescriptor.of(ValueLayout.ADDRESS, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG));
   private static final MethodHandle MADVISE =
-      FileSystemSync.function(
+      SystemCalls.function(
           "madvise",
           FunctionDescriptor.of(
               ValueLayout.JAVA_INT,

@@ -2,6 +2,7 @@ package io.leasefs.server.disk;
 
 import static io.leasefs.server.disk.LocalDisk.named;
 
+import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.TransferTarget;
 import java.io.EOFException;
@@ -22,6 +23,7 @@ final class LocalFile implements DiskFile {
   private final Path path;
   private final FileChannel channel;
   private final @Nullable DirectWriter direct;
+  private final HolePuncher holes;
 
   /** Guards the channel's position, because java.nio has no positional gathering write. */
   private final Object position = new Object();
@@ -32,6 +34,7 @@ final class LocalFile implements DiskFile {
     this.path = path;
     this.channel = channel;
     this.direct = direct;
+    this.holes = new HolePuncher(path);
   }
 
   @Override
@@ -108,6 +111,18 @@ final class LocalFile implements DiskFile {
       at = direct.write(sources, from);
     }
     write(sources, at);
+  }
+
+  @Override
+  public void writeZeros(long from, long count) throws IOException {
+    long size = size();
+    long existing = Math.min(count, size - from);
+    if (count > 0 && from + count > size) {
+      write(Zeros.of(1), from + count - 1);
+    }
+    if (count > 0 && !holes.tryPunch(from, count)) {
+      DiskFile.super.writeZeros(from, existing);
+    }
   }
 
   @Override

@@ -27,6 +27,10 @@ public final class EditHistory {
     /** Adds one cell, at {@code at} if it was answered. */
     APPEND,
     TRUNCATE,
+    /** Adds cells of zeros until the file has at least {@code at}. */
+    EXTEND,
+    /** Clears the whole chunks among {@code count} cells from {@code at}. */
+    PUNCH,
     FENCE,
     /** Cell {@code at} holds {@code value}. */
     READ,
@@ -150,7 +154,7 @@ public final class EditHistory {
     boolean possible =
         switch (call.kind) {
           case WRITE, TRUNCATE -> allowed && call.at <= size;
-          case DISCARDED_WRITE -> allowed;
+          case DISCARDED_WRITE, EXTEND, PUNCH -> allowed;
           case APPEND -> allowed && (!answered || call.at == size);
           case FENCE -> true;
           case READ -> call.at < size && state.cells.get(call.at) == call.value;
@@ -170,12 +174,25 @@ public final class EditHistory {
         }
         yield states;
       }
+      case EXTEND -> List.of(written(state, size, Math.max(0, call.at - size), 0));
+      case PUNCH -> punched(state, call.at, Math.min(size, call.at + call.count));
       case APPEND -> List.of(written(state, size, 1, call.value));
       case TRUNCATE ->
           List.of(new State(List.copyOf(state.cells.subList(0, call.at)), state.fence));
       case FENCE -> List.of(new State(state.cells, Math.max(state.fence, call.token)));
       case READ, LENGTH, SHORTER, SNAPSHOT -> List.of(state);
     };
+  }
+
+  /** The model does not know where chunks begin and end. */
+  private static List<State> punched(State state, int start, int end) {
+    List<State> states = new ArrayList<>(List.of(state));
+    for (int from = start; from < end; from++) {
+      for (int to = from + 1; to <= end; to++) {
+        states.add(written(state, from, to - from, 0));
+      }
+    }
+    return states;
   }
 
   private static State written(State state, int at, int count, int value) {

@@ -10,10 +10,12 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.simulator.history.EditHistory;
@@ -33,9 +35,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's writes at offsets, appends, truncates and reads of a file that all clients share,
- * through the production client. The file starts packed, and appends that seal give it many short
- * chunks.
+ * One client's writes at offsets, appends, truncates, holes and reads of a file that all clients
+ * share, through the production client. The file starts packed, and appends that seal give it many
+ * short chunks.
  */
 public final class EditWorkload {
   static final FilePath PATH = FilePath.parse("/edited");
@@ -50,6 +52,7 @@ public final class EditWorkload {
     private final int cellBytes;
 
     private final boolean fences;
+    private final boolean holes;
     private int steps;
     private int nextId = 1;
     private int lengthGuess = 1;
@@ -60,6 +63,7 @@ public final class EditWorkload {
       history = new EditHistory(loop::now);
       cellBytes = random.nextInt(4) == 0 ? 32 << 10 : 64;
       fences = random.nextInt(3) == 0;
+      holes = random.nextBoolean();
     }
 
     /** As {@link FileModel#whenHeld}. The order of the writes is checked with the whole history. */
@@ -181,10 +185,13 @@ public final class EditWorkload {
       open();
     } else {
       shared.steps++;
-      switch (random.nextInt(10)) {
+      switch (random.nextInt(shared.holes ? 14 : 10)) {
         case 0, 1, 2, 3 -> write(editor);
         case 4, 5, 6 -> append();
         case 7 -> truncate(editor);
+        case 10, 11 -> extend(editor);
+        case 12 -> punch(editor);
+        case 13 -> await(findData(), _ -> {});
         default -> await(read(), _ -> {});
       }
     }
@@ -231,11 +238,56 @@ public final class EditWorkload {
     change(
         history.begin(call),
         call,
-        to.truncate((long) length * shared.cellBytes),
+        shared.holes
+            ? to.shorten((long) length * shared.cellBytes)
+            : to.truncate((long) length * shared.cellBytes),
         _ -> {
           shared.lengthGuess = length;
           return call;
         });
+  }
+
+  private void extend(AsyncEditor to) {
+    int length = shared.lengthGuess + random.nextInt(MAX_CELLS + 1);
+    // Without a recent length, the master makes a hole. With one, the primary may add the zeros.
+    long recent = random.nextBoolean() ? 0 : (long) shared.lengthGuess * shared.cellBytes;
+    Call call = new Call(Kind.EXTEND, length, 0, 0, token);
+    change(
+        history.begin(call),
+        call,
+        to.extend(recent, (long) length * shared.cellBytes),
+        _ -> {
+          shared.lengthGuess = Math.max(shared.lengthGuess, length);
+          return call;
+        });
+  }
+
+  private void punch(AsyncEditor to) {
+    Call call =
+        new Call(
+            Kind.PUNCH,
+            random.nextInt(shared.lengthGuess + 1),
+            1 + random.nextInt(MAX_CELLS + 1),
+            0,
+            token);
+    long start = (long) call.at() * shared.cellBytes;
+    var range = new HoleChange.Punch(start, start + (long) call.count() * shared.cellBytes);
+    change(history.begin(call), call, to.makeHole(range), _ -> call);
+  }
+
+  /** The cells that a search for data skips count as read. */
+  private CompletableFuture<Void> findData() {
+    long start = history.now();
+    int from = random.nextInt(shared.lengthGuess + 1);
+    return AsyncReader.open(PATH, source, ReadMode.STRICT)
+        .thenCompose(reader -> reader.findData((long) from * shared.cellBytes))
+        .thenAccept(
+            data -> {
+              long first = data.map(DataRange::start).orElse(0L) / shared.cellBytes;
+              for (int at = from; at < first; at++) {
+                history.end(start, new Call(Kind.READ, at, 1, 0, 0));
+              }
+            });
   }
 
   private void append() {

@@ -130,11 +130,13 @@ public final class RestoreWorkload {
     if (!interruptsLoad) {
       recordLastContents(newClient(), survivors);
     }
-    // A holder replaces the chunk of a small file that it writes again.
+    // A holder replaces the chunk of a small file that it writes again. Holes and chunks replace
+    // each other.
     files.stream()
         .filter(
             file ->
                 sharesChunks
+                    || isSparse(file)
                     || file.path().isWithin(DelegationRules.ROOT)
                     || file.path().isWithin(LinkWorkload.ROOT))
         .forEach(file -> findDroppedChunk(saved, file));
@@ -186,6 +188,10 @@ public final class RestoreWorkload {
   private ClientStack newClient() {
     world.clientHosts().forEach(world::kill);
     return new ClientStack(world, world.clientHosts().getFirst().begin(this), swarm);
+  }
+
+  private boolean isSparse(FileStatus saved) {
+    return world.state().read(view -> view.stat(saved.id())).orElse(saved).isSparse();
   }
 
   private boolean survives(FileStatus file) {

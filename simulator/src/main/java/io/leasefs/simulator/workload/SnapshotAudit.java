@@ -83,6 +83,9 @@ public final class SnapshotAudit {
     for (FileStatus file : Trees.everything(view)) {
       List<ChunkHandle> handles = Trees.chunks(view, file);
       for (int i = 0; i < handles.size(); i++) {
+        if (handles.get(i).isHole()) {
+          continue;
+        }
         ChunkEntry chunk = view.chunk(handles.get(i)).orElse(null);
         String name = "chunk " + handles.get(i) + " of " + file.path();
         if (chunk == null

@@ -1,5 +1,6 @@
 package io.leasefs.simulator.workload;
 
+import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileId;
@@ -222,11 +223,18 @@ public final class SnapshotRules implements Checks.LogObserver {
     for (FileStatus status : Trees.at(view, root)) {
       List<Chunk> chunks =
           Trees.chunks(view, status).stream()
-              .map(chunk -> new Chunk(chunk, view.chunk(chunk).flatMap(ChunkEntry::visibleSeal)))
+              .map(chunk -> new Chunk(chunk, seal(view, chunk)))
               .toList();
       entries.add(new Entry(Trees.withXattrs(view, status), chunks));
     }
     return entries;
+  }
+
+  /** A hole has the seal with which it will be filled. */
+  private static Optional<ChunkSeal> seal(StateView view, ChunkHandle chunk) {
+    return chunk.isHole()
+        ? Optional.of(new ChunkSeal(1, chunk.holeBytes(), Crc32c.ofZeros(chunk.holeBytes())))
+        : view.chunk(chunk).flatMap(ChunkEntry::visibleSeal);
   }
 
   private ChunkHandle original(ChunkHandle chunk) {

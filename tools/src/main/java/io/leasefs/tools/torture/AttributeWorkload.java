@@ -1,7 +1,5 @@
 package io.leasefs.tools.torture;
 
-import static io.leasefs.tools.torture.CheckedDirectory.MIB;
-
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
@@ -11,7 +9,7 @@ import io.leasefs.tools.torture.Workload.Step;
 import java.io.IOException;
 import java.util.List;
 
-/** Uses extended attributes, symbolic links, conditional puts and growing files. */
+/** Uses extended attributes, symbolic links and conditional puts. */
 final class AttributeWorkload implements Workload {
   private static final int FILE_BYTES = 32 << 10;
   private static final int VALUE_BYTES = 200;
@@ -26,8 +24,7 @@ final class AttributeWorkload implements Workload {
     return List.of(
         new Step("xattr", this::setAndRemove),
         new Step("symlink", this::link),
-        new Step("conditional-put", this::putIfUnchanged),
-        new Step("extend", this::extend));
+        new Step("conditional-put", this::putIfUnchanged));
   }
 
   private void setAndRemove(CheckedDirectory directory) throws IOException {
@@ -95,15 +92,6 @@ final class AttributeWorkload implements Workload {
             .withSkipTrash(true)
             .withXattrs(put.content().xattrs());
     return () -> directory.upload(directory.client(), put, options);
-  }
-
-  private void extend(CheckedDirectory directory) {
-    String name = directory.newFile(FILE_BYTES);
-    int length = directory.length(name);
-    Content zeros = new Content(new byte[1 + directory.random().nextInt(3 * MIB / 2)]);
-    directory.change(
-        new Change.Write(name, length, zeros),
-        () -> directory.client().extend(directory.path(name), (long) length + zeros.length()));
   }
 
   private static byte[] randomValue(CheckedDirectory directory) {

@@ -55,6 +55,14 @@ sealed interface Change {
     }
   }
 
+  record Extend(String name, int length) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      Content content = require(tree.files(), name);
+      return tree.with(name, content.truncate(Math.max(length, content.length())));
+    }
+  }
+
   record Concat(String target, List<String> sources) implements Change {
     @Override
     public Tree apply(Tree tree) {

@@ -32,6 +32,7 @@ import java.util.concurrent.atomic.AtomicReference;
 /** The steps that change files through one mount or through NIO. */
 final class FileSteps {
   private static final int RECORD_BYTES = 64 << 10;
+  private static final int MAX_GAP_BYTES = 1 << 20;
 
   /** How long written bytes wait for their close, so that faults occur in between. */
   private static final int MAX_UNSYNCED_MILLIS = 1_500;
@@ -185,6 +186,15 @@ final class FileSteps {
     int length = directory.random().nextInt(directory.length(name) + 1);
     try (Handle file = files.open(directory.path(name), WRITE)) {
       directory.change(new Change.Truncate(name, length), () -> file.truncate(length));
+      // A zero past the end makes the file longer in two steps, like a prefix of these bytes.
+      Content zeros = Content.EMPTY.truncate(1 + directory.random().nextInt(MAX_GAP_BYTES));
+      file.seek(length + zeros.length() - 1);
+      directory.change(
+          new Change.Write(name, length, zeros),
+          () -> {
+            file.write(zeros.truncate(1));
+            file.finish();
+          });
     }
   }
 

@@ -19,9 +19,11 @@ import io.leasefs.chunkserver.store.journal.JournalRecord.Place;
 import io.leasefs.chunkserver.store.journal.JournalRecord.Promised;
 import io.leasefs.chunkserver.store.journal.JournalRecord.Standing;
 import io.leasefs.chunkserver.store.journal.Pending;
+import io.leasefs.chunkserver.store.journal.SparseWrites;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.MutationKind;
+import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.Durability;
@@ -180,6 +182,14 @@ public final class ChunkFile {
     return small && synced ? Place.BOTH : Place.DATA_FILE;
   }
 
+  /** Whether the payload fills a gap. A stream of zeros is stored like any other. */
+  private static boolean isPadding(Mutation mutation) {
+    int bytes = mutation.payloadBytes();
+    return bytes >= SparseWrites.PAGE
+        && (mutation.kind() == MutationKind.WRITE || bytes < UNCACHED_PAYLOAD)
+        && Zeros.areAll(mutation.payload());
+  }
+
   private long reach() {
     // tailLength shrinks only through cut(), or through a TRUNCATE, after which nothing is written
     // directly to the data file.
@@ -226,7 +236,12 @@ public final class ChunkFile {
       }
       encoded += size;
       if (inPlace) {
-        addPayload(mutation.offset(), payload);
+        if (isPadding(mutation)) {
+          writePayloads();
+          data.writeZeros(mutation.offset(), payload.remaining());
+        } else {
+          addPayload(mutation.offset(), payload);
+        }
         wroteData |= place == Place.DATA_FILE;
       }
       long position = batch.add(entry, payload);

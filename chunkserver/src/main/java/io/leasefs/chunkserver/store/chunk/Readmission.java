@@ -2,6 +2,7 @@ package io.leasefs.chunkserver.store.chunk;
 
 import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.chunkserver.store.directory.DescriptorCache;
+import io.leasefs.chunkserver.store.journal.SparseWrites;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.ChunkHandle;
@@ -48,7 +49,7 @@ public final class Readmission {
     try (DiskFile file = disk.open(name, false)) {
       ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
       for (long at = 0; file.read(buffer.clear(), at) > 0; at += buffer.limit()) {
-        file.write(buffer.flip(), at);
+        SparseWrites.write(file, buffer.flip(), at);
       }
       file.force();
     }

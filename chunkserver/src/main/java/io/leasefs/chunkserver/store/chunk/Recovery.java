@@ -21,6 +21,7 @@ import io.leasefs.chunkserver.store.journal.JournalRecord.Mutated;
 import io.leasefs.chunkserver.store.journal.JournalRecord.Place;
 import io.leasefs.chunkserver.store.journal.JournalRecord.Promised;
 import io.leasefs.chunkserver.store.journal.JournalRecord.Standing;
+import io.leasefs.chunkserver.store.journal.SparseWrites;
 import io.leasefs.chunkserver.store.journal.UnreadableJournalException;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Mutation;
@@ -555,8 +556,10 @@ public final class Recovery {
         }
       } else if (overwrite || duplicated) {
         long at = entry.position() + JournalCodec.size(entry.record());
-        data.write(
-            Journal.read(journal, at, entry.mutation().payloadBytes()), entry.mutation().offset());
+        SparseWrites.write(
+            data,
+            Journal.read(journal, at, entry.mutation().payloadBytes()),
+            entry.mutation().offset());
       }
     }
   }

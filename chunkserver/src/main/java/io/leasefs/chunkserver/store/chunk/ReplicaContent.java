@@ -2,6 +2,7 @@ package io.leasefs.chunkserver.store.chunk;
 
 import static io.leasefs.chunkserver.store.journal.BlockTable.BLOCK;
 
+import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -28,6 +29,9 @@ public interface ReplicaContent {
 
   /** The CRC32C of the content according to the stored checksums; nothing is read. */
   int checksum();
+
+  /** A copy of the checksums of the committed blocks. */
+  BlockTable blocks() throws IOException;
 
   /**
    * Whether the replica has been moved or deleted, so that a failed read does not mean corruption.

@@ -238,6 +238,11 @@ public final class SealedReplica implements ReplicaContent {
   }
 
   @Override
+  public BlockTable blocks() throws IOException {
+    return new BlockTable(committedLength(), checkpoint().blockCrcs().clone());
+  }
+
+  @Override
   public int checksum() {
     return summary.seal().checksum();
   }

@@ -346,6 +346,16 @@ public final class DescriptorCache {
     }
 
     @Override
+    public void writeZeros(long position, long count) throws IOException {
+      DiskFile used = use();
+      try {
+        used.writeZeros(position, count);
+      } finally {
+        doneWriting();
+      }
+    }
+
+    @Override
     public void writeUncached(ByteBuffer[] sources, long position) throws IOException {
       DiskFile used = use();
       try {

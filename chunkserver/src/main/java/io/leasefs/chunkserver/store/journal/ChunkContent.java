@@ -242,7 +242,8 @@ public final class ChunkContent {
           data.truncate(overlay.offset());
         }
       } else {
-        data.write(
+        SparseWrites.write(
+            data,
             Journal.read(overlay.journal(), overlay.position(), overlay.length()),
             overlay.offset());
         bytes += overlay.length();
@@ -269,7 +270,7 @@ public final class ChunkContent {
         || Crc32c.of(bytes) != table.crc(block)) {
       return false;
     }
-    data.write(bytes.duplicate(), (long) block * BLOCK);
+    SparseWrites.write(data, bytes, (long) block * BLOCK);
     return true;
   }
 

@@ -25,6 +25,7 @@ import io.leasefs.proto.v1.CommittedQueryProto;
 import io.leasefs.proto.v1.CopyEndProto;
 import io.leasefs.proto.v1.CopyHeaderProto;
 import io.leasefs.proto.v1.CopyRequestProto;
+import io.leasefs.proto.v1.DataRunProto;
 import io.leasefs.proto.v1.Done;
 import io.leasefs.proto.v1.ForwardProto;
 import io.leasefs.proto.v1.FrameHeaderProto;
@@ -217,6 +218,7 @@ public final class ChunkCodec {
             .setVersion(value.version())
             .setOffset(value.offset())
             .setLengthBytes(value.lengthBytes())
+            .setFindsData(value.findsData())
             .setMode(READ_MODE.toProto(value.mode()));
     value.seal().ifPresent(seal -> builder.setSeal(ProtoCodec.toProto(seal)));
     return builder.build();
@@ -229,7 +231,8 @@ public final class ChunkCodec {
         value.hasSeal() ? Optional.of(ProtoCodec.toModel(value.getSeal())) : Optional.empty(),
         value.getOffset(),
         value.getLengthBytes(),
-        READ_MODE.toModel(value.getMode()));
+        READ_MODE.toModel(value.getMode()),
+        value.getFindsData());
   }
 
   private static PartProto part(long offset, Checksums checksums) {
@@ -247,18 +250,32 @@ public final class ChunkCodec {
   }
 
   public static Envelope<ReadHeaderProto> toProto(ChunkApi.ReadEnd value) {
-    return Envelope.of(
-        ReadHeaderProto.newBuilder()
-            .setEnd(
-                ReadEndProto.newBuilder()
-                    .setCommittedLength(value.committedLength())
-                    .setVersion(value.version())
-                    .setSealed(value.sealed()))
-            .build());
+    var end =
+        ReadEndProto.newBuilder()
+            .setCommittedLength(value.committedLength())
+            .setVersion(value.version())
+            .setSealed(value.sealed());
+    value
+        .data()
+        .ifPresent(
+            run ->
+                end.setData(
+                    DataRunProto.newBuilder()
+                        .setStart(run.start())
+                        .setEnd(run.end())
+                        .setDataBytes(run.dataBytes())));
+    return Envelope.of(ReadHeaderProto.newBuilder().setEnd(end).build());
   }
 
   public static ChunkApi.ReadEnd toModel(ReadEndProto value) {
-    return new ChunkApi.ReadEnd(value.getCommittedLength(), value.getVersion(), value.getSealed());
+    DataRunProto run = value.getData();
+    return new ChunkApi.ReadEnd(
+        value.getCommittedLength(),
+        value.getVersion(),
+        value.getSealed(),
+        value.hasData()
+            ? Optional.of(new ChunkApi.DataRun(run.getStart(), run.getEnd(), run.getDataBytes()))
+            : Optional.empty());
   }
 
   public static CopyRequestProto toProto(ChunkApi.CopyRequest value) {
@@ -266,6 +283,7 @@ public final class ChunkCodec {
         .setChunk(value.chunk().value())
         .setVersion(value.version())
         .setLearner(value.learner().value())
+        .setOmitsZeros(value.omitsZeros())
         .setFromSerial(value.fromSerial())
         .build();
   }
@@ -275,7 +293,8 @@ public final class ChunkCodec {
         new ChunkHandle(value.getChunk()),
         value.getVersion(),
         new ReplicaId(value.getLearner()),
-        value.getFromSerial());
+        value.getFromSerial(),
+        value.getOmitsZeros());
   }
 
   public static Envelope<CopyHeaderProto> toProto(ChunkApi.CopyPart value) {

@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
 import com.google.protobuf.ByteString;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
@@ -8,11 +9,13 @@ import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.proto.v1.ExactTimesProto;
 import io.leasefs.proto.v1.FileDetailsProto;
+import io.leasefs.proto.v1.HoleChangeProto;
 import io.leasefs.proto.v1.PublishOptionsProto;
 import io.leasefs.proto.v1.XattrProto;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Converts file details and publish options, for RPCs and for the master's log. */
 public final class DetailsCodec {
@@ -25,6 +28,7 @@ public final class DetailsCodec {
             .setContentVersion(value.contentVersion())
             .addAllXattrs(toProto(value.xattrs()));
     value.linkTarget().ifPresent(to::setLinkTarget);
+    value.holeBytes().ifPresent(to::setHoleBytes);
     if (value.links() != 1) {
       to.setLinks(value.links());
     }
@@ -41,7 +45,8 @@ public final class DetailsCodec {
         from.hasLinkTarget() ? Optional.of(from.getLinkTarget()) : Optional.empty(),
         toModel(from.getXattrsList()),
         from.hasLinks() ? from.getLinks() : 1,
-        from.hasTimes() ? toModel(from.getTimes()) : ExactTimes.NONE);
+        from.hasTimes() ? toModel(from.getTimes()) : ExactTimes.NONE,
+        from.hasHoleBytes() ? OptionalLong.of(from.getHoleBytes()) : OptionalLong.empty());
   }
 
   static ExactTimesProto toProto(ExactTimes value) {
@@ -115,5 +120,18 @@ public final class DetailsCodec {
       all = all.with(xattr.getName(), xattr.getValue().toByteArray());
     }
     return all;
+  }
+
+  public static HoleChangeProto toProto(HoleChange value) {
+    var to = HoleChangeProto.newBuilder();
+    return value instanceof HoleChange.Punch punch
+        ? to.setStart(punch.start()).setEnd(punch.end()).build()
+        : to.setEnd(((HoleChange.Extend) value).lengthBytes()).build();
+  }
+
+  public static HoleChange toModel(HoleChangeProto from) {
+    return from.hasStart()
+        ? new HoleChange.Punch(from.getStart(), from.getEnd())
+        : new HoleChange.Extend(from.getEnd());
   }
 }

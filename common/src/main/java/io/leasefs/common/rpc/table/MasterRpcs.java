@@ -5,9 +5,12 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
@@ -25,6 +28,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.CachingCodec;
+import io.leasefs.common.rpc.codec.DetailsCodec;
 import io.leasefs.common.rpc.codec.MasterCodec;
 import io.leasefs.common.rpc.codec.PathChangeCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
@@ -60,6 +64,7 @@ import io.leasefs.proto.v1.ListResponse;
 import io.leasefs.proto.v1.ListTrashRequest;
 import io.leasefs.proto.v1.ListTrashResponse;
 import io.leasefs.proto.v1.LocateWriteRequest;
+import io.leasefs.proto.v1.MakeHoleRequest;
 import io.leasefs.proto.v1.MasterServiceGrpc;
 import io.leasefs.proto.v1.MkdirRequest;
 import io.leasefs.proto.v1.MoveRequest;
@@ -318,18 +323,37 @@ public interface MasterRpcs extends MasterApi {
       TABLE.add(
           MasterServiceGrpc.getLayoutMethod(),
           Access.CLIENTS,
-          (master, request) ->
-              request.hasPath()
-                  ? master.layout(
-                      new FilePath(request.getPath()), request.getFromIndex(), request.getLimit())
-                  : master.layout(
-                      new FileId(request.getFile()), request.getFromIndex(), request.getLimit()),
+          MasterRpcs::serveLayout,
           ProtoCodec::toProto,
           ProtoCodec::toModel);
 
   private CompletableFuture<FileLayout> layout(
       LayoutRequest.Builder request, int fromIndex, int limit) {
-    return LAYOUT.call(calls(), request.setFromIndex(fromIndex).setLimit(limit).build());
+    return LAYOUT.call(
+        calls(), request.setFromIndex(fromIndex).setLimit(limit).setReadsHoles(true).build());
+  }
+
+  private static CompletableFuture<FileLayout> serveLayout(
+      MasterApi master, LayoutRequest request) {
+    CompletableFuture<FileLayout> layout =
+        request.hasPath()
+            ? master.layout(
+                new FilePath(request.getPath()), request.getFromIndex(), request.getLimit())
+            : master.layout(
+                new FileId(request.getFile()), request.getFromIndex(), request.getLimit());
+    return request.getReadsHoles() || request.getLimit() == 0
+        ? layout
+        : layout.thenApply(MasterRpcs::refuseHoles);
+  }
+
+  private static FileLayout refuseHoles(FileLayout layout) {
+    if (layout.status().details().holeBytes().orElse(0) > 0) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          layout.status().path() + ": has holes, which this client cannot read",
+          "upgrade the client");
+    }
+    return layout;
   }
 
   Rpc<ChunkLayoutRequest, ChunkLayout> CHUNK_LAYOUT =
@@ -618,6 +642,27 @@ public interface MasterRpcs extends MasterApi {
             .setId(ProtoCodec.toProto(id))
             .setFile(file.value())
             .setLengthBytes(lengthBytes)
+            .build());
+  }
+
+  Rpc<MakeHoleRequest, Void> MAKE_HOLE =
+      TABLE.addVoid(
+          MasterServiceGrpc.getMakeHoleMethod(),
+          Access.CLIENTS.withAudit(),
+          (master, request) ->
+              master.makeHole(
+                  ProtoCodec.toModel(request.getId()),
+                  new FileId(request.getFile()),
+                  DetailsCodec.toModel(request.getChange())));
+
+  @Override
+  default CompletableFuture<Void> makeHole(RequestId id, FileId file, HoleChange change) {
+    return MAKE_HOLE.call(
+        calls(),
+        MakeHoleRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFile(file.value())
+            .setChange(DetailsCodec.toProto(change))
             .build());
   }
 

@@ -1,5 +1,6 @@
 package io.leasefs.master.state.chunk;
 
+import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
@@ -111,6 +112,18 @@ public record ChunkEntry(
         false,
         List.of(),
         OptionalLong.empty());
+  }
+
+  /** Describes a hole as a chunk of zeros that has no replicas and can only be copied. */
+  public static ChunkEntry hole(ChunkSpec spec, int index) {
+    long length = spec.handle().holeBytes();
+    ChunkEntry zeros =
+        sealed(spec, index, List.of(), new ChunkSeal(1, length, Crc32c.ofZeros(length)));
+    return zeros.withContent(zeros.content(), true);
+  }
+
+  public boolean isHole() {
+    return handle().isHole();
   }
 
   /** The position of the chunk in its owner. */

@@ -3,6 +3,8 @@ package io.leasefs.master.state.chunk;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * All chunks and their indexes. Chunks that are being written or repaired are objects; the rest are
- * in {@link PackedChunks}.
+ * in {@link PackedChunks}. Holes are not in the table; files refer to them as to shared chunks.
  */
 public final class ChunkTable {
   private static final Usage NO_USAGE = new Usage(0, 0, 0, 0, 0);
@@ -71,7 +73,12 @@ public final class ChunkTable {
     return entry != null ? entry : packed.find(handle.value());
   }
 
+  /** Unlike {@link #find}, also describes a hole, which no file owns. */
   public ChunkEntry get(ChunkHandle handle) {
+    if (handle.isHole()) {
+      return ChunkEntry.hole(
+          new ChunkSpec(handle, new FileId(0), ChunkSpec.MAX_CAPACITY, Durability.REPLICATED), 0);
+    }
     return Objects.requireNonNull(find(handle), handle::toString);
   }
 
@@ -184,7 +191,9 @@ public final class ChunkTable {
 
   /** Adds a reference besides that of the chunk's owner, the file that its entry names. */
   public void share(ChunkHandle handle, ChunkReference reference) {
-    shared.add(handle, reference);
+    if (!handle.isHole()) {
+      shared.add(handle, reference);
+    }
     usageListener.accept(reference.file(), sharedUsage(handle));
   }
 
@@ -193,8 +202,10 @@ public final class ChunkTable {
    * newest of the other files becomes the owner.
    */
   public void release(ChunkHandle handle, ChunkReference reference) {
-    if (shared.contains(handle, reference)) {
-      shared.remove(handle, reference);
+    if (!isOwner(handle, reference)) {
+      if (!handle.isHole()) {
+        shared.remove(handle, reference);
+      }
       usageListener.accept(reference.file(), sum(NO_USAGE, sharedUsage(handle), -1));
       return;
     }
@@ -227,7 +238,7 @@ public final class ChunkTable {
 
   /** Whether a file that contains the chunk at this position is its owner. */
   public boolean isOwner(ChunkHandle handle, ChunkReference reference) {
-    return shared.size() == 0 || !shared.contains(handle, reference);
+    return !handle.isHole() && (shared.size() == 0 || !shared.contains(handle, reference));
   }
 
   /** Whether a file needs its own copy of the chunk in order to change it. */
@@ -274,8 +285,19 @@ public final class ChunkTable {
     return bytesByServer.getOrDefault(server, 0L);
   }
 
+  /**
+   * The length in {@link #usage(ChunkHandle)}. It allocates nothing for a hole, as there are many.
+   */
+  public long length(long handle) {
+    long zeros = ChunkHandle.holeBytes(handle);
+    return zeros > 0 ? zeros : usage(new ChunkHandle(handle)).lengthBytes();
+  }
+
   /** What the chunk adds to its file's usage; nothing if it is not in the table. */
   public Usage usage(ChunkHandle handle) {
+    if (handle.isHole()) {
+      return usage(handle.holeBytes(), 0);
+    }
     ChunkEntry entry = active.get(handle);
     return entry != null
         ? usage(entry)

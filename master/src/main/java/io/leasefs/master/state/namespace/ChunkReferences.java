@@ -151,11 +151,55 @@ public final class ChunkReferences {
     removeFrom(file, index);
   }
 
+  /** Whether an index that a writer has seen may belong to another chunk by now. */
+  public boolean reusesIndexes(FileId id) {
+    return namespace.writers().wasTruncated(id)
+        || (namespace.find(id) instanceof Inode.File file && file.attributes.sparse());
+  }
+
+  /** Appends holes of at most one chunk each. */
+  public void addHoles(Inode.File file, long bytes) {
+    int index = file.chunks.length;
+    long[] handles =
+        Arrays.copyOf(file.chunks, index + (int) Math.ceilDiv(bytes, file.chunkBytes()));
+    for (long left = bytes; left > 0; left -= file.chunkBytes()) {
+      ChunkHandle hole = ChunkHandle.hole(Math.min(left, file.chunkBytes()));
+      chunks.share(hole, position(file, index));
+      handles[index++] = hole.value();
+    }
+    namespace.edit(file).chunks = handles;
+  }
+
+  /** Replaces chunks that are not empty, and retains them as {@link #truncate} does. */
+  public void replaceByHoles(Inode.File file, List<Integer> ascending, long ordinal) {
+    long[] handles = file.chunks.clone();
+    long offset = 0;
+    int next = 0;
+    for (int i = 0; next < ascending.size(); i++) {
+      ChunkHandle chunk = new ChunkHandle(handles[i]);
+      long length = chunks.usage(chunk).lengthBytes();
+      if (i == ascending.get(next)) {
+        next++;
+        if (chunks.isShared(chunk) && wrote(file, i)) {
+          retain(file, i, offset, ordinal);
+        }
+        ChunkHandle hole = ChunkHandle.hole(length);
+        chunks.release(chunk, position(file, i));
+        chunks.share(hole, position(file, i));
+        handles[i] = hole.value();
+      }
+      offset += length;
+    }
+    namespace.edit(file).chunks = handles;
+  }
+
   /** Puts a copy in the place of one chunk, which is retained. */
   public void replaceRetaining(ChunkEntry copy, long ordinal) {
     Inode.File file = namespace.requireFile(copy.spec().file());
-    retain(
-        file, copy.index(), new FileReads(namespace, chunks).offset(file, copy.index()), ordinal);
+    if (!new ChunkHandle(file.chunks[copy.index()]).isHole()) {
+      retain(
+          file, copy.index(), new FileReads(namespace, chunks).offset(file, copy.index()), ordinal);
+    }
     replace(copy.owner(), copy);
     // A writer's seal of the old chunk must not be taken for a seal of the copy.
     namespace.writers().markTruncated(copy.spec().file());

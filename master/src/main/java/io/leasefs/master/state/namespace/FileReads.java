@@ -7,6 +7,7 @@ import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
@@ -22,6 +23,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the immutable descriptions of files, directories and the trash that readers receive. */
@@ -77,7 +79,8 @@ public final class FileReads {
                   Optional.empty(),
                   Xattrs.NONE,
                   2 + directory.subdirectoryCount() - (SnapshotTable.of(directory) == null ? 0 : 1),
-                  inode.exactTimes()));
+                  inode.exactTimes(),
+                  OptionalLong.empty()));
       case Inode.File file -> {
         long length = offset(file, file.chunks.length);
         yield new FileStatus(
@@ -107,7 +110,8 @@ public final class FileReads {
                 inode.linkTarget(),
                 Xattrs.NONE,
                 namespace.links().count(file),
-                inode.exactTimes()));
+                inode.exactTimes(),
+                holeBytes(file)));
       }
     };
   }
@@ -121,7 +125,7 @@ public final class FileReads {
       return file.extras.contentVersion();
     }
     for (long chunk : file.chunks) {
-      if (chunks.unsealed().contains(new ChunkHandle(chunk))) {
+      if (ChunkHandle.holeBytes(chunk) == 0 && chunks.unsealed().contains(new ChunkHandle(chunk))) {
         return FileDetails.UNSETTLED;
       }
     }
@@ -186,7 +190,7 @@ public final class FileReads {
   public long offset(Inode.File file, int index) {
     long offset = 0;
     for (int i = 0; i < index; i++) {
-      offset += chunks.usage(new ChunkHandle(file.chunks[i])).lengthBytes();
+      offset += chunks.length(file.chunks[i]);
     }
     return offset;
   }
@@ -197,13 +201,27 @@ public final class FileReads {
     }
     int index = 0;
     for (long end = 0; index < file.chunks.length - 1; index++) {
-      end += chunks.usage(new ChunkHandle(file.chunks[index])).lengthBytes();
+      end += chunks.length(file.chunks[index]);
       if (offset < end) {
         break;
       }
     }
-    return Optional.of(
-        chunks.get(new ChunkHandle(file.chunks[index])).at(new ChunkReference(id, index)));
+    return Optional.of(chunk(file, index));
+  }
+
+  /** A chunk or hole as it appears in the file. */
+  public ChunkEntry chunk(Inode.File file, int index) {
+    ChunkHandle handle = new ChunkHandle(file.chunks[index]);
+    FileId id = new FileId(file.id);
+    return handle.isHole()
+        ? ChunkEntry.hole(new ChunkSpec(handle, id, file.chunkBytes(), file.durability()), index)
+        : chunks.get(handle).at(new ChunkReference(id, index));
+  }
+
+  private static OptionalLong holeBytes(Inode.File file) {
+    return file.attributes.sparse()
+        ? OptionalLong.of(Arrays.stream(file.chunks).map(ChunkHandle::holeBytes).sum())
+        : OptionalLong.empty();
   }
 
   public Optional<FileEntry> file(FileId id) {

@@ -10,19 +10,26 @@ import io.leasefs.common.model.Durability;
  * @param group empty if not set
  * @param replication 0 for a directory
  * @param chunkBytes 0 for a directory
+ * @param sparse whether the file has ever had a hole
  */
 public record InodeAttributes(
-    int mode, String owner, String group, int replication, Durability durability, long chunkBytes) {
+    int mode,
+    String owner,
+    String group,
+    int replication,
+    Durability durability,
+    long chunkBytes,
+    boolean sparse) {
   public InodeAttributes {
     mode &= 0xffff;
   }
 
   static InodeAttributes ofDirectory(int mode) {
-    return new InodeAttributes(mode, "", "", 0, Durability.REPLICATED, 0);
+    return new InodeAttributes(mode, "", "", 0, Durability.REPLICATED, 0, false);
   }
 
   static InodeAttributes ofFile(int mode, int replication, Durability durability, long chunkBytes) {
-    return new InodeAttributes(mode, "", "", replication, durability, chunkBytes);
+    return new InodeAttributes(mode, "", "", replication, durability, chunkBytes, false);
   }
 
   static InodeAttributes ofFile(SmallFiles.Create file) {
@@ -30,14 +37,19 @@ public record InodeAttributes(
   }
 
   InodeAttributes withMode(int newMode) {
-    return new InodeAttributes(newMode, owner, group, replication, durability, chunkBytes);
+    return new InodeAttributes(newMode, owner, group, replication, durability, chunkBytes, sparse);
   }
 
   InodeAttributes withReplication(int newReplication) {
-    return new InodeAttributes(mode, owner, group, newReplication, durability, chunkBytes);
+    return new InodeAttributes(mode, owner, group, newReplication, durability, chunkBytes, sparse);
   }
 
   InodeAttributes withOwner(String newOwner, String newGroup) {
-    return new InodeAttributes(mode, newOwner, newGroup, replication, durability, chunkBytes);
+    return new InodeAttributes(
+        mode, newOwner, newGroup, replication, durability, chunkBytes, sparse);
+  }
+
+  InodeAttributes asSparse() {
+    return new InodeAttributes(mode, owner, group, replication, durability, chunkBytes, true);
   }
 }

@@ -46,6 +46,7 @@ final class InodeCodec {
       sink.number(attributes.replication());
       sink.flag(attributes.durability() == Durability.SYNCED);
       sink.number(attributes.chunkBytes());
+      sink.flag(attributes.sparse());
     }
     sink.flag(inode instanceof Inode.Directory);
     switch (inode) {
@@ -137,7 +138,8 @@ final class InodeCodec {
                   values.texts.share(source.text()),
                   (int) source.number(),
                   readDurability(source),
-                  source.number()));
+                  source.number(),
+                  source.format() >= 8 && source.flag()));
     }
     Inode inode;
     if (source.flag()) {

@@ -390,6 +390,10 @@ public final class Namespace {
     tree.retained.checkLimit(directory);
   }
 
+  public void markSparse(Inode.File file) {
+    edit(file).attributes = inodes.share(file.attributes.asSparse());
+  }
+
   public void setReplication(Inode.File file, int replication) {
     edit(file).attributes = inodes.share(file.attributes.withReplication(replication));
   }

@@ -257,6 +257,9 @@ public final class SnapshotChanges {
   private Inode fill(CopyTree operation, Inode.File source, long ordinal) {
     Inode.File file = namespace.edit(namespace.requireFile(operation.target()));
     file.chunks = source.chunks;
+    if (source.attributes.sparse()) {
+      namespace.markSparse(file);
+    }
     file.setModified(operation.wallMillis());
     namespace.newContentVersion(file, ordinal);
     namespace.references().share(file);

@@ -29,6 +29,7 @@ import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.format.TimesCodec;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Writes and reads the stored results of requests in a checkpoint. */
 final class ResultCodec {
@@ -167,6 +168,7 @@ final class ResultCodec {
           sink.text(status.details().linkTarget().orElse(""));
           sink.number(status.details().links());
           TimesCodec.write(sink, status.details().times());
+          sink.number(status.details().holeBytes().orElse(-1));
         });
   }
 
@@ -197,6 +199,12 @@ final class ResultCodec {
                 Optional.of(source.text()).filter(target -> !target.isEmpty()),
                 Xattrs.NONE,
                 source.format() >= 8 ? (int) source.number() : 1,
-                TimesCodec.read(source))));
+                TimesCodec.read(source),
+                readHoleBytes(source))));
+  }
+
+  private static OptionalLong readHoleBytes(StateSource source) {
+    long bytes = source.format() >= 8 ? source.number() : -1;
+    return bytes < 0 ? OptionalLong.empty() : OptionalLong.of(bytes);
   }
 }

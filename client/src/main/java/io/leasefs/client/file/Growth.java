@@ -1,0 +1,73 @@
+package io.leasefs.client.file;
+
+import io.leasefs.client.data.AsyncAppender;
+import io.leasefs.client.data.AsyncEditor;
+import io.leasefs.client.data.AsyncReader;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.checksum.Zeros;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Makes a file longer: with a hole, or with appended zeros while a master is too old for that. */
+public final class Growth {
+  /** One call must not be able to fill the cluster with zeros. */
+  private static final long MAX_STORED_BYTES = 16L << 30;
+
+  private Growth() {}
+
+  /** Completes when the editor's file has had at least this length. */
+  public static CompletableFuture<Void> extend(
+      FileContext context, AsyncEditor editor, FilePath address, long token, long wanted) {
+    AsyncReader reader =
+        new AsyncReader(editor.file(), editor.path(), context.reads().get(), context.readMode());
+    return reader
+        .length()
+        .thenCompose(length -> length >= wanted ? Steps.done() : editor.extend(length, wanted))
+        .exceptionallyCompose(
+            failure ->
+                Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT)
+                    ? context
+                        .openings()
+                        .openForWrite(address, token)
+                        .thenCompose(appender -> appendZeros(context, reader, appender, wanted))
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static CompletableFuture<Void> appendZeros(
+      FileContext context, AsyncReader reader, AsyncAppender appender, long wanted) {
+    CompletableFuture<Void> reached = new CompletableFuture<>();
+    appendNext(reader, appender, wanted, reached);
+    // The editor's sync covers only what it has written.
+    return Steps.andFinally(
+        reached.thenCompose(done -> context.fileSync(appender).sync(Optional.empty())),
+        () -> appender.close(Optional.empty(), false));
+  }
+
+  private static void appendNext(
+      AsyncReader reader, AsyncAppender appender, long wanted, CompletableFuture<Void> reached) {
+    Futures.onDone(
+        reader.length(),
+        length -> {
+          long missing = wanted - length;
+          if (missing <= 0) {
+            reached.complete(null);
+          } else if (missing > MAX_STORED_BYTES) {
+            reached.completeExceptionally(
+                new LeaseFsException(
+                    ErrorCode.RECORD_TOO_LARGE,
+                    reader.path() + ": a gap of " + missing + " bytes; at most " + MAX_STORED_BYTES,
+                    "upgrade the masters, so that gaps become holes"));
+          } else {
+            Futures.onDone(
+                appender.append(Zeros.of((int) Math.min(missing, Frame.MAX_PAYLOAD))),
+                written -> appendNext(reader, appender, wanted, reached),
+                reached::completeExceptionally);
+          }
+        },
+        reached::completeExceptionally);
+  }
+}

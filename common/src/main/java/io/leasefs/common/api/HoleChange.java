@@ -1,0 +1,31 @@
+package io.leasefs.common.api;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+
+/** An atomic change that adds holes to a file, and marks it as sparse. */
+public sealed interface HoleChange {
+  /** Only marks the file. */
+  HoleChange MARK = new Punch(0, 0);
+
+  /** Makes the file at least this long. */
+  record Extend(long lengthBytes) implements HoleChange {
+    public Extend {
+      checkRange(0, lengthBytes);
+    }
+  }
+
+  /** Replaces the chunks that lie entirely within a range. The others keep their bytes. */
+  record Punch(long start, long end) implements HoleChange {
+    public Punch {
+      checkRange(start, end);
+    }
+  }
+
+  private static void checkRange(long start, long end) {
+    if (start < 0 || end < start) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, "not a range of bytes: " + start + " to " + end);
+    }
+  }
+}

@@ -1,0 +1,108 @@
+package io.leasefs.server.disk;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.VarHandle;
+import java.nio.charset.Charset;
+import java.nio.file.Path;
+
+/** The calls of Linux that the JDK does not offer. */
+final class SystemCalls {
+  private static final int O_CLOEXEC = 0x80000;
+
+  private static final Linker.Option ERRNO = Linker.Option.captureCallState("errno");
+  private static final MemoryLayout STATE = Linker.Option.captureStateLayout();
+  private static final VarHandle STATE_ERRNO =
+      STATE.varHandle(MemoryLayout.PathElement.groupElement("errno"));
+
+  private static final MethodHandle OPEN =
+      function(
+          "open",
+          FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT),
+          ERRNO,
+          Linker.Option.firstVariadicArg(2));
+  private static final MethodHandle SYNCFS =
+      function("syncfs", FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT), ERRNO);
+  private static final MethodHandle CLOSE =
+      function("close", FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
+
+  private SystemCalls() {}
+
+  @SuppressWarnings("restricted") // the JVM is started with enable-native-access
+  static MethodHandle function(String name, FunctionDescriptor type, Linker.Option... options) {
+    Linker linker = Linker.nativeLinker();
+    return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), type, options);
+  }
+
+  static int open(Path path, int flags) throws IOException {
+    byte[] name =
+        (path + "\0").getBytes(Charset.forName(System.getProperty("native.encoding"), UTF_8));
+    return call(
+        "open",
+        (arena, state) ->
+            (int)
+                OPEN.invokeExact(
+                    state, arena.allocateFrom(ValueLayout.JAVA_BYTE, name), flags | O_CLOEXEC));
+  }
+
+  static void syncfs(int descriptor) throws IOException {
+    var _ = call("syncfs", (_, state) -> (int) SYNCFS.invokeExact(state, descriptor));
+  }
+
+  static void fallocate(int descriptor, int mode, long position, long count) throws IOException {
+    var _ =
+        call(
+            "fallocate",
+            (_, state) ->
+                (int) Rare.FALLOCATE.invokeExact(state, descriptor, mode, position, count));
+  }
+
+  /** Linked at the first use instead of at start-up. */
+  private static final class Rare {
+    static final MethodHandle FALLOCATE =
+        function(
+            "fallocate",
+            FunctionDescriptor.of(
+                ValueLayout.JAVA_INT,
+                ValueLayout.JAVA_INT,
+                ValueLayout.JAVA_INT,
+                ValueLayout.JAVA_LONG,
+                ValueLayout.JAVA_LONG),
+            ERRNO);
+  }
+
+  private interface Call {
+    int invoke(Arena arena, MemorySegment state) throws Throwable;
+  }
+
+  private static int call(String function, Call call) throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment state = arena.allocate(STATE);
+      int result = call.invoke(arena, state);
+      if (result < 0) {
+        throw new IOException(function + ": " + Errno.describe((int) STATE_ERRNO.get(state, 0L)));
+      }
+      return result;
+    } catch (IOException | RuntimeException | Error e) {
+      throw e;
+    } catch (Throwable e) {
+      throw new IllegalStateException(function + " cannot be called", e);
+    }
+  }
+
+  static void close(int descriptor) {
+    try {
+      var _ = (int) CLOSE.invokeExact(descriptor);
+    } catch (Throwable e) {
+      throw new IllegalStateException("close cannot be called", e);
+    }
+  }
+}
