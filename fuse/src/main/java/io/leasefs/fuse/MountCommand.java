@@ -55,6 +55,9 @@ final class MountCommand extends BaseCommand {
   @Option(names = "--read-only", description = "Refuse all changes.")
   private boolean readOnly;
 
+  @Option(names = "--no-exec", description = "Refuse to run programs from the mount.")
+  private boolean noExec;
+
   @Option(
       names = "--allow-other",
       description = "Let other local users in, subject to the files' modes.")
@@ -130,6 +133,9 @@ final class MountCommand extends BaseCommand {
     List<String> options = new ArrayList<>(List.of("fsname=leasefs", "subtype=leasefs"));
     if (readOnly) {
       options.add("ro");
+    }
+    if (noExec) {
+      options.add("noexec");
     }
     if (allowOther) {
       options.add("allow_other");
