@@ -17,12 +17,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Injects faults into a mini-cluster's servers. A seed determines their kinds, targets, times and
@@ -89,6 +91,7 @@ final class FaultInjector {
   private static final int MAX_EXTENSION_TTLS = 40;
 
   private static final long MILLION = 1_000_000;
+  private static final long SLOW_START_NANOS = 5_000 * MILLION;
 
   private record Healing(String server, Runnable act) {}
 
@@ -106,6 +109,7 @@ final class FaultInjector {
   private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
   private final List<Death> deaths = new ArrayList<>();
   private final List<String> unhealed = new ArrayList<>();
+  private volatile OptionalLong healingSince = OptionalLong.empty();
 
   /** {@code story} receives a line for each fault. */
   FaultInjector(
@@ -308,6 +312,7 @@ final class FaultInjector {
 
   private void heal() {
     Healing healing = healings.pollFirstEntry().getValue();
+    healingSince = OptionalLong.of(System.nanoTime());
     try {
       healing.act().run();
     } catch (LeaseFsException | UncheckedIOException e) {
@@ -315,7 +320,17 @@ final class FaultInjector {
       unhealed.add(line);
       story.accept(line);
     }
+    healingSince = OptionalLong.empty();
     faulty.remove(healing.server());
+  }
+
+  /**
+   * Whether a process has been starting for so long that it probably lacks CPU time. Any thread.
+   */
+  boolean hasSlowStart() {
+    return healingSince.stream().anyMatch(since -> System.nanoTime() - since > SLOW_START_NANOS)
+        || Stream.concat(mounts.stream(), gateways.stream())
+            .anyMatch(one -> one.startingNanos() > SLOW_START_NANOS);
   }
 
   private void healFaults(String name) {

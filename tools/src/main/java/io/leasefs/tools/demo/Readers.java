@@ -4,6 +4,7 @@ import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.tools.torture.Pacing;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,6 +37,9 @@ final class Readers {
 
   /** The longest pause, as a multiple of the usual pause between reads. */
   private static final int LONG_REST = 20;
+
+  /** A new client costs most, because of its TLS handshakes. */
+  private static final Pacing PACING = new Pacing(9, Duration.ofSeconds(4));
 
   private final LeaseFsConfig config;
   private final SeenFile seen;
@@ -95,6 +99,8 @@ final class Readers {
     /** The highest offset that it has read to. */
     private long reached;
 
+    private long restedAt = System.nanoTime();
+
     Reader(ReaderKind kind, Random random) {
       this.kind = kind;
       this.random = random;
@@ -117,7 +123,10 @@ final class Readers {
     private boolean rested() throws InterruptedException {
       boolean isLong = random.nextInt(LONG_RESTS_ONE_IN) == 0;
       long maxNanos = isLong ? LONG_REST * restNanos : 3 * restNanos / 2;
-      return !stopping.await((long) (random.nextDouble() * maxNanos), TimeUnit.NANOSECONDS);
+      long nanos = Math.max((long) (random.nextDouble() * maxNanos), PACING.nanosAfter(restedAt));
+      boolean stopped = stopping.await(nanos, TimeUnit.NANOSECONDS);
+      restedAt = System.nanoTime();
+      return !stopped;
     }
 
     private void readAsOneClient() throws InterruptedException {

@@ -49,7 +49,7 @@ public final class Torture {
   private static final long MAX_WARM_UP_NANOS = 60 * SECOND;
   private static final int CLIENTS_PER_FILE = 3;
 
-  /** Runs up to this length are not throttled. */
+  /** Runs up to this length have no fixed limit on their rate. */
   private static final long FAST_NANOS = 600 * SECOND;
 
   /** Each takes about 400 bytes of memory during the checks. */
@@ -230,7 +230,8 @@ public final class Torture {
               this::tell);
       boolean fastEnough = perSecond >= TortureVerdict.LEAST_PER_SECOND;
       if (fastEnough) {
-        mix.start(seed, stepPause(), directPort);
+        writers.forEach(Writers::pace);
+        mix.start(seed, stepPause(), directPort, injector::hasSlowStart);
         injector.run(System.nanoTime() + durationNanos);
         tell(injector.unhealed().isEmpty() ? "all faults are reverted" : "fault injection stopped");
       } else {

@@ -10,8 +10,10 @@ import io.leasefs.tools.demo.Evidence.Acknowledged;
 import io.leasefs.tools.demo.Evidence.Found;
 import io.leasefs.tools.demo.Evidence.Refused;
 import io.leasefs.tools.demo.Evidence.Unanswered;
+import io.leasefs.tools.torture.Pacing;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -45,6 +47,7 @@ final class Writers {
   private final CountDownLatch stopping = new CountDownLatch(1);
   private volatile long newestAcknowledgementNanos;
   private volatile String newestChunk = "";
+  private volatile Pacing pacing = Pacing.NONE;
 
   /**
    * Starts the writers.
@@ -109,7 +112,8 @@ final class Writers {
                 now));
         newestChunk = chunk;
         newestAcknowledgementNanos = now;
-        stopped = stopping.await(restNanos, TimeUnit.NANOSECONDS);
+        stopped =
+            stopping.await(Math.max(restNanos, pacing.nanosAfter(submitted)), TimeUnit.NANOSECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -156,6 +160,11 @@ final class Writers {
       // Malformed; handled below.
     }
     return new Found(file, -1, offset, offset);
+  }
+
+  /** Leaves CPU time to other clients from now on. */
+  void pace() {
+    pacing = new Pacing(3, Duration.ofMillis(200));
   }
 
   long newestAcknowledgementNanos() {

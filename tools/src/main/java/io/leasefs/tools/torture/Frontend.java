@@ -5,6 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.OptionalLong;
 
 /**
  * A mount or S3 gateway that can be killed, frozen and restarted. One thread injects the faults,
@@ -22,6 +23,7 @@ public final class Frontend {
   private final Launcher launcher;
   private volatile GuardedProcess process;
   private volatile boolean frozen;
+  private volatile OptionalLong restartedAt = OptionalLong.empty();
   private final ServingClock clock = new ServingClock(System::nanoTime, START_LIMIT);
 
   /** Starts the first process without waiting for it. */
@@ -40,6 +42,13 @@ public final class Frontend {
     return latest().isReady() && !frozen;
   }
 
+  /** For how long a restarted process has been starting; 0 if it is ready or overdue. */
+  public long startingNanos() {
+    long now = System.nanoTime();
+    long nanos = latest().isReady() ? 0 : now - restartedAt.orElse(now);
+    return nanos < START_LIMIT.toNanos() ? nanos : 0;
+  }
+
   /** A clock that stops while it is frozen, or has been killed and is not ready again. */
   long servingNanos() {
     return clock.nanos();
@@ -48,6 +57,7 @@ public final class Frontend {
   /** Sends SIGKILL, and removes the mount if it is one. */
   public synchronized void kill() {
     clock.pause();
+    restartedAt = OptionalLong.empty();
     process.kill();
   }
 
@@ -55,6 +65,7 @@ public final class Frontend {
   public synchronized void restart() {
     try {
       process = launcher.launch();
+      restartedAt = OptionalLong.of(System.nanoTime());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

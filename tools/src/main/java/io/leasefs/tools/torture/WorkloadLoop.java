@@ -24,8 +24,8 @@ import java.util.random.RandomGenerator;
 final class WorkloadLoop implements Runnable {
   private static final int KEPT_DIRECTORIES = 2;
 
-  /** A workload also pauses for as long as its last step took, so that it yields on a busy CPU. */
-  private static final Duration MAX_EXTRA_PAUSE = Duration.ofSeconds(4);
+  private static final Pacing FIRST_ROUND = new Pacing(1, Duration.ofSeconds(4));
+  private static final Pacing LATER_ROUNDS = new Pacing(4, Duration.ofSeconds(15));
 
   private final String root;
   private final LeaseFs client;
@@ -34,6 +34,7 @@ final class WorkloadLoop implements Runnable {
   private final Duration pause;
   private final CountDownLatch stopping;
   private final BooleanSupplier catchingUp;
+  private final BooleanSupplier heldBack;
   private final Tally tally;
   private final Rounds<Step> rounds;
   private final Deque<CheckedDirectory> kept = new ArrayDeque<>();
@@ -52,6 +53,7 @@ final class WorkloadLoop implements Runnable {
       Duration pause,
       CountDownLatch stopping,
       BooleanSupplier catchingUp,
+      BooleanSupplier heldBack,
       Tally tally) {
     this.root = root;
     this.client = client;
@@ -60,6 +62,7 @@ final class WorkloadLoop implements Runnable {
     this.pause = pause;
     this.stopping = stopping;
     this.catchingUp = catchingUp;
+    this.heldBack = heldBack;
     this.tally = tally;
     this.rounds = new Rounds<>(workload.steps(), random);
     workload.steps().forEach(step -> tally.add(step.operation(), 0));
@@ -104,7 +107,8 @@ final class WorkloadLoop implements Runnable {
   /** Returns false if a step was interrupted. */
   private boolean runRound(CheckedDirectory directory) throws InterruptedException {
     while (!stopping.await(pause.toNanos() + extraPauseNanos, TimeUnit.NANOSECONDS)) {
-      if (hasRunEveryStep && catchingUp.getAsBoolean()) {
+      extraPauseNanos = 0;
+      if (heldBack.getAsBoolean() || (hasRunEveryStep && catchingUp.getAsBoolean())) {
         continue;
       }
       long startNanos = System.nanoTime();
@@ -121,10 +125,9 @@ final class WorkloadLoop implements Runnable {
         return false;
       }
       directory.verify();
-      extraPauseNanos =
-          catchingUp.getAsBoolean()
-              ? 0
-              : Math.min(System.nanoTime() - startNanos, MAX_EXTRA_PAUSE.toNanos());
+      // Steps through the interfaces already wait for killed and frozen processes.
+      Pacing pacing = hasRunEveryStep && views.isEmpty() ? LATER_ROUNDS : FIRST_ROUND;
+      extraPauseNanos = catchingUp.getAsBoolean() ? 0 : pacing.nanosAfter(startNanos);
       tally.add(step.operation(), 1);
       if (rounds.done(step)) {
         hasRunEveryStep = true;

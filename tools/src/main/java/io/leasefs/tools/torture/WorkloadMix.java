@@ -14,6 +14,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** Runs all workloads at once on a cluster. One thread calls its methods. */
@@ -68,6 +69,7 @@ public final class WorkloadMix implements AutoCloseable {
                 new StreamWorkload(),
                 new SmallFileWorkload(),
                 new EditWorkload(),
+                new HoleWorkload(),
                 new ConcatRaceWorkload(clients),
                 new RenameWorkload(clients),
                 new TrashWorkload(),
@@ -94,8 +96,9 @@ public final class WorkloadMix implements AutoCloseable {
    *
    * @param pause how long each waits between its steps
    * @param directPort whether the chunkservers offer their direct port
+   * @param heldBack while this is true, they begin no step
    */
-  public void start(long seed, Duration pause, boolean directPort) {
+  public void start(long seed, Duration pause, boolean directPort, BooleanSupplier heldBack) {
     if (ProcessSample.isSupported()) {
       probe = Optional.of(new ResourceProbe(cluster, metrics, root + "/probe"));
     }
@@ -117,6 +120,7 @@ public final class WorkloadMix implements AutoCloseable {
               pause,
               stopping,
               this::isCatchingUp,
+              heldBack,
               tally);
       loops.add(loop);
       threads.add(Thread.ofPlatform().name("workload " + workload.name()).daemon().unstarted(loop));
