@@ -97,6 +97,13 @@ def content(path):
         return file.read(), {name: os.getxattr(path, name) for name in os.listxattr(path)}
 
 
+def punch_hole(descriptor, offset, length):
+    keep_size_and_punch = 3
+    libc = ctypes.CDLL(None, use_errno=True)
+    if libc.fallocate(descriptor, keep_size_and_punch, ctypes.c_long(offset), ctypes.c_long(length)):
+        raise OSError(ctypes.get_errno(), "fallocate")
+
+
 def random_call(rng):
     """Returns the name of a call, its arguments for the report, and a function of a Side."""
 
@@ -129,6 +136,7 @@ def random_call(rng):
         "copy all": (1, lambda s: s.copy(slot, p)),
         "ftruncate": (2, lambda s: os.ftruncate(s.file(slot), offset)),
         "fallocate": (1, lambda s: os.posix_fallocate(s.file(slot), offset, length)),
+        "punch": (1, lambda s: punch_hole(s.file(slot), offset, length)),
         "fsync": (1, lambda s: os.fsync(s.file(slot))),
         "fstat": (3, lambda s: describe(os.fstat(s.file(slot)))),
         "fchmod": (1, lambda s: os.fchmod(s.file(slot), mode)),
