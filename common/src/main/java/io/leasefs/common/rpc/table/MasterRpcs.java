@@ -341,9 +341,17 @@ public interface MasterRpcs extends MasterApi {
                 new FilePath(request.getPath()), request.getFromIndex(), request.getLimit())
             : master.layout(
                 new FileId(request.getFile()), request.getFromIndex(), request.getLimit());
-    return request.getReadsHoles() || request.getLimit() == 0
-        ? layout
-        : layout.thenApply(MasterRpcs::refuseHoles);
+    if (request.getReadsHoles()) {
+      return layout;
+    }
+    // Released readers ask for whole pages. A released writer asks for one chunk when it closes,
+    // which must not fail after its writes have been applied.
+    return layout.thenApply(
+        request.getLimit() > 1 ? MasterRpcs::refuseHoles : MasterRpcs::withoutHoles);
+  }
+
+  private static FileLayout withoutHoles(FileLayout layout) {
+    return new FileLayout(layout.file(), layout.status(), layout.storedChunks(), layout.complete());
   }
 
   private static FileLayout refuseHoles(FileLayout layout) {
