@@ -301,19 +301,19 @@ public final class AsyncEditor {
   }
 
   private CompletableFuture<Void> change(
-      String verb, BiFunction<MasterApi, RequestId, CompletableFuture<Void>> change) {
+      String operation, BiFunction<MasterApi, RequestId, CompletableFuture<Void>> change) {
     cache.clear();
-    CompletableFuture<Void> changed = request(verb, change);
+    CompletableFuture<Void> changed = request(operation, change);
     lastChange = changed;
     return FileErrors.withPath(path(), changed);
   }
 
   private CompletableFuture<Void> request(
-      String verb, BiFunction<MasterApi, RequestId, CompletableFuture<Void>> change) {
+      String operation, BiFunction<MasterApi, RequestId, CompletableFuture<Void>> change) {
     AtomicInteger inDoubt = new AtomicInteger();
     return router
         .change(
-            verb + path(),
+            operation + path(),
             (master, id) -> {
               inDoubt.incrementAndGet();
               return change
@@ -329,7 +329,7 @@ public final class AsyncEditor {
             thrown -> {
               LeaseFsException failure = Futures.failureOf(thrown);
               if (failure.code() == ErrorCode.UNKNOWN_SESSION && inDoubt.get() == 0) {
-                return reopen().thenCompose(done -> request(verb, change));
+                return reopen().thenCompose(done -> request(operation, change));
               }
               throw isRefusal(failure) && inDoubt.get() == 0
                   ? failure

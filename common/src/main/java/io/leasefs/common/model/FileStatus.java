@@ -149,43 +149,11 @@ public record FileStatus(
 
   /** Returns a copy with this length, which counts as complete. */
   public FileStatus withLength(long bytes) {
-    return new FileStatus(
-        path,
-        id,
-        folder,
-        bytes,
-        replication,
-        chunkBytes,
-        durability,
-        mode,
-        modifiedMillis,
-        createdMillis,
-        openWriters,
-        chunkCount,
-        owner,
-        group,
-        false,
-        details);
+    return copy(path, bytes, false, details);
   }
 
   public FileStatus withDetails(FileDetails other) {
-    return new FileStatus(
-        path,
-        id,
-        folder,
-        lengthBytes,
-        replication,
-        chunkBytes,
-        durability,
-        mode,
-        modifiedMillis,
-        createdMillis,
-        openWriters,
-        chunkCount,
-        owner,
-        group,
-        lengthIncomplete,
-        other);
+    return copy(path, lengthBytes, lengthIncomplete, other);
   }
 
   /** Whether this file may have holes. */
@@ -195,8 +163,13 @@ public record FileStatus(
 
   /** Returns this status under another of the file's names. */
   public FileStatus withPath(FilePath other) {
+    return copy(other, lengthBytes, lengthIncomplete, details);
+  }
+
+  private FileStatus copy(
+      FilePath path, long lengthBytes, boolean lengthIncomplete, FileDetails details) {
     return new FileStatus(
-        other,
+        path,
         id,
         folder,
         lengthBytes,

@@ -77,7 +77,7 @@ public final class Concatenation {
       Inode.Directory parent = Objects.requireNonNull(source.parent);
       namespace.edit(parent).setModified(operation.wallMillis());
       // At once, so that a reader of the source gets an error instead of an empty file.
-      namespace.purge(source);
+      namespace.removals().purge(source);
     }
     namespace.edit(target).chunks = joined;
     namespace.edit(target).setModified(operation.wallMillis());

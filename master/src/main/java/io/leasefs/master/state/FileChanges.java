@@ -99,7 +99,7 @@ final class FileChanges {
     checkNewFile(create, maxReplication, in);
     boolean replaces = create.overwrite() && namespace.findOrNull(create.path()) != null;
     if (replaces) {
-      namespace.deleteForOverwrite(create.path(), in.wallMillis());
+      namespace.removals().deleteForOverwrite(create.path(), in.wallMillis());
     }
     Namespace.Slot slot = namespace.slotFor(create.path(), create.parents());
     chunkChanges.checkPlacements(firstChunk);
@@ -406,9 +406,11 @@ final class FileChanges {
 
   Value emptyTrash(EmptyTrash operation) {
     return new Counted(
-        namespace.emptyTrash(
-            operation.deletedBeforeMillis(),
-            FileAccess.trashOwner(operation.call().flatMap(Operation.ClientCall::caller))));
+        namespace
+            .removals()
+            .emptyTrash(
+                operation.deletedBeforeMillis(),
+                FileAccess.trashOwner(operation.call().flatMap(Operation.ClientCall::caller))));
   }
 
   Value purge(PurgeFiles operation) {
@@ -428,7 +430,7 @@ final class FileChanges {
         if (inode instanceof Inode.File file) {
           namespace.references().removeFrom(file, 0);
         }
-        namespace.purge(inode);
+        namespace.removals().purge(inode);
         purged++;
       }
     }

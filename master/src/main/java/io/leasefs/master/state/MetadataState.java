@@ -183,7 +183,7 @@ public final class MetadataState extends StateView {
               session -> changes.apply(o, access(o.call().caller()), session, at, term));
       case EmptyTrash o -> emptyTrash(o, at, term);
       case Operation.EvictVersions o ->
-          applied(new OperationResult.Counted(namespace.evict(o.deletions())));
+          applied(new OperationResult.Counted(namespace.removals().evict(o.deletions())));
       case PurgeFiles o -> applied(fileChanges.purge(o));
       case FileOperation o ->
           once(

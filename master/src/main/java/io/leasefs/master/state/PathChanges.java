@@ -83,12 +83,15 @@ final class PathChanges {
 
   Inode delete(FilePath path, PathChange.Delete delete, ChangeContext in) {
     IfExists removal = IfExists.removal(delete.skipTrash(), delete.expendable());
-    return namespace.delete(
-        path, delete.recursive(), removal, in.user(), in.trashOrdinal(), in.wallMillis());
+    return namespace
+        .removals()
+        .delete(path, delete.recursive(), removal, in.user(), in.trashOrdinal(), in.wallMillis());
   }
 
   Inode restore(FilePath path, ChangeContext in) {
-    return namespace.restore(path, FileAccess.trashOwner(in.call().caller()), in.wallMillis());
+    return namespace
+        .removals()
+        .restore(path, FileAccess.trashOwner(in.call().caller()), in.wallMillis());
   }
 
   Inode setAttributes(FilePath path, PathChange.SetAttributes set, ChangeContext in) {
@@ -164,14 +167,14 @@ final class PathChanges {
   }
 
   Inode holdOpen(FilePath path, SessionId session) {
-    return namespace.holdOpen(path, session);
+    return namespace.removals().holdOpen(path, session);
   }
 
   Inode hold(FilePath path, boolean held, SessionId session) {
     Inode.File file = namespace.requireFile(path);
     if (held) {
-      namespace.hold(file, session);
-    } else if (!namespace.release(file.id, session)) {
+      namespace.removals().hold(file, session);
+    } else if (!namespace.removals().release(file.id, session)) {
       // Also keeps the file's status from a caller who has only guessed its id.
       throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "is not held by this client");
     }

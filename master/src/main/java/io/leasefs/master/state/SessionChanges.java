@@ -247,7 +247,7 @@ final class SessionChanges {
       }
     }
     if (entry.client().isPresent()) {
-      namespace.endSession(session);
+      namespace.removals().endSession(session);
       history.end(entry.client().get(), ordinal, wallMillis);
     }
   }

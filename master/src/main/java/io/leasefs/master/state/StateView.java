@@ -416,8 +416,10 @@ public abstract sealed class StateView permits MetadataState {
 
   /** As above, without the files that the leader still needs. */
   public List<FileId> purgeable(int limit, Predicate<FileId> kept) {
-    return namespace.purgeable(
-        limit, file -> !kept.test(new FileId(file.id)) && FileChanges.isFree(chunks, file));
+    return namespace
+        .removals()
+        .purgeable(
+            limit, file -> !kept.test(new FileId(file.id)) && FileChanges.isFree(chunks, file));
   }
 
   /** Snapshots and copies. The result must not be kept beyond the read. */

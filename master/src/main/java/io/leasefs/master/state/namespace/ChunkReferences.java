@@ -231,7 +231,7 @@ public final class ChunkReferences {
             namespace.reserveIds(1, ordinal), file.name, file.attributes, file.createdMillis);
     holder.addChunk(chunk.value());
     namespace.inodes.add(holder);
-    namespace.discard(holder);
+    namespace.removals().discard(holder);
     retained.put(
         holder.id,
         new Retained(
@@ -242,7 +242,9 @@ public final class ChunkReferences {
             wrote(file, index),
             ordinal));
     share(holder);
-    namespace.charge(holder, namespace.tree.retained.above(namespace.links().mainEntry(file)));
+    namespace
+        .removals()
+        .charge(holder, namespace.tree.retained.above(namespace.links().mainEntry(file)));
   }
 
   private static ChunkReference position(Inode.File file, int index) {

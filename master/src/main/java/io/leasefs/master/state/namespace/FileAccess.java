@@ -198,7 +198,7 @@ public final class FileAccess {
     Trash.Entry deletion = namespace.trash().ofInode(top.id);
     boolean deletedOrHeld =
         (deletion != null && deletion.user().equals(user))
-            || namespace.holders(inode).stream().anyMatch(this::isCallers);
+            || namespace.removals().holders(inode).stream().anyMatch(this::isCallers);
     if (!namespace.hasCurrentRules()) {
       return deletedOrHeld || owns(inode);
     }

@@ -75,7 +75,8 @@ public final class HardLinks {
       FilePath path, FilePath existing, SessionId session, long ordinal, long wallMillis) {
     Inode.File file = namespace.requireFile(existing);
     boolean nameless =
-        namespace.holds.unlinked().contains(file.id) && namespace.holders(file).contains(session);
+        namespace.holds.unlinked().contains(file.id)
+            && namespace.removals().holders(file).contains(session);
     if (!nameless && (!isVisible(file) || !file.isListed())) {
       throw ErrorReason.NO_SUCH_PATH.at(existing.text());
     }
@@ -111,7 +112,7 @@ public final class HardLinks {
     if (table.isLinked(link.file)) {
       collapse(link.file);
     } else {
-      namespace.deleteDetached(link.file, origin);
+      namespace.removals().deleteDetached(link.file, origin);
     }
   }
 

@@ -20,29 +20,21 @@ import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.namespace.FileEntry.Place;
-import io.leasefs.master.state.namespace.RetainedTable.Charge;
-import io.leasefs.master.state.namespace.RetainedTable.Kind;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Operations by path on the directory tree, the trash and the subtrees pending deletion. A method
- * that throws {@link LeaseFsException} has changed nothing.
+ * Looks up, creates and moves the entries of the directory tree. A method that throws {@link
+ * LeaseFsException} has changed nothing.
  */
 public final class Namespace {
   static final FileId ROOT = new FileId(0);
@@ -58,11 +50,10 @@ public final class Namespace {
   private final RecentDeletions recentDeletions = new RecentDeletions();
   final FormerAncestors formerAncestors = new FormerAncestors();
   private final RestoreTable restores = new RestoreTable();
-  private final NavigableSet<Inode> pendingDeletion =
-      new TreeSet<>(Comparator.comparingLong(inode -> inode.id));
   final InodeTree tree;
   private final SnapshotTable snapshots;
   private final HardLinks links;
+  private final Removals removals;
   private final ChunkReferences references;
   private final Quotas quotas;
   private final Inode.Directory root;
@@ -74,6 +65,7 @@ public final class Namespace {
     tree = new InodeTree(inodes, chunks);
     snapshots = new SnapshotTable(tree.links);
     links = new HardLinks(this);
+    removals = new Removals(this);
     quotas = new Quotas(this, chunks);
     references = new ChunkReferences(this, chunks);
     root =
@@ -87,6 +79,7 @@ public final class Namespace {
     tree = new InodeTree(inodes, chunks);
     snapshots = new SnapshotTable(tree.links);
     links = new HardLinks(this);
+    removals = new Removals(this);
     quotas = new Quotas(this, chunks);
     references = new ChunkReferences(this, chunks);
     lastIndex = source.number();
@@ -94,7 +87,7 @@ public final class Namespace {
     root = InodeCodec.directory(inodes, ROOT.value());
     trash.read(source);
     for (long left = source.number(); left > 0; left--) {
-      pendingDeletion.add(known(source.number()));
+      removals.pendingDeletion.add(known(source.number()));
     }
     writers.read(source);
     if (source.format() >= 6) {
@@ -130,7 +123,7 @@ public final class Namespace {
         }
         origin = next;
       }
-      charge(known(entry.inode()), origin);
+      removals.charge(known(entry.inode()), origin);
     }
   }
 
@@ -254,7 +247,7 @@ public final class Namespace {
   public Place placeOf(Inode inode) {
     if (tree.links.isLinked(inode)) {
       Place place = placeOf(links.mainEntry(inode));
-      return place == Place.DELETING && !holders(inode).isEmpty() ? Place.TRASH : place;
+      return place == Place.DELETING && !removals.holders(inode).isEmpty() ? Place.TRASH : place;
     }
     Inode top = inode;
     for (Inode.Directory parent = top.parent; parent != null; parent = parent.parent) {
@@ -263,7 +256,7 @@ public final class Namespace {
     if (top == root) {
       return Place.VISIBLE;
     }
-    return pendingDeletion.contains(top) ? Place.DELETING : Place.TRASH;
+    return removals.pendingDeletion.contains(top) ? Place.DELETING : Place.TRASH;
   }
 
   /** The inode's path, or the path that it had before it was deleted. */
@@ -315,6 +308,14 @@ public final class Namespace {
 
   public Quotas quotas() {
     return quotas;
+  }
+
+  public long inodeCount() {
+    return inodes.size();
+  }
+
+  public Removals removals() {
+    return removals;
   }
 
   public Trash trash() {
@@ -412,7 +413,7 @@ public final class Namespace {
     boolean finalTime = writers.hasFinalTime(new FileId(inode.id));
     return () -> {
       if (existing == null) {
-        purge(require(path));
+        removals.purge(require(path));
       }
       edit(inode).attributes = saved.attributes;
       inode.extras = saved.extras;
@@ -542,7 +543,7 @@ public final class Namespace {
     if (existing != null && ifExists != IfExists.FAIL) {
       writers.checkReplace(path, existing.named().id, id);
       quotas.checkAdd(existing.parent, lengthBytes, 1, existing);
-      remove(existing, path, ifExists, user, ordinal, wallMillis);
+      removals.remove(existing, path, ifExists, user, ordinal, wallMillis);
     }
     Slot slot = slotFor(path, create.parents());
     if (existing == null) {
@@ -569,31 +570,6 @@ public final class Namespace {
   }
 
   // ---------------------------------------------------------------- moving
-
-  private void remove(
-      Inode existing,
-      FilePath path,
-      IfExists ifExists,
-      String user,
-      long ordinal,
-      long wallMillis) {
-    checkRetention(existing, ifExists);
-    if (ifExists == IfExists.DELETE
-        || (ifExists == IfExists.TRASH_EXPENDABLE && links.isSpare(existing))) {
-      deletePermanently(existing, wallMillis);
-    } else {
-      boolean expendable = ifExists == IfExists.TRASH_EXPENDABLE;
-      moveToTrash(
-          existing, new Trash.Entry(ordinal, existing.id, path, wallMillis, user, expendable));
-    }
-  }
-
-  /** Checks that an inode fits the limits on retained bytes, if removing it leaves it stored. */
-  private void checkRetention(Inode inode, IfExists removal) {
-    if (removal == IfExists.TRASH || (!holders(inode.named()).isEmpty() && !links.isSpare(inode))) {
-      quotas.checkRetain(inode);
-    }
-  }
 
   public Inode rename(
       FilePath source,
@@ -631,7 +607,7 @@ public final class Namespace {
     quotas.checkMove(moved, 0, target, existing);
     if (existing != null) {
       writers.checkReplace(to, existing.named().id, moved.named().id);
-      remove(existing, to, ifExists, user, ordinal, wallMillis);
+      removals.remove(existing, to, ifExists, user, ordinal, wallMillis);
     }
     detach(moved, wallMillis);
     edit(moved).name = bytes(to.name());
@@ -679,259 +655,6 @@ public final class Namespace {
     }
   }
 
-  // ---------------------------------------------------------------- deleting
-
-  public Inode delete(
-      FilePath requested,
-      boolean recursive,
-      IfExists removal,
-      String user,
-      long ordinal,
-      long wallMillis) {
-    FilePath path = entryPath(requested);
-    Inode inode = requireEntry(path);
-    if (inode == root) {
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be deleted");
-    }
-    snapshots.checkNoneWithin(inode, path, this::pathOf);
-    if (inode instanceof Inode.Directory directory && directory.children.size() > 0 && !recursive) {
-      throw LeaseFsException.at(path.text(), ErrorCode.NOT_EMPTY, "directory is not empty");
-    }
-    remove(inode, path, removal, user, ordinal, wallMillis);
-    return inode;
-  }
-
-  /** Permanently deletes the file at this path, if any. Creating a file there cannot fail then. */
-  public void deleteForOverwrite(FilePath requested, long wallMillis) {
-    FilePath path = entryPath(requested);
-    if (findOrNull(path) != null) {
-      checkNotReserved(path.name());
-      writers.checkReplaceWithToken(path, requireFile(path).id, 0);
-      Inode existing = requireEntry(path);
-      checkRetention(existing, IfExists.DELETE);
-      deletePermanently(existing, wallMillis);
-    }
-  }
-
-  void moveToTrash(Inode inode, Trash.Entry entry) {
-    formerAncestors.add(inode, Objects.requireNonNull(inode.parent));
-    Inode.Directory origin = detach(inode, entry.deletedMillis());
-    trash.add(entry);
-    charge(inode, origin);
-  }
-
-  void deletePermanently(Inode inode, long wallMillis) {
-    formerAncestors.add(inode, Objects.requireNonNull(inode.parent));
-    Inode.Directory origin = detach(inode, wallMillis);
-    tree.retained.remove(inode); // A snapshot has a charge already.
-    deleteDetached(inode, origin);
-    if (inode instanceof Inode.Link link
-        && (placeOf(link.file) == Place.VISIBLE || !links.hasSeveralNames(link.file))) {
-      purge(link);
-    }
-  }
-
-  /** Permanently deletes an inode that has no parent and no links. */
-  void deleteDetached(Inode inode, Inode.@Nullable Directory origin) {
-    recentDeletions.add(inode);
-    deleteUnlessHeld(inode);
-    charge(inode, origin);
-  }
-
-  /** Charges a snapshot, or an inode without a parent, to a directory. */
-  void charge(Inode top, Inode.@Nullable Directory origin) {
-    Kind kind = kindOf(top);
-    if (origin != null && (currentRules || kind == Kind.SNAPSHOT)) {
-      Trash.Entry entry = trash.ofInode(top.id);
-      tree.retained.put(
-          new Charge(
-              top, origin, kind, entry == null ? 0 : entry.ordinal(), chargedBytes(top, kind)));
-    }
-  }
-
-  /** Called when the reason for which an inode is kept may have changed. */
-  private void recharge(Inode inode) {
-    Charge old = tree.retained.of(inode);
-    if (old != null) {
-      charge(inode, old.origin());
-    }
-  }
-
-  private Kind kindOf(Inode top) {
-    if (top.parent != null) {
-      return Kind.SNAPSHOT;
-    }
-    Trash.Entry entry = trash.ofInode(top.id);
-    if (entry != null) {
-      return entry.expendable() && holders(top).isEmpty() ? Kind.EXPENDABLE : Kind.TRASH;
-    }
-    return pendingDeletion.contains(top) && references.retention(new FileId(top.id)).isEmpty()
-        ? Kind.PURGING
-        : Kind.OPEN;
-  }
-
-  private long chargedBytes(Inode top, Kind kind) {
-    return kind == Kind.SNAPSHOT ? tree.ownedBytes(top) : tree.quotaBytes(top);
-  }
-
-  private boolean isEvictable(Inode inode) {
-    return inode.parent == null && kindOf(inode) == Kind.EXPENDABLE;
-  }
-
-  /** Marks an inode without a parent for purging. */
-  void discard(Inode inode) {
-    pendingDeletion.add(inode);
-  }
-
-  private void deleteUnlessHeld(Inode inode) {
-    if (!holds.keeps(inode.id)) {
-      pendingDeletion.add(inode);
-    }
-    recharge(inode);
-  }
-
-  public void hold(Inode.File file, SessionId session) {
-    if (isEvictable(file)) {
-      quotas.checkRetain(file);
-    }
-    holds.hold(file.id, session);
-    recharge(file);
-  }
-
-  /**
-   * Like {@link #hold}, but also takes back a file that was deleted by name and awaits its purge.
-   */
-  public Inode.File holdOpen(FilePath path, SessionId session) {
-    if (path.parent().isRoot()
-        && path.anchor().map(this::find).orElse(null) instanceof Inode.File file
-        && pendingDeletion.contains(file)
-        && kindOf(file) == Kind.PURGING) {
-      quotas.checkRetain(file);
-      holds.hold(file.id, session);
-      pendingDeletion.remove(file);
-      deleteUnlessHeld(file);
-      return file;
-    }
-    Inode.File file = requireFile(path);
-    hold(file, session);
-    return file;
-  }
-
-  /** Ends a hold, and returns whether it existed. */
-  public boolean release(long file, SessionId session) {
-    boolean held = holds.holders(file).contains(session);
-    if (holds.release(file, session)) {
-      pendingDeletion.add(known(file));
-    }
-    if (held) {
-      recharge(known(file));
-    }
-    return held;
-  }
-
-  Set<SessionId> holders(Inode inode) {
-    return holds.holders(inode.id);
-  }
-
-  public Inode restore(FilePath requested, Optional<String> deletedBy, long wallMillis) {
-    FilePath path = entryPath(requested);
-    Trash.Entry entry = trash.newestAt(path, deletedBy);
-    if (entry == null) {
-      throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "not in the trash");
-    }
-    Slot slot = slotFor(path, false);
-    Inode inode = known(entry.inode());
-    quotas.checkMove(inode, 0, slot.existing(), null);
-    trash.remove(entry);
-    formerAncestors.remove(inode);
-    tree.retained.remove(inode);
-    attach(slot.existing(), inode, wallMillis);
-    return inode;
-  }
-
-  /** Permanently deletes the trash entries older than this wall time; returns how many. */
-  public long emptyTrash(long deletedBeforeMillis, Optional<String> deletedBy) {
-    List<Trash.Entry> expired = trash.removeOlderThan(deletedBeforeMillis, deletedBy);
-    expired.forEach(entry -> deleteUnlessHeld(known(entry.inode())));
-    return expired.size();
-  }
-
-  /** Permanently deletes those of the trash entries that may be evicted; returns how many. */
-  public long evict(List<Long> ordinals) {
-    long evicted = 0;
-    for (long ordinal : ordinals) {
-      Trash.Entry entry = trash.withOrdinal(ordinal);
-      if (entry != null && isEvictable(known(entry.inode()))) {
-        trash.remove(entry);
-        deleteUnlessHeld(known(entry.inode()));
-        evicted++;
-      }
-    }
-    return evicted;
-  }
-
-  /** Removes a file or an empty directory that is pending deletion. */
-  public void purge(Inode inode) {
-    Inode.Directory origin = tree.retained.above(inode);
-    if (inode instanceof Inode.Link last && !links.hasSeveralNames(last.file)) {
-      formerAncestors.inherit(last.file, last);
-    }
-    tree.retained.purge(inode);
-    if (inode.parent != null) {
-      tree.unlink(inode);
-    } else {
-      pendingDeletion.remove(inode);
-    }
-    inodes.remove(inode.id);
-    writers.remove(inode);
-    holds.remove(inode.id);
-    formerAncestors.remove(inode);
-    restores.forget(inode.id);
-    references.forget(inode.id);
-    recentDeletions.remove(inode);
-    if (inode instanceof Inode.Link link) {
-      links.purged(link, origin);
-    }
-  }
-
-  /** Empty directories and free files that are pending deletion. Stops walking at the limit. */
-  public List<FileId> purgeable(int limit, Predicate<Inode.File> free) {
-    List<FileId> found = new ArrayList<>();
-    Deque<Iterator<Inode>> stack = new ArrayDeque<>(List.of(pendingDeletion.iterator()));
-    while (!stack.isEmpty() && found.size() < limit) {
-      if (!stack.getLast().hasNext()) {
-        stack.removeLast();
-        continue;
-      }
-      Inode inode = stack.getLast().next();
-      if (inode instanceof Inode.Directory directory && directory.children.size() > 0) {
-        stack.addLast(directory.children.iterator());
-      } else if (!(inode instanceof Inode.File file) || free.test(file)) {
-        found.add(new FileId(inode.id));
-      }
-    }
-    return found;
-  }
-
-  public long inodeCount() {
-    return inodes.size();
-  }
-
-  /** Closes the session's files, ends its holds and deletes its unfinished puts. */
-  public void endSession(SessionId session) {
-    holds.heldBy(session).forEach(file -> release(file, session));
-    for (long id : writers.endSession(session)) {
-      Inode inode = known(id);
-      if (inode.parent != null && placeOf(inode) != Place.DELETING) {
-        // The put was never visible, so its directory keeps its times.
-        Inode.Directory directory = inode.parent;
-        long changedMillis = directory.changedMillis;
-        deletePermanently(inode, directory.modifiedMillis);
-        edit(directory).changedMillis = changedMillis;
-      }
-    }
-  }
-
   // ---------------------------------------------------------------- links and names
 
   void attach(Inode.Directory parent, Inode child, long wallMillis) {
@@ -940,7 +663,7 @@ public final class Namespace {
   }
 
   /** Returns the former parent. */
-  private Inode.Directory detach(Inode child, long wallMillis) {
+  Inode.Directory detach(Inode child, long wallMillis) {
     Inode.Directory parent = tree.unlink(child);
     if (child instanceof Inode.Link link) {
       edit(link.file).changedMillis = wallMillis;
@@ -978,7 +701,8 @@ public final class Namespace {
     snapshot.add(sink -> sink.number(lastIndex));
     inodes.capture(snapshot, new InodeCodec()::write);
     trash.capture(snapshot);
-    snapshot.addList(new ArrayList<>(pendingDeletion), (sink, inode) -> sink.number(inode.id));
+    snapshot.addList(
+        new ArrayList<>(removals.pendingDeletion), (sink, inode) -> sink.number(inode.id));
     snapshot.add(writers::write);
     snapshot.add(holds::write);
     snapshots.capture(snapshot);
@@ -999,14 +723,16 @@ public final class Namespace {
         readOrigin(known(source.number()), InodeCodec.directory(inodes, source.number()));
       }
     }
-    snapshots.holders().forEach(holder -> holder.children.forEach(one -> charge(one, holder)));
+    snapshots
+        .holders()
+        .forEach(holder -> holder.children.forEach(one -> removals.charge(one, holder)));
   }
 
   private void readOrigin(Inode top, Inode.Directory origin) {
     if (top.parent != null || top == root || tree.retained.isWithin(origin, top)) {
       throw new IllegalStateException("inode " + top.id + " cannot have origin " + origin.id);
     }
-    charge(top, origin);
+    removals.charge(top, origin);
   }
 
   /** Walks everything and throws if a table disagrees with the tree. */
@@ -1015,7 +741,7 @@ public final class Namespace {
     for (Trash.Entry entry : trash.before(Long.MAX_VALUE, Optional.empty())) {
       found += check(known(entry.inode()), Place.TRASH, eachFile);
     }
-    for (Inode inode : pendingDeletion) {
+    for (Inode inode : removals.pendingDeletion) {
       found += check(inode, Place.DELETING, eachFile);
     }
     for (long id : holds.unlinked()) {
@@ -1032,7 +758,8 @@ public final class Namespace {
     holds.invariant(inodes);
     tree.links.invariant(inodes);
     tree.retained.invariant(
-        inodes, (top, kind) -> kind == kindOf(top) ? chargedBytes(top, kind) : -1);
+        inodes,
+        (top, kind) -> kind == removals.kindOf(top) ? removals.chargedBytes(top, kind) : -1);
   }
 
   private long check(Inode top, Place place, Consumer<Inode.File> eachFile) {

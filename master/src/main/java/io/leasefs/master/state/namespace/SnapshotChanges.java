@@ -77,7 +77,7 @@ public final class SnapshotChanges {
 
   public Value dropStaged() {
     if (snapshots.staged != null) {
-      namespace.discard(snapshots.staged.root);
+      namespace.removals().discard(snapshots.staged.root);
       snapshots.staged = null;
     }
     return Done.DONE;
@@ -86,10 +86,10 @@ public final class SnapshotChanges {
   public Value delete(DeleteSnapshot operation, FileAccess access) {
     Inode.Directory snapshot = CopyRules.requireSnapshot(namespace, access, operation.snapshot());
     Inode.Directory holder = Objects.requireNonNull(snapshot.parent);
-    namespace.deletePermanently(snapshot, operation.wallMillis());
+    namespace.removals().deletePermanently(snapshot, operation.wallMillis());
     if (holder.children.size() == 0) {
       snapshots.remove(holder);
-      namespace.purge(holder);
+      namespace.removals().purge(holder);
     }
     return Done.DONE;
   }
@@ -199,7 +199,9 @@ public final class SnapshotChanges {
       namespace.inodes.add(holder);
       namespace.tree.link(directory, holder);
     }
-    namespace.charge(attach(holder, root, operation.target(), operation.wallMillis()), holder);
+    namespace
+        .removals()
+        .charge(attach(holder, root, operation.target(), operation.wallMillis()), holder);
     return root;
   }
 
@@ -215,7 +217,7 @@ public final class SnapshotChanges {
     former.quota = Quota.NONE;
     directory.setModified(operation.wallMillis());
     if (former.children.size() == 0) {
-      namespace.discard(former);
+      namespace.removals().discard(former);
     } else {
       FilePath path = namespace.pathOf(directory).child(CopyRules.FORMER_ENTRIES);
       namespace.formerAncestors.add(former, directory);
@@ -230,7 +232,7 @@ public final class SnapshotChanges {
                   operation.call().user(),
                   false));
     }
-    namespace.charge(former, directory);
+    namespace.removals().charge(former, directory);
     return directory;
   }
 
@@ -239,10 +241,17 @@ public final class SnapshotChanges {
     Inode existing = namespace.entryOrNull(operation.target());
     FilePath path = existing == null ? operation.target() : namespace.pathOf(existing);
     if (existing != null) {
-      namespace.moveToTrash(
-          existing,
-          new Trash.Entry(
-              ordinal, existing.id, path, operation.wallMillis(), operation.call().user(), false));
+      namespace
+          .removals()
+          .moveToTrash(
+              existing,
+              new Trash.Entry(
+                  ordinal,
+                  existing.id,
+                  path,
+                  operation.wallMillis(),
+                  operation.call().user(),
+                  false));
     }
     return attach(parent, root, path, operation.wallMillis());
   }

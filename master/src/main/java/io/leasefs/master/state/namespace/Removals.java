@@ -1,0 +1,320 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.state.namespace.FileEntry.Place;
+import io.leasefs.master.state.namespace.Namespace.IfExists;
+import io.leasefs.master.state.namespace.Namespace.Slot;
+import io.leasefs.master.state.namespace.RetainedTable.Charge;
+import io.leasefs.master.state.namespace.RetainedTable.Kind;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes entries out of the tree, and keeps them in the trash or for their holders until they are
+ * purged. A method that throws {@link LeaseFsException} has changed nothing.
+ */
+public final class Removals {
+  final NavigableSet<Inode> pendingDeletion =
+      new TreeSet<>(Comparator.comparingLong(inode -> inode.id));
+  private final Namespace namespace;
+  private final InodeTree tree;
+  private final Trash trash;
+  private final HoldTable holds;
+
+  Removals(Namespace namespace) {
+    this.namespace = namespace;
+    tree = namespace.tree;
+    trash = namespace.trash();
+    holds = namespace.holds;
+  }
+
+  public Inode delete(
+      FilePath requested,
+      boolean recursive,
+      IfExists removal,
+      String user,
+      long ordinal,
+      long wallMillis) {
+    FilePath path = namespace.entryPath(requested);
+    Inode inode = namespace.requireEntry(path);
+    if (inode == namespace.root()) {
+      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be deleted");
+    }
+    namespace.snapshots().checkNoneWithin(inode, path, namespace::pathOf);
+    if (inode instanceof Inode.Directory directory && directory.children.size() > 0 && !recursive) {
+      throw LeaseFsException.at(path.text(), ErrorCode.NOT_EMPTY, "directory is not empty");
+    }
+    remove(inode, path, removal, user, ordinal, wallMillis);
+    return inode;
+  }
+
+  /** Permanently deletes the file at this path, if any. Creating a file there cannot fail then. */
+  public void deleteForOverwrite(FilePath requested, long wallMillis) {
+    FilePath path = namespace.entryPath(requested);
+    if (namespace.findOrNull(path) != null) {
+      Namespace.checkNotReserved(path.name());
+      namespace.writers().checkReplaceWithToken(path, namespace.requireFile(path).id, 0);
+      Inode existing = namespace.requireEntry(path);
+      checkRetention(existing, IfExists.DELETE);
+      deletePermanently(existing, wallMillis);
+    }
+  }
+
+  void moveToTrash(Inode inode, Trash.Entry entry) {
+    namespace.formerAncestors.add(inode, Objects.requireNonNull(inode.parent));
+    Inode.Directory origin = namespace.detach(inode, entry.deletedMillis());
+    trash.add(entry);
+    charge(inode, origin);
+  }
+
+  void deletePermanently(Inode inode, long wallMillis) {
+    namespace.formerAncestors.add(inode, Objects.requireNonNull(inode.parent));
+    Inode.Directory origin = namespace.detach(inode, wallMillis);
+    tree.retained.remove(inode); // A snapshot has a charge already.
+    deleteDetached(inode, origin);
+    if (inode instanceof Inode.Link link
+        && (namespace.placeOf(link.file) == Place.VISIBLE
+            || !namespace.links().hasSeveralNames(link.file))) {
+      purge(link);
+    }
+  }
+
+  /** Permanently deletes an inode that has no parent and no links. */
+  void deleteDetached(Inode inode, Inode.@Nullable Directory origin) {
+    namespace.recentDeletions().add(inode);
+    deleteUnlessHeld(inode);
+    charge(inode, origin);
+  }
+
+  /** Charges a snapshot, or an inode without a parent, to a directory. */
+  void charge(Inode top, Inode.@Nullable Directory origin) {
+    Kind kind = kindOf(top);
+    if (origin != null && (namespace.hasCurrentRules() || kind == Kind.SNAPSHOT)) {
+      Trash.Entry entry = trash.ofInode(top.id);
+      tree.retained.put(
+          new Charge(
+              top, origin, kind, entry == null ? 0 : entry.ordinal(), chargedBytes(top, kind)));
+    }
+  }
+
+  /** Called when the reason for which an inode is kept may have changed. */
+  private void recharge(Inode inode) {
+    Charge old = tree.retained.of(inode);
+    if (old != null) {
+      charge(inode, old.origin());
+    }
+  }
+
+  Kind kindOf(Inode top) {
+    if (top.parent != null) {
+      return Kind.SNAPSHOT;
+    }
+    Trash.Entry entry = trash.ofInode(top.id);
+    if (entry != null) {
+      return entry.expendable() && holders(top).isEmpty() ? Kind.EXPENDABLE : Kind.TRASH;
+    }
+    return pendingDeletion.contains(top)
+            && namespace.references().retention(new FileId(top.id)).isEmpty()
+        ? Kind.PURGING
+        : Kind.OPEN;
+  }
+
+  long chargedBytes(Inode top, Kind kind) {
+    return kind == Kind.SNAPSHOT ? tree.ownedBytes(top) : tree.quotaBytes(top);
+  }
+
+  private boolean isEvictable(Inode inode) {
+    return inode.parent == null && kindOf(inode) == Kind.EXPENDABLE;
+  }
+
+  /** Marks an inode without a parent for purging. */
+  void discard(Inode inode) {
+    pendingDeletion.add(inode);
+  }
+
+  private void deleteUnlessHeld(Inode inode) {
+    if (!holds.keeps(inode.id)) {
+      pendingDeletion.add(inode);
+    }
+    recharge(inode);
+  }
+
+  public void hold(Inode.File file, SessionId session) {
+    if (isEvictable(file)) {
+      namespace.quotas().checkRetain(file);
+    }
+    holds.hold(file.id, session);
+    recharge(file);
+  }
+
+  /**
+   * Like {@link #hold}, but also takes back a file that was deleted by name and awaits its purge.
+   */
+  public Inode.File holdOpen(FilePath path, SessionId session) {
+    if (path.parent().isRoot()
+        && path.anchor().map(namespace::find).orElse(null) instanceof Inode.File file
+        && pendingDeletion.contains(file)
+        && kindOf(file) == Kind.PURGING) {
+      namespace.quotas().checkRetain(file);
+      holds.hold(file.id, session);
+      pendingDeletion.remove(file);
+      deleteUnlessHeld(file);
+      return file;
+    }
+    Inode.File file = namespace.requireFile(path);
+    hold(file, session);
+    return file;
+  }
+
+  /** Ends a hold, and returns whether it existed. */
+  public boolean release(long file, SessionId session) {
+    boolean held = holds.holders(file).contains(session);
+    if (holds.release(file, session)) {
+      pendingDeletion.add(namespace.known(file));
+    }
+    if (held) {
+      recharge(namespace.known(file));
+    }
+    return held;
+  }
+
+  Set<SessionId> holders(Inode inode) {
+    return holds.holders(inode.id);
+  }
+
+  public Inode restore(FilePath requested, Optional<String> deletedBy, long wallMillis) {
+    FilePath path = namespace.entryPath(requested);
+    Trash.Entry entry = trash.newestAt(path, deletedBy);
+    if (entry == null) {
+      throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "not in the trash");
+    }
+    Slot slot = namespace.slotFor(path, false);
+    Inode inode = namespace.known(entry.inode());
+    namespace.quotas().checkMove(inode, 0, slot.existing(), null);
+    trash.remove(entry);
+    namespace.formerAncestors.remove(inode);
+    tree.retained.remove(inode);
+    namespace.attach(slot.existing(), inode, wallMillis);
+    return inode;
+  }
+
+  /** Permanently deletes the trash entries older than this wall time; returns how many. */
+  public long emptyTrash(long deletedBeforeMillis, Optional<String> deletedBy) {
+    List<Trash.Entry> expired = trash.removeOlderThan(deletedBeforeMillis, deletedBy);
+    expired.forEach(entry -> deleteUnlessHeld(namespace.known(entry.inode())));
+    return expired.size();
+  }
+
+  /** Permanently deletes those of the trash entries that may be evicted; returns how many. */
+  public long evict(List<Long> ordinals) {
+    long evicted = 0;
+    for (long ordinal : ordinals) {
+      Trash.Entry entry = trash.withOrdinal(ordinal);
+      if (entry != null && isEvictable(namespace.known(entry.inode()))) {
+        trash.remove(entry);
+        deleteUnlessHeld(namespace.known(entry.inode()));
+        evicted++;
+      }
+    }
+    return evicted;
+  }
+
+  /** Removes a file or an empty directory that is pending deletion. */
+  public void purge(Inode inode) {
+    Inode.Directory origin = tree.retained.above(inode);
+    if (inode instanceof Inode.Link last && !namespace.links().hasSeveralNames(last.file)) {
+      namespace.formerAncestors.inherit(last.file, last);
+    }
+    tree.retained.purge(inode);
+    if (inode.parent != null) {
+      tree.unlink(inode);
+    } else {
+      pendingDeletion.remove(inode);
+    }
+    namespace.inodes.remove(inode.id);
+    namespace.writers().remove(inode);
+    holds.remove(inode.id);
+    namespace.formerAncestors.remove(inode);
+    namespace.restores().forget(inode.id);
+    namespace.references().forget(inode.id);
+    namespace.recentDeletions().remove(inode);
+    if (inode instanceof Inode.Link link) {
+      namespace.links().purged(link, origin);
+    }
+  }
+
+  /** Empty directories and free files that are pending deletion. Stops walking at the limit. */
+  public List<FileId> purgeable(int limit, Predicate<Inode.File> free) {
+    List<FileId> found = new ArrayList<>();
+    Deque<Iterator<Inode>> stack = new ArrayDeque<>(List.of(pendingDeletion.iterator()));
+    while (!stack.isEmpty() && found.size() < limit) {
+      if (!stack.getLast().hasNext()) {
+        stack.removeLast();
+        continue;
+      }
+      Inode inode = stack.getLast().next();
+      if (inode instanceof Inode.Directory directory && directory.children.size() > 0) {
+        stack.addLast(directory.children.iterator());
+      } else if (!(inode instanceof Inode.File file) || free.test(file)) {
+        found.add(new FileId(inode.id));
+      }
+    }
+    return found;
+  }
+
+  /** Closes the session's files, ends its holds and deletes its unfinished puts. */
+  public void endSession(SessionId session) {
+    holds.heldBy(session).forEach(file -> release(file, session));
+    for (long id : namespace.writers().endSession(session)) {
+      Inode inode = namespace.known(id);
+      if (inode.parent != null && namespace.placeOf(inode) != Place.DELETING) {
+        // The put was never visible, so its directory keeps its times.
+        Inode.Directory directory = inode.parent;
+        long changedMillis = directory.changedMillis;
+        deletePermanently(inode, directory.modifiedMillis);
+        namespace.edit(directory).changedMillis = changedMillis;
+      }
+    }
+  }
+
+  void remove(
+      Inode existing,
+      FilePath path,
+      IfExists ifExists,
+      String user,
+      long ordinal,
+      long wallMillis) {
+    checkRetention(existing, ifExists);
+    if (ifExists == IfExists.DELETE
+        || (ifExists == IfExists.TRASH_EXPENDABLE && namespace.links().isSpare(existing))) {
+      deletePermanently(existing, wallMillis);
+    } else {
+      boolean expendable = ifExists == IfExists.TRASH_EXPENDABLE;
+      moveToTrash(
+          existing, new Trash.Entry(ordinal, existing.id, path, wallMillis, user, expendable));
+    }
+  }
+
+  /** Checks that an inode fits the limits on retained bytes, if removing it leaves it stored. */
+  private void checkRetention(Inode inode, IfExists removal) {
+    if (removal == IfExists.TRASH
+        || (!holders(inode.named()).isEmpty() && !namespace.links().isSpare(inode))) {
+      namespace.quotas().checkRetain(inode);
+    }
+  }
+}
