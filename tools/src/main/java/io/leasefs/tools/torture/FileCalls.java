@@ -51,5 +51,11 @@ interface FileCalls {
   /** Only for a mount. */
   void exchange(String path, String other) throws IOException;
 
+  /** Punches a hole at the start of a file. Only for a mount. */
+  void punchHole(String path, long length) throws IOException;
+
+  /** Writes and syncs a file that was opened with O_TMPFILE, then links it. Only for a mount. */
+  void putThroughUnnamedFile(String path, byte[] bytes) throws IOException;
+
   void delete(String path) throws IOException;
 }

@@ -125,6 +125,18 @@ final class FileInterface implements FileView {
     syncParent(route, path);
   }
 
+  void punchHole(String path, long length) {
+    Route route = route();
+    route.run(() -> calls.punchHole(route.path(path), length));
+    syncParent(route, path);
+  }
+
+  void putThroughUnnamedFile(String path, Content content) {
+    Route route = route();
+    route.run(() -> calls.putThroughUnnamedFile(route.path(path), content.bytes()));
+    syncParent(route, path);
+  }
+
   void delete(String path) {
     Route route = route();
     route.run(() -> calls.delete(route.path(path)));

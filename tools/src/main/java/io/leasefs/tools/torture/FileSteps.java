@@ -28,11 +28,13 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
 
 /** The steps that change files through one mount or through NIO. */
 final class FileSteps {
   private static final int RECORD_BYTES = 64 << 10;
   private static final int MAX_GAP_BYTES = 1 << 20;
+  private static final int PUNCHED_FILE_BYTES = 2 << 20;
 
   /** How long written bytes wait for their close, so that faults occur in between. */
   private static final int MAX_UNSYNCED_MILLIS = 1_500;
@@ -44,6 +46,9 @@ final class FileSteps {
 
   private static final int LISTED_NAME_CHARS = 240;
   private static final int REMOVED_FILES = 4;
+
+  /** FUSE has O_TMPFILE since Linux 6.1. */
+  private static final Pattern LINUX_WITHOUT_TMPFILE = Pattern.compile("([2-5]|6\\.0)\\.");
 
   private final FileInterface files;
   private final FileInterface rival;
@@ -69,19 +74,17 @@ final class FileSteps {
         step("read", this::read));
   }
 
-  /** Needs two mounts. */
-  Step lockStep() {
-    return step("lock", this::handOverLock);
-  }
-
-  /** For a mount. */
-  Step burstStep() {
-    return step("burst", directory -> new Burst(files.withoutSyncs(), directory).run(rival));
-  }
-
-  /** For a mount. */
-  Step exchangeStep() {
-    return step("exchange", this::exchange);
+  /** Further steps for a mount whose rival is a mount. */
+  List<Step> mountSteps() {
+    List<Step> steps = new ArrayList<>();
+    steps.add(step("lock", this::handOverLock));
+    steps.add(step("burst", directory -> new Burst(files.withoutSyncs(), directory).run(rival)));
+    steps.add(step("exchange", this::exchange));
+    steps.add(step("punch-hole", this::punchHole));
+    if (!LINUX_WITHOUT_TMPFILE.matcher(System.getProperty("os.version", "")).lookingAt()) {
+      steps.add(step("tmpfile", this::putThroughUnnamedFile));
+    }
+    return steps;
   }
 
   private Step step(String operation, Workload.Action action) {
@@ -238,6 +241,23 @@ final class FileSteps {
     directory.change(
         new Change.Exchange(name, other),
         () -> files.exchange(directory.path(name), directory.path(other)));
+  }
+
+  /** The range begins with a chunk, so that a failure leaves a prefix of it zeroed. */
+  private void punchHole(CheckedDirectory directory) {
+    String name = directory.newFile(PUNCHED_FILE_BYTES);
+    int length = 1 + directory.random().nextInt(directory.length(name) + 1);
+    directory.change(
+        new Change.Write(name, 0, Content.EMPTY.truncate(Math.min(length, directory.length(name)))),
+        () -> files.punchHole(directory.path(name), length));
+  }
+
+  private void putThroughUnnamedFile(CheckedDirectory directory) {
+    String name = directory.newName();
+    Content content = anyContent(directory);
+    directory.change(
+        new Change.Put(name, content, IfExists.FAIL),
+        () -> files.putThroughUnnamedFile(directory.path(name), content));
   }
 
   private void delete(CheckedDirectory directory) {

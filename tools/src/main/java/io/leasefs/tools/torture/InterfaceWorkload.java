@@ -20,9 +20,7 @@ record InterfaceWorkload(String name, List<Step> steps, List<FileView> views) im
     for (int i = 0; i < mounts.size(); i++) {
       FileSteps ofMount = new FileSteps(mounts.get(i), mounts.get((i + 1) % mounts.size()));
       steps.addAll(ofMount.steps());
-      steps.add(ofMount.lockStep());
-      steps.add(ofMount.burstStep());
-      steps.add(ofMount.exchangeStep());
+      steps.addAll(ofMount.mountSteps());
     }
     steps.addAll(new FileSteps(nio, mounts.isEmpty() ? nio : mounts.getFirst()).steps());
     List<FileView> views = new ArrayList<>(mounts);

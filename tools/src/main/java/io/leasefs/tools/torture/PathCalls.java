@@ -152,7 +152,17 @@ final class PathCalls implements FileCalls {
 
   @Override
   public void exchange(String path, String other) throws IOException {
-    NativeExchange.call(path, other);
+    NativeCalls.exchange(path, other);
+  }
+
+  @Override
+  public void punchHole(String path, long length) throws IOException {
+    NativeCalls.punchHole(path, length);
+  }
+
+  @Override
+  public void putThroughUnnamedFile(String path, byte[] bytes) throws IOException {
+    NativeCalls.putThroughUnnamedFile(path, bytes);
   }
 
   @Override
