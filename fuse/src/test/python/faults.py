@@ -68,6 +68,19 @@ class Faults(unittest.TestCase):
         self.assertEqual(os.pread(reader, 30000, 0), stored)
         self.assertEqual((self.a / "f").read_bytes(), stored)
 
+    def test_loss_within_a_large_write_fails_the_rest_of_it(self):
+        (self.a / "f").write_bytes(b"old")
+        subprocess.run([LEASEFS, "quota", "set", "--bytes", "10KiB", "/" + self.a.name], check=True)
+        data = b"x" * (32 << 20)
+        writer = os.open(self.a / "f", os.O_WRONLY)
+        self.assertLess(os.write(writer, data), len(data))
+        subprocess.run([LEASEFS, "quota", "set", "--bytes", "1GiB", "/" + self.a.name], check=True)
+        with self.assertRaises(OSError) as caught:
+            os.write(writer, b"rest")
+        self.assertEqual(caught.exception.errno, errno.EDQUOT)
+        self.assertRaises(OSError, os.close, writer)
+        self.assertNotIn(0, (self.b / "f").read_bytes())
+
     def test_close_waits_while_a_child_closes_too(self):
         (self.a / "f").write_bytes(b"..")
         for n in range(15):

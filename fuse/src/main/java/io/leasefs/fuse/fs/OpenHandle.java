@@ -25,6 +25,7 @@ final class OpenHandle {
 
   private final PageInvalidator pages;
   private final SplitAppends appends;
+  private final ShortWrites shortWrites = new ShortWrites(CallingThread::writeBytes);
   private final long writesAtOpen;
 
   /** The content at the time of opening. */
@@ -60,6 +61,10 @@ final class OpenHandle {
   void write(long offset, ByteBuffer source, Operations.WriteCall call) {
     checkLocks();
     file.noteWrite();
+    shortWrites.run(offset, source.remaining(), call, () -> writeOrAppend(offset, source, call));
+  }
+
+  private void writeOrAppend(long offset, ByteBuffer source, Operations.WriteCall call) {
     if (call.append()) {
       append(offset, source, call.thread());
     } else {
