@@ -45,7 +45,7 @@ public final class MasterGroup {
   private final CheckpointStore checkpoints;
   private final Supplier<CompletableFuture<CheckpointFile>> checkpoint;
   private final Supplier<CompletableFuture<?>> barrier;
-  private final DiskWatchdog watchdog;
+  private final LeaderWatchdog watchdog;
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("masters").daemon().factory());
@@ -66,7 +66,7 @@ public final class MasterGroup {
     this.checkpoints = checkpoints;
     this.checkpoint = checkpoint;
     this.barrier = barrier;
-    this.watchdog = new DiskWatchdog(self, peers, membership, electionTimeout);
+    this.watchdog = new LeaderWatchdog(self, peers, membership, electionTimeout);
     if (peers.address(self.id).port() != 0) {
       every(TICK_MILLIS, confirmation::tick);
       every(POLL_MILLIS, () -> peers.poll(this::readmit));

@@ -3,6 +3,7 @@ package io.leasefs.master.log.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasefs.common.api.MastersApi.Backup;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ClientId;
@@ -22,14 +23,17 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.util.FileUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -174,6 +178,40 @@ class RatisGroupTest {
     assertThat(leader.role().leading()).isFalse();
   }
 
+  @Test
+  void leaderThatIsStillApplyingItsLogStepsDown() throws Exception {
+    openAll();
+    mkdir(1);
+    awaitThreeVoters();
+    lead("a");
+    RatisOperationLog slow = log("c");
+    ReplicatedState state = (ReplicatedState) field(slow, "state");
+    CountDownLatch done = new CountDownLatch(1);
+    // The master makes progress, so its disk does not seem to hang.
+    state.listen(
+        (_, _, _, _) -> {
+          var _ = Uninterruptibles.awaitUninterruptibly(done, Duration.ofMillis(400));
+        });
+    try {
+      int made = 1;
+      long last = 0;
+      while (last - state.lastApplied() < 200) {
+        last = mkdir(++made);
+      }
+      AtomicBoolean elected = new AtomicBoolean();
+      slow.onRole(role -> elected.compareAndSet(false, role.leading()));
+      while (!elected.get()) {
+        transferTo("c");
+      }
+      mkdir(++made);
+      assertThat(state.lastApplied()).isLessThan(last);
+    } finally {
+      done.countDown();
+    }
+    awaitThreeVoters();
+    assertThat(fatal).isEmpty();
+  }
+
   /** Stops c, and returns a as the leader of a later term, which closes the segment c lacks. */
   private RatisOperationLog leaveOneBehind() throws InterruptedException {
     checkpointEvery = Long.MAX_VALUE;
@@ -200,16 +238,20 @@ class RatisGroupTest {
 
   private RatisOperationLog lead(String name) throws InterruptedException {
     while (!log(name).role().ready()) {
-      for (RatisOperationLog log : logs) {
-        log.group()
-            .api(Endpoints::internal)
-            .transferLeader(new ServerId(name))
-            .exceptionally(_ -> null)
-            .join();
-      }
-      Thread.sleep(20);
+      transferTo(name);
     }
     return log(name);
+  }
+
+  private void transferTo(String name) throws InterruptedException {
+    for (RatisOperationLog log : logs) {
+      log.group()
+          .api(Endpoints::internal)
+          .transferLeader(new ServerId(name))
+          .exceptionally(_ -> null)
+          .join();
+    }
+    Thread.sleep(20);
   }
 
   private RatisOperationLog log(String name) {

@@ -1,6 +1,8 @@
 package io.leasefs.master.log.ratis;
 
+import io.leasefs.common.api.MastersApi.MasterState;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerId;
 import java.time.Duration;
 import java.util.HashSet;
@@ -14,14 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a leader whose disk hangs step down. Ratis commits nothing that the leader has not synced,
- * yet keeps sending heartbeats, so the followers would never start an election.
+ * Makes a leader step down if its disk hangs, or if it was elected with much of its log still to
+ * apply. It serves nothing then, yet keeps sending heartbeats, so the followers start no election.
  *
  * <p>The former leader does not win again while its disk hangs: a follower with an unfinished
  * append starts no election, and a candidate must sync its vote.
  */
-final class DiskWatchdog implements AutoCloseable {
-  private static final Logger logger = LoggerFactory.getLogger(DiskWatchdog.class);
+final class LeaderWatchdog implements AutoCloseable {
+  private static final Logger logger = LoggerFactory.getLogger(LeaderWatchdog.class);
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(250);
   private static final Duration MIN_TIMEOUT = Duration.ofSeconds(5);
   private static final int ELECTION_TIMEOUTS = 4;
@@ -31,6 +33,7 @@ final class DiskWatchdog implements AutoCloseable {
   private final Membership membership;
   private final StallDetector log;
   private final StallDetector otherWrite;
+  private final ReplayEstimate replay;
 
   /** Odd while a watched write is in progress. */
   private final AtomicLong writeSteps = new AtomicLong();
@@ -38,17 +41,16 @@ final class DiskWatchdog implements AutoCloseable {
   /** Not shared with other tasks, because they may block while logging to the hanging disk. */
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("disk-watchdog").daemon().factory());
+          Thread.ofPlatform().name("leader-watchdog").daemon().factory());
 
-  DiskWatchdog(
+  LeaderWatchdog(
       LocalMember self, PeerMonitor peers, Membership membership, Duration electionTimeout) {
     this.self = self;
     this.peers = peers;
     this.membership = membership;
-    long limit =
-        Math.max(
-            MIN_TIMEOUT.dividedBy(SAMPLE_INTERVAL),
-            electionTimeout.multipliedBy(ELECTION_TIMEOUTS).dividedBy(SAMPLE_INTERVAL));
+    long election = electionTimeout.multipliedBy(ELECTION_TIMEOUTS).dividedBy(SAMPLE_INTERVAL);
+    long limit = Math.max(MIN_TIMEOUT.dividedBy(SAMPLE_INTERVAL), election);
+    this.replay = new ReplayEstimate(Math.max(1, election));
     this.log = new StallDetector(Math.toIntExact(limit));
     this.otherWrite = new StallDetector(Math.toIntExact(limit));
   }
@@ -73,13 +75,27 @@ final class DiskWatchdog implements AutoCloseable {
       if (self.division.getInfo().isLeader() && (logHangs() || otherWriteHangs())) {
         membership.stepDown();
         logger.error("this master's disk does not respond, so it has stepped down as leader");
+      } else if (replayDelaysService()) {
+        membership.stepDown();
+        logger.warn("this master is still applying its log, so it has stepped down as leader");
       }
     } catch (LeaseFsException e) {
-      logger.warn(
-          "this master's disk hangs, but it cannot step down reason=\"{}\"", e.getMessage());
+      logger.warn("this master can neither serve nor step down reason=\"{}\"", e.getMessage());
     } catch (RuntimeException e) {
-      logger.error("monitoring the disk failed", e);
+      logger.error("monitoring the leader failed", e);
     }
+  }
+
+  /** Whether a follower would serve sooner, although it has to be elected first. */
+  private boolean replayDelaysService() {
+    DivisionInfo info = self.division.getInfo();
+    long committed = self.division.getRaftLog().getLastCommittedIndex();
+    return replay.sample(info.getLastAppliedIndex(), committed)
+        && info.isLeader()
+        && !info.isLeaderReady()
+        && peers.list(Endpoints::internal).stream()
+            .anyMatch(
+                peer -> peer.state() == MasterState.FOLLOWER && peer.appliedIndex() >= committed);
   }
 
   private boolean logHangs() {
