@@ -1,9 +1,11 @@
 package io.leasefs.client.buffer;
 
-import io.leasefs.client.edge.Futures;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
@@ -13,15 +15,23 @@ import java.util.function.Supplier;
  */
 public final class FramePermits {
   private final Semaphore permits;
-  private final long holdNanos;
+  private final Executor afterHoldTime;
+
+  /** Counts the frames that were acknowledged after more than the hold time. */
+  private final AtomicLong lateAnswers = new AtomicLong();
 
   /**
    * @param holdNanos a frame loses its permit after this time, so that writers that wait for a
-   *     failover do not stop the others
+   *     failover do not stop the others. It keeps the permit while other frames are acknowledged
+   *     late, because the cluster is then overloaded.
    */
   public FramePermits(int frames, long holdNanos) {
+    this(frames, CompletableFuture.delayedExecutor(holdNanos, TimeUnit.NANOSECONDS, Runnable::run));
+  }
+
+  FramePermits(int frames, Executor afterHoldTime) {
     this.permits = new Semaphore(frames, true);
-    this.holdNanos = holdNanos;
+    this.afterHoldTime = afterHoldTime;
   }
 
   /** Sends a frame once there is a permit. An interrupt ends the wait and stays set. */
@@ -32,9 +42,43 @@ public final class FramePermits {
       Thread.currentThread().interrupt();
       return frame.get();
     }
-    CompletableFuture<Boolean> held = new CompletableFuture<>();
-    Futures.ignore(
-        held.completeOnTimeout(true, holdNanos, TimeUnit.NANOSECONDS).thenRun(permits::release));
-    return frame.get().whenComplete((done, failure) -> held.complete(true));
+    Permit permit = new Permit();
+    permit.scheduleExpiry();
+    return frame.get().whenComplete((done, failure) -> permit.frameEnded(failure == null));
+  }
+
+  int available() {
+    return permits.availablePermits();
+  }
+
+  private final class Permit {
+    private final AtomicBoolean held = new AtomicBoolean(true);
+    private volatile boolean late;
+
+    void scheduleExpiry() {
+      long before = lateAnswers.get();
+      afterHoldTime.execute(
+          () -> {
+            late = true;
+            if (held.get() && lateAnswers.get() != before) {
+              scheduleExpiry();
+            } else {
+              release();
+            }
+          });
+    }
+
+    void frameEnded(boolean acknowledged) {
+      if (acknowledged && late) {
+        lateAnswers.incrementAndGet();
+      }
+      release();
+    }
+
+    private void release() {
+      if (held.getAndSet(false)) {
+        permits.release();
+      }
+    }
   }
 }

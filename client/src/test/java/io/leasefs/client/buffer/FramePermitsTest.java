@@ -2,6 +2,8 @@ package io.leasefs.client.buffer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -34,6 +36,22 @@ class FramePermitsTest {
     FramePermits permits = new FramePermits(1, 1_000_000);
     assertThat(permits.send(() -> first)).isNotDone();
     assertThat(sendAnswered(permits)).isTrue();
+  }
+
+  @Test
+  void aFrameKeepsItsPermitWhileOthersAreAcknowledgedLate() {
+    Queue<Runnable> timers = new ArrayDeque<>();
+    FramePermits permits = new FramePermits(1, timers::add);
+    assertThat(permits.send(() -> first)).isNotDone();
+    timers.remove().run();
+    assertThat(permits.send(CompletableFuture<Boolean>::new)).isNotDone();
+
+    first.complete(true);
+    timers.remove().run();
+    assertThat(permits.available()).isZero();
+    timers.remove().run();
+    assertThat(permits.available()).isOne();
+    assertThat(timers).isEmpty();
   }
 
   @Test
