@@ -81,5 +81,17 @@ def punch():
         expect(file.read(), content[: 3 * MIB] + bytes(6 * MIB) + content[9 * MIB :])
 
 
-for check in image, mapped_pages_are_data, punch:
+def write_beyond_the_limit_fails_at_once():
+    with open(f"{first}/limit", "wb") as file:
+        for offset in 1 << 50, (1 << 63) - 2:
+            try:
+                os.pwrite(file.fileno(), b"x", offset)
+            except OSError as error:
+                expect(error.errno, errno.EFBIG)
+            else:
+                raise AssertionError(f"a write at {offset} was accepted")
+    expect(seen("limit"), (0, 0, []))
+
+
+for check in image, mapped_pages_are_data, punch, write_beyond_the_limit_fails_at_once:
     check()

@@ -9,6 +9,7 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
@@ -202,6 +203,9 @@ public final class FileHandle implements AutoCloseable {
 
   private void writeInParts(
       long offset, ByteBuffer source, BiFunction<Long, ByteBuffer, CompletableFuture<Void>> write) {
+    if (source.hasRemaining()) {
+      checkGap(offset);
+    }
     for (int done = 0; source.hasRemaining(); ) {
       if (Thread.currentThread().isInterrupted()) {
         throw Waits.interrupted(ErrorCode.TIMED_OUT, new InterruptedException());
@@ -218,6 +222,17 @@ public final class FileHandle implements AutoCloseable {
       }
       source.position(source.position() + bytes);
       done += bytes;
+    }
+  }
+
+  /** The master would refuse the hole only after a buffered write has returned. */
+  private void checkGap(long offset) {
+    long limit = (long) HoleChange.MAX_CHUNKS * status().chunkBytes();
+    if (offset > limit && offset > length()) {
+      throw LeaseFsException.at(
+          status().path().text(),
+          ErrorCode.RECORD_TOO_LARGE,
+          "cannot write at offset " + offset + ": a sparse file has at most " + limit + " bytes");
     }
   }
 

@@ -5,6 +5,12 @@ import io.leasefs.common.error.LeaseFsException;
 
 /** An atomic change that adds holes to a file, and marks it as sparse. */
 public sealed interface HoleChange {
+  /**
+   * A hole cannot extend a file to more chunks. This bounds the memory that one request can take,
+   * and the time to find an offset.
+   */
+  int MAX_CHUNKS = 1 << 18;
+
   /** Only marks the file. */
   HoleChange MARK = new Punch(0, 0);
 

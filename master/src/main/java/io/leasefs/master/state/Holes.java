@@ -17,9 +17,6 @@ import java.util.List;
  * at most one chunk long, so that filling it changes no other index.
  */
 final class Holes {
-  /** Bounds the memory that one request can take, and the time to find an offset. */
-  private static final int MAX_CHUNKS = 1 << 18;
-
   private final Namespace namespace;
   private final ChunkTable chunks;
   private final Inode.File file;
@@ -73,11 +70,14 @@ final class Holes {
     long trailing = last < 0 ? 0 : handle(last).holeBytes();
     int kept = trailing > 0 ? last : last + 1;
     if (length > ChunkHandle.MAX_HOLE_BYTES
-        || kept + Math.ceilDiv(trailing + missing, file.chunkBytes()) > MAX_CHUNKS) {
+        || kept + Math.ceilDiv(trailing + missing, file.chunkBytes()) > HoleChange.MAX_CHUNKS) {
       throw LeaseFsException.at(
           namespace.pathOf(file).text(),
           ErrorCode.RECORD_TOO_LARGE,
-          length + " bytes is too large: a sparse file has at most " + MAX_CHUNKS + " chunks");
+          length
+              + " bytes is too large: a sparse file has at most "
+              + HoleChange.MAX_CHUNKS
+              + " chunks");
     }
     namespace.quotas().checkGrowth(file, missing);
     namespace.references().removeFrom(file, kept);
