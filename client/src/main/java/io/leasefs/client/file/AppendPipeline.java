@@ -53,6 +53,11 @@ final class AppendPipeline {
     return !failed && extent.offset == end;
   }
 
+  /** Whether the file has no bytes. Only an exclusive writer can know. */
+  boolean isEmpty() {
+    return end == 0;
+  }
+
   boolean hasFailed() {
     return failed;
   }

@@ -4,6 +4,7 @@ import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.data.AsyncReader;
 import io.leasefs.client.data.FileSync;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.error.ErrorCode;
@@ -59,6 +60,9 @@ final class FileWriters {
 
   /** Whether the file may have unsynced bytes that the editor has not written. */
   private boolean othersUnsynced = true;
+
+  /** Whether a stream has left the file empty, and no extent has been sent since. */
+  private boolean closedEmpty;
 
   FileWriters(FileContext context, FileStatus file, FilePath address, Users users) {
     this.context = context;
@@ -147,6 +151,7 @@ final class FileWriters {
     boolean claimed = extent.claim();
     if (claimed) {
       writtenMillis = Optional.of(extent.writtenMillis);
+      closedEmpty = false;
     }
     return claimed;
   }
@@ -170,7 +175,9 @@ final class FileWriters {
         .openExclusive(address)
         .thenCompose(
             exclusive ->
-                length()
+                (exclusive.status().chunkCount() == 0
+                        ? CompletableFuture.completedFuture(0L)
+                        : length())
                     .handle(
                         (length, failure) -> {
                           stream.set(
@@ -295,7 +302,8 @@ final class FileWriters {
 
   /** Sends the extent, if any, and closes all writers. Never fails. */
   CompletableFuture<Void> close(@Nullable Extent last) {
-    return endStream(last)
+    return resumeStream(last)
+        .thenCompose(resumed -> endStream(last))
         .thenCompose(ended -> overwrites.settle())
         .thenCompose(settled -> closeAppender())
         .thenCompose(
@@ -307,6 +315,26 @@ final class FileWriters {
               runBytes = 0;
               // If this fails, the editor's session expires and closes the file.
               return closing == null ? Steps.done() : Steps.whenOver(closing.close(time));
+            });
+  }
+
+  /**
+   * A shell that redirects output closes a duplicate of the new file's descriptor before it writes.
+   * With a second stream, a small file still needs no chunk lease. Never fails.
+   */
+  private CompletableFuture<Void> resumeStream(@Nullable Extent content) {
+    if (!closedEmpty || isOpen() || content == null || content.offset != 0) {
+      return Steps.done();
+    }
+    closedEmpty = false;
+    return Steps.start(this::openStream)
+        .exceptionally(
+            failure -> {
+              // After a refusal an editor may succeed. After a timeout it would wait as long again.
+              if (Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.RETRY) {
+                content.drop(failure);
+              }
+              return null;
             });
   }
 
@@ -322,6 +350,7 @@ final class FileWriters {
     stream.set(null);
     othersUnsynced = true;
     runBytes = 0;
+    closedEmpty = closing.isEmpty();
     Extent claimed = last != null && tryClaim(last) ? last : null;
     return closing.close(claimed, takeWrittenMillis());
   }

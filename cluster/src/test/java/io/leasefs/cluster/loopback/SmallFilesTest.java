@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasefs.client.AtomicPut;
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
+import io.leasefs.client.FileHandle;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
@@ -81,6 +82,42 @@ class SmallFilesTest {
     }
     assertThat(read("/appended")).containsExactly(1, 2);
     assertThat(files.stat("/appended").chunkCount()).isOne();
+  }
+
+  @Test
+  void redirectedOutputIsStoredWithoutALease() throws IOException {
+    try (FileHandle handle = redirectTo("/redirected")) {
+      handle.write(0, ByteBuffer.wrap(new byte[] {1, 2}));
+    }
+    assertThat(read("/redirected")).containsExactly(1, 2);
+    assertThat(files.stat("/redirected").openWriters()).isZero();
+    assertThat(cluster.shell().run("lease", "timeline", "/redirected").out()).contains("recorded no lease");
+  }
+
+  @Test
+  void redirectedOutputOverwritesWhatAnotherClientWroteMeanwhile() throws IOException {
+    try (LeaseFs other = cluster.client();
+        FileHandle afterClose = redirectTo("/other-closed");
+        FileHandle beforeClose = redirectTo("/other-open");
+        FileWriter open = other.append("/other-open")) {
+      try (FileWriter closed = other.append("/other-closed")) {
+        closed.write(new byte[] {7, 8});
+      }
+      open.write(new byte[] {7, 8});
+      open.flush();
+      for (FileHandle handle : List.of(afterClose, beforeClose)) {
+        handle.write(0, ByteBuffer.wrap(new byte[] {1}));
+        handle.closeDuplicate();
+      }
+    }
+    assertThat(read("/other-closed")).containsExactly(1, 8);
+    assertThat(read("/other-open")).containsExactly(1, 8);
+  }
+
+  private static FileHandle redirectTo(String path) {
+    FileHandle handle = files.handles().create(path, OPTIONS);
+    handle.closeDuplicate();
+    return handle;
   }
 
   @Test

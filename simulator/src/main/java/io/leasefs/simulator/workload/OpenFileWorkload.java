@@ -67,7 +67,10 @@ public final class OpenFileWorkload extends SteppedWorkload {
 
   private CompletableFuture<Void> turns(FileStatus file, Descriptor descriptor, int left) {
     CompletableFuture<?> checked =
-        calls(file, descriptor, random.nextInt(MAX_CALLS + 1))
+        (left == TURNS && random.nextInt(4) == 0
+                ? redirect(descriptor)
+                : CompletableFuture.completedFuture(true))
+            .thenCompose(_ -> calls(file, descriptor, random.nextInt(MAX_CALLS + 1)))
             .thenCompose(_ -> random.nextBoolean() ? descriptor.sync() : descriptor.close())
             .thenCompose(_ -> compare(file));
     return ClientStack.andFinally(checked, _ -> descriptor.release())
@@ -76,6 +79,14 @@ public final class OpenFileWorkload extends SteppedWorkload {
                 left == 1 || isFinishing()
                     ? CompletableFuture.<Void>completedFuture(null)
                     : turns(file, open(file), left - 1));
+  }
+
+  /** A shell closes a duplicate of the descriptor before its command writes, and one after. */
+  private CompletableFuture<?> redirect(Descriptor descriptor) {
+    return descriptor
+        .close()
+        .thenCompose(_ -> descriptor.write(0, newBytesAt(0)))
+        .thenCompose(_ -> descriptor.close());
   }
 
   private Descriptor open(FileStatus file) {
