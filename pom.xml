@@ -45,6 +45,8 @@
     <!-- Each class's output goes to target/*-reports/CLASS-output.txt. The console shows failures and totals. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <surefire.printSummary>false</surefire.printSummary>
+    <!-- The JDK for the tests of common and client. CI sets it to 17, the oldest that they support. -->
+    <client.test.jdk>${java.home}</client.test.jdk>
     <!-- JVM flags for tests. A module that is tested on 17 must override those that only 25 knows. -->
     <test.jvm.args>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseParallelGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
 
@@ -202,13 +204,12 @@
         <configuration>
           <release>${java.release}</release>
           <parameters>true</parameters>
-          <!-- javac 25 is another process than Maven, which may run on 17. -->
-          <fork>true</fork>
           <showWarnings>true</showWarnings>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-classfile,-options</arg>
             <arg>-Werror</arg>
-            <!-- javac runs for only seconds, so the optimizing JIT compiler costs more than it saves. -->
+            <!-- Maven on JDK 25 compiles in its own JVM, with .mvn/jvm.config. Any other starts javac with these flags.
+                 That runs for only seconds, so the optimizing JIT compiler costs more than it saves. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseParallelGC</arg>
             <!-- Huge pages save page faults; the option exists only on Linux. -->

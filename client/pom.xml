@@ -19,14 +19,14 @@
     <plugins>
       <plugin><artifactId>maven-source-plugin</artifactId></plugin>
       <plugin><artifactId>maven-javadoc-plugin</artifactId></plugin>
-      <!-- Compiled by javac 25 for release 17; tested on the JVM that runs Maven, 17 in CI. -->
+      <!-- Compiled by javac 25 for release 17; tested on 17 in CI. -->
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <configuration><jvm>${java.home}/bin/java</jvm></configuration>
+        <configuration><jvm>${client.test.jdk}/bin/java</jvm></configuration>
       </plugin>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration><jvm>${java.home}/bin/java</jvm></configuration>
+        <configuration><jvm>${client.test.jdk}/bin/java</jvm></configuration>
       </plugin>
     </plugins>
   </build>

@@ -14,6 +14,8 @@ export const directory = mkdtempSync(`${tmpdir()}/leasefs-console-`);
 const env = {
   ...process.env,
   XDG_CONFIG_HOME: directory,
+  // The servers are too short-lived to gain from the optimizing compiler.
+  JAVA_TOOL_OPTIONS: "-XX:TieredStopAtLevel=1",
   LEASEFS_MASTER: undefined,
   LEASEFS_CONTEXT: undefined,
 };

@@ -38,7 +38,10 @@ def run(*command):
 
 def serve(*arguments):
     """Starts a leasefs command that runs until the end, and returns its JSON events."""
-    process = resources.enter_context(subprocess.Popen(["leasefs", *arguments, "--json"], stdout=subprocess.PIPE))
+    # Unlike LEASEFS_OPTS, this variable also reaches the servers of a mini-cluster.
+    environment = dict(os.environ, JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1")
+    process = resources.enter_context(
+        subprocess.Popen(["leasefs", *arguments, "--json"], stdout=subprocess.PIPE, env=environment))
     resources.callback(process.terminate)
     return map(json.loads, process.stdout)
 
@@ -59,7 +62,7 @@ def setUpModule():
     os.environ.update(
         AWS_EC2_METADATA_DISABLED="true", AWS_CONFIG_FILE=os.devnull, AWS_SHARED_CREDENTIALS_FILE=os.devnull,
         NO_PROXY="*", no_proxy="*", LEASEFS_CONFIG=str(scratch / "contexts.yaml"),
-        LEASEFS_OPTS="-XX:TieredStopAtLevel=1", LEASEFS_S3_ACCESS_KEY=ACCESS_KEY, LEASEFS_S3_SECRET_KEY=SECRET_KEY)
+        LEASEFS_S3_ACCESS_KEY=ACCESS_KEY, LEASEFS_S3_SECRET_KEY=SECRET_KEY)
 
     events = serve("mini", "--s3", "--ttl", "3s")
     cluster = next(events)

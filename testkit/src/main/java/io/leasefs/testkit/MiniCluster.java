@@ -12,6 +12,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.security.Identity;
 import io.leasefs.server.certs.CertificateAuthority;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -41,6 +42,9 @@ public final class MiniCluster implements AutoCloseable {
 
   /** The system property with the path of the servers' AOT cache, set by {@code bin/leasefs}. */
   private static final String SERVICE_CACHE = "leasefs.service.cache";
+
+  /** The class path that the cache was created with, if this JVM has another one. */
+  private static final String SERVICE_JARS = "leasefs.service.jars";
 
   private static final String MASTER = "master";
   private static final String MASTER_MAIN = "io.leasefs.master.MasterMain";
@@ -209,7 +213,9 @@ public final class MiniCluster implements AutoCloseable {
     }
     command.addAll(config.jvmFlags());
     command.add("-cp");
-    command.add(System.getProperty("java.class.path"));
+    String own = System.getProperty("java.class.path");
+    String cached = System.getProperty(SERVICE_JARS);
+    command.add(cached == null ? own : cached + File.pathSeparator + own);
     return List.copyOf(command);
   }
 
