@@ -91,7 +91,8 @@ class SmallFilesTest {
     }
     assertThat(read("/redirected")).containsExactly(1, 2);
     assertThat(files.stat("/redirected").openWriters()).isZero();
-    assertThat(cluster.shell().run("lease", "timeline", "/redirected").out()).contains("recorded no lease");
+    assertThat(cluster.shell().run("lease", "timeline", "/redirected").out())
+        .contains("recorded no lease");
   }
 
   @Test
