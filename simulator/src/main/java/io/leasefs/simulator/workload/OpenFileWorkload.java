@@ -67,7 +67,7 @@ public final class OpenFileWorkload extends SteppedWorkload {
 
   private CompletableFuture<Void> turns(FileStatus file, Descriptor descriptor, int left) {
     CompletableFuture<?> checked =
-        (left == TURNS && random.nextInt(4) == 0
+        (left == TURNS && isRedirected(file)
                 ? redirect(descriptor)
                 : CompletableFuture.completedFuture(true))
             .thenCompose(_ -> calls(file, descriptor, random.nextInt(MAX_CALLS + 1)))
@@ -79,6 +79,11 @@ public final class OpenFileWorkload extends SteppedWorkload {
                 left == 1 || isFinishing()
                     ? CompletableFuture.<Void>completedFuture(null)
                     : turns(file, open(file), left - 1));
+  }
+
+  /** The names are random, so this selects about one file in seven. */
+  private static boolean isRedirected(FileStatus file) {
+    return file.path().text().hashCode() % 7 == 0;
   }
 
   /** A shell closes a duplicate of the descriptor before its command writes, and one after. */
