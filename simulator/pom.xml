@@ -15,5 +15,9 @@
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-master</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-chunkserver</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator-disk</artifactId></dependency>
+    <dependency>
+      <groupId>net.bytebuddy</groupId><artifactId>byte-buddy-agent</artifactId><version>1.18.17</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

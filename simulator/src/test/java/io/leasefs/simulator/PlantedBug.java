@@ -65,6 +65,12 @@ record PlantedBug(
           Workload.DELEGATIONS,
           Workload.LINKS);
 
+  private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
+
+  /** Shared, because indexing the class path takes longer than compiling a bug. */
+  private static final StandardJavaFileManager COMPILER_FILES =
+      COMPILER.getStandardFileManager(null, null, null);
+
   /** All that there are, by name: the project's own, or those of {@code -Dplanted.folder}. */
   static List<PlantedBug> all() {
     Path folder =
@@ -154,10 +160,27 @@ record PlantedBug(
         .collect(Collectors.toSet());
   }
 
+  /**
+   * Runs one seed with this bug in the loaded classes, which is faster than {@link #plant}. An
+   * empty result proves nothing, because {@link HotSwap} cannot apply every change.
+   */
+  Optional<String> tryInPlace(Path folder, long seed) throws Exception {
+    return HotSwap.run(
+        compiled(folder),
+        () -> Simulation.runWithout(seed, omitted()).violation().map(Object::toString));
+  }
+
+  private Path compiled(Path folder) {
+    Path classes = folder.resolve(name);
+    if (!Files.exists(classes)) {
+      compile(name, changed(), classes);
+    }
+    return classes;
+  }
+
   /** What the simulator of a world with this bug says of a seed; empty where it finds nothing. */
   LongFunction<Optional<String>> plant(Path folder) {
-    Path classes = folder.resolve(name);
-    compile(changed(), classes);
+    Path classes = compiled(folder);
     try {
       Class<?> simulation =
           Class.forName(
@@ -224,12 +247,11 @@ record PlantedBug(
     throw new IllegalStateException("no such class: " + relative);
   }
 
-  private void compile(Map<Path, String> sources, Path classes) {
-    JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
+  private static synchronized void compile(String name, Map<Path, String> sources, Path classes) {
     StringWriter complaints = new StringWriter();
-    try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, null)) {
+    try {
       Files.createDirectories(classes);
-      files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
+      COMPILER_FILES.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
       List<Path> written = new ArrayList<>();
       for (Map.Entry<Path, String> source : sources.entrySet()) {
         Path file = classes.resolve("source").resolve(source.getKey());
@@ -238,14 +260,14 @@ record PlantedBug(
         written.add(file);
       }
       boolean good =
-          compiler
+          COMPILER
               .getTask(
                   complaints,
-                  files,
+                  COMPILER_FILES,
                   null,
                   List.of("-proc:none", "-nowarn", "-parameters"),
                   null,
-                  files.getJavaFileObjectsFromPaths(written))
+                  COMPILER_FILES.getJavaFileObjectsFromPaths(written))
               .call();
       if (!good) {
         throw new IllegalStateException(name + " does not compile: " + complaints);

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * must find. Minutes of work: not part of every build, {@code mvn -Pplanted verify} runs it.
  */
 class PlantedBugsTest {
-  private static final int MOST_SEEDS = 2_000;
+  private static final int MOST_SEEDS = Integer.getInteger("planted.seeds", 2_000);
   private static final int AT_LEAST = 30;
 
   /** What became of one. */
@@ -73,12 +73,14 @@ class PlantedBugsTest {
       hints.load(in);
     }
     List<Future<Found>> searches = new ArrayList<>();
-    List<Found> all = new ArrayList<>();
+    List<Found> all = findInPlace(bugs);
     List<Found> missed = new ArrayList<>();
     try (ExecutorService workers =
         Executors.newFixedThreadPool(Integer.getInteger("planted.jobs", 2))) {
       for (PlantedBug bug : bugs) {
-        searches.add(workers.submit(() -> search(bug)));
+        if (all.stream().noneMatch(found -> found.bug().equals(bug))) {
+          searches.add(workers.submit(() -> search(bug)));
+        }
       }
       for (Future<Found> search : searches) {
         Found found = search.get();
@@ -103,19 +105,43 @@ class PlantedBugsTest {
     }
   }
 
+  /** Returns the bugs that their hints still find. Nothing else may simulate meanwhile. */
+  private List<Found> findInPlace(List<PlantedBug> bugs) throws Exception {
+    var withoutBugs = Simulation.run(1).digest();
+    List<Found> found = new ArrayList<>();
+    for (PlantedBug bug : bugs) {
+      long begun = System.nanoTime();
+      Optional<String> violation = bug.tryInPlace(folder, hint(bug));
+      if (violation.isPresent()) {
+        found.add(report(bug, hint(bug), violation, begun));
+      }
+    }
+    assertThat(Simulation.run(1).digest())
+        .as("a run after all bugs were removed")
+        .isEqualTo(withoutBugs);
+    return found;
+  }
+
+  private long hint(PlantedBug bug) {
+    return Math.min(MOST_SEEDS, Long.parseLong(hints.getProperty(bug.name(), "1")));
+  }
+
   private Found search(PlantedBug bug) {
     long begun = System.nanoTime();
     LongFunction<Optional<String>> world = bug.plant(folder);
-    int most = Integer.getInteger("planted.seeds", MOST_SEEDS);
-    long seed = Math.min(most, Long.parseLong(hints.getProperty(bug.name(), "1")));
+    long seed = hint(bug);
     long hinted = seed;
     Optional<String> violation = world.apply(seed);
-    for (long next = 1; violation.isEmpty() && next <= most; next++) {
+    for (long next = 1; violation.isEmpty() && next <= MOST_SEEDS; next++) {
       if (next != hinted && bug.mayShowIn(next)) {
         seed = next;
         violation = world.apply(seed);
       }
     }
+    return report(bug, seed, violation, begun);
+  }
+
+  private static Found report(PlantedBug bug, long seed, Optional<String> violation, long begun) {
     Found found = new Found(bug, seed, violation, (System.nanoTime() - begun) / 1_000_000);
     System.out.println(
         bug.name()
