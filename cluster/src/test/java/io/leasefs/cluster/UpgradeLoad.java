@@ -117,9 +117,12 @@ final class UpgradeLoad {
         () -> {
           try {
             while (!stopping) {
+              long begun = System.nanoTime();
               step.run();
               steps.release();
-              Thread.sleep(pauseMillis);
+              // On a slow machine, a constant load would leave no CPU to the server that restarts.
+              long tookMillis = (System.nanoTime() - begun) / 1_000_000;
+              Thread.sleep(Math.clamp(4 * tookMillis, pauseMillis, 4 * pauseMillis));
             }
           } catch (IOException | InterruptedException e) {
             throw new AssertionError(e);
