@@ -189,7 +189,8 @@ final class ContainerCluster implements AutoCloseable {
             .withHostName(name)
             .withAliases(name)
             .withExposedPorts(exposed)
-            .withEnv("LEASEFS_OPTS=-Xmx256m -Dio.netty.native.workdir=/run/leasefs")
+            .withEnv(
+                "LEASEFS_OPTS=-Xmx256m -XX:TieredStopAtLevel=1 -Dio.netty.native.workdir=/run/leasefs")
             .withHostConfig(host)
             .exec();
     containers.put(name, created.getId());

@@ -61,7 +61,8 @@ class IdentitiesTest {
         MiniCluster.start(
             MiniConfig.in(folder, 1, List.of("--replication", "1"), List.of())
                 .withMasters(3)
-                .withSecure(true));
+                .withSecure(true)
+                .withJvmFlags("-XX:TieredStopAtLevel=1"));
     admin = cluster.connect();
     admin.mkdir("/shared", false, 0777);
     etl = new Channels("etl", 1).secure(Tls.load(cluster.authority().issue(ETL)));

@@ -318,7 +318,8 @@ class OwnershipTest {
       cluster =
           MiniCluster.start(
               MiniConfig.in(directory, 1, List.of("--replication", "1"), List.of())
-                  .withSecure(true));
+                  .withSecure(true)
+                  .withJvmFlags("-XX:TieredStopAtLevel=1"));
       admin = cluster.connect();
       admin.mkdir("/shared", false, 0777);
       ownerNetwork = network(new Identity("etl", Role.USER));

@@ -116,7 +116,9 @@ class RpcAccessTest {
     raft = FreePorts.next();
     cluster =
         MiniCluster.start(
-            MiniConfig.in(folder, 1, List.of("--peers", "1=" + raft), flags).withSecure(true));
+            MiniConfig.in(folder, 1, List.of("--peers", "1=" + raft), flags)
+                .withSecure(true)
+                .withJvmFlags("-XX:TieredStopAtLevel=1"));
     admin = cluster.connect();
     master = cluster.masterAddress();
     chunkServer = cluster.chunkServers().getFirst().address();

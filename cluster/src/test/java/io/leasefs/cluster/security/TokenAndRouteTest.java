@@ -103,7 +103,8 @@ class TokenAndRouteTest {
                         "--replication",
                         "1"),
                     List.of())
-                .withSecure(true));
+                .withSecure(true)
+                .withJvmFlags("-XX:TieredStopAtLevel=1"));
     admin = cluster.connect();
     admin.mkdir("/shared", false, 0777);
   }
