@@ -8,6 +8,8 @@
   <properties>
     <!-- Cluster tests mostly wait for leases and processes, so two JVMs share them. -->
     <forkCount>2</forkCount>
+    <!-- This starts UpgradeTest, the longest, among the first. -->
+    <surefire.runOrder>alphabetical</surefire.runOrder>
   </properties>
 
   <dependencies>

@@ -116,6 +116,7 @@
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <forkCount>2</forkCount>
           <systemPropertyVariables>
             <shaded.jar>${project.build.directory}/${project.build.finalName}-shaded.jar</shaded.jar>
             <hadoop.java.home>${java.home}</hadoop.java.home>
