@@ -3,6 +3,7 @@ package io.leasefs.chunkserver;
 import io.leasefs.chunkserver.copy.BlockRepairer;
 import io.leasefs.chunkserver.copy.ChunkCopier;
 import io.leasefs.chunkserver.copy.CopySource;
+import io.leasefs.chunkserver.copy.StripeDecoder;
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyClients;
 import io.leasefs.chunkserver.fault.FaultyMasters;
@@ -149,6 +150,7 @@ public final class ChunkServer implements ChunkApi {
   private final FaultyClients clientFaults;
   private final MasterSession session;
   private final ReadService reads;
+  private final DegradedReads degraded;
   private final ReplicaQueries queries;
   private final SmallChunkReceiver smallChunks;
   private final ReplicaRetirer retirer;
@@ -207,10 +209,17 @@ public final class ChunkServer implements ChunkApi {
             payloads,
             PEER_QUEUE_BYTES);
     peerService.replyThrough(peers);
+    StripeDecoder.Context decoding =
+        new StripeDecoder.Context(
+            (server, address) ->
+                server.equals(config.name()) ? this : toPeers.connect(server, address),
+            edges.disk,
+            edges.scheduler);
     ChunkCopier copier =
         new ChunkCopier(
             toPeers,
             this::copy,
+            decoding,
             new CopyReceiver(table, volumes, this::reportToMaster),
             table::stripe,
             edges.scheduler,
@@ -260,6 +269,7 @@ public final class ChunkServer implements ChunkApi {
     BoundedExecutor readers = new BoundedExecutor(edges.disk, READ_THREADS);
     BufferPool buffers = new BufferPool(ReadService.BUFFER_BYTES, READ_THREADS);
     reads = new ReadService(table, volumes, readers, buffers, OPEN_READS);
+    degraded = new DegradedReads(config.name(), session::masterOfStripes, decoding);
     queries =
         new ReplicaQueries(
             table,
@@ -379,8 +389,8 @@ public final class ChunkServer implements ChunkApi {
           new LeaseFsException(ErrorCode.STARTING, config.name() + " has not registered yet"));
     }
     return faults.isPresent()
-        ? clientFaults.read(parts, sink -> reads.read(request, sink))
-        : reads.read(request, parts);
+        ? clientFaults.read(parts, sink -> degraded.read(request, sink, reads))
+        : degraded.read(request, parts, reads);
   }
 
   /**
@@ -408,7 +418,7 @@ public final class ChunkServer implements ChunkApi {
 
   @Override
   public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return queries.sync(chunk, version, seal);
+    return degraded.sync(chunk, seal, queries.sync(chunk, version, seal));
   }
 
   @Override

@@ -50,7 +50,8 @@ final class CopyReceiver implements CopyTarget.Factory {
       // Replica ids increase, so a command for an id that is not higher than the local one is
       // stale.
       boolean late = report.replica().value() >= replica.value();
-      if (late || report.accepted() >= command.version()) {
+      // A stripe may have no other server on which to rebuild a corrupt member.
+      if (late || (report.accepted() >= command.version() && command.rebuild().isEmpty())) {
         updates.accept(new HeartbeatUpdate.Changed(report));
         throw new LeaseFsException(
             ErrorCode.ALREADY_EXISTS,

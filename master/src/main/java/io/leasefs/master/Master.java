@@ -3,6 +3,7 @@ package io.leasefs.master;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.ClusterApi.HeartbeatStream;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MasterApi;
@@ -11,8 +12,10 @@ import io.leasefs.common.api.Registration;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cache.CacheStats;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.log.OperationLog;
@@ -124,6 +127,14 @@ public final class Master {
           @Override
           public CompletableFuture<Registration.Response> register(Registration.Request request) {
             return loop.register(request);
+          }
+
+          @Override
+          public CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
+              ChunkHandle chunk, ServerId server) {
+            return CompletableFuture.completedFuture(
+                state.read(
+                    view -> view.stripes().forRead(chunk, server, loop.unreachable()::contains)));
           }
 
           @Override

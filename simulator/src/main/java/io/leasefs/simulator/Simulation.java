@@ -15,6 +15,7 @@ import io.leasefs.simulator.history.Linearizability;
 import io.leasefs.simulator.log.SimulatedGroup;
 import io.leasefs.simulator.rules.CrashCheck;
 import io.leasefs.simulator.rules.SliceTime;
+import io.leasefs.simulator.rules.StripeRules;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.SimulatedProcess;
@@ -31,6 +32,7 @@ import io.leasefs.simulator.workload.DelegationRules;
 import io.leasefs.simulator.workload.DelegationWorkload;
 import io.leasefs.simulator.workload.DeletionWorkload;
 import io.leasefs.simulator.workload.EditWorkload;
+import io.leasefs.simulator.workload.ErasureWorkload;
 import io.leasefs.simulator.workload.ExclusiveWorkload;
 import io.leasefs.simulator.workload.LinkWorkload;
 import io.leasefs.simulator.workload.LockWorkload;
@@ -119,6 +121,7 @@ public final class Simulation {
   private static final long ATTRIBUTES = 0x7861747472730000L;
   private static final long DELEGATIONS = 0x64656c6567617465L;
   private static final long LINKS = 0x6c696e6b73000000L;
+  private static final long ERASURE = 0x6572617375726500L;
   private static final long RANGE_LOCKS = 0x72616e6765730000L;
 
   /** In some seeds, clients take this file over from each other with increasing fencing tokens. */
@@ -261,6 +264,7 @@ public final class Simulation {
                 records,
                 ledgers.values(),
                 snapshots,
+                codesChunks(),
                 streamOf(RESTORE),
                 new RestoreDriver())
             : null;
@@ -281,6 +285,10 @@ public final class Simulation {
 
   private boolean runs(Workload workload) {
     return workloads.contains(workload);
+  }
+
+  private boolean codesChunks() {
+    return runs(Workload.ERASURE) && swarm.chunkServers() >= ErasureWorkload.MIN_SERVERS;
   }
 
   private void delayMessages(Random late) {
@@ -689,6 +697,9 @@ public final class Simulation {
     if (runs(Workload.LINKS) && position < 2) {
       client.run(new LinkWorkload(world, client.stack(), delegations, streamOf(LINKS)));
     }
+    if (codesChunks() && position == 0) {
+      client.run(new ErasureWorkload(client.stack(), streamOf(ERASURE)));
+    }
     if (snapshots != null && position < 2) {
       client.run(new SnapshotWorkload(client.stack(), snapshots, streamOf(SNAPSHOTS)));
       client.run(
@@ -887,6 +898,9 @@ public final class Simulation {
     for (ChunkEntry entry : entries) {
       if (entry.hasFixedLength()) {
         return "chunk " + entry.handle() + " is not sealed at its fixed length: " + entry;
+      }
+      if (world.state().read(view -> StripeRules.awaitsRemoval(view.stripes(), entry.handle()))) {
+        return "the stripe of chunk " + entry.handle() + " is not removed yet";
       }
       if (entry.pending().isPresent()) {
         return "chunk " + entry.handle() + " is still being changed: " + entry.pending().get();

@@ -61,6 +61,7 @@ record PlantedBug(
           Workload.SNAPSHOTS,
           Workload.ATTRIBUTES,
           Workload.RANGE_LOCKS,
+          Workload.ERASURE,
           Workload.OPEN_FILES,
           Workload.DELEGATIONS,
           Workload.LINKS);

@@ -8,6 +8,7 @@ import io.leasefs.common.api.ChunkApi.CopyEnd;
 import io.leasefs.common.api.ChunkApi.CopyPart;
 import io.leasefs.common.api.ChunkApi.CopyRequest;
 import io.leasefs.common.api.ChunkApi.Sink;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.checksum.Checksums;
@@ -39,7 +40,8 @@ import org.slf4j.event.Level;
  * recovery (protocol, section 4).
  *
  * <p>A copy on write goes the same way, from a replica of a shared chunk, usually the local one, to
- * a new handle (protocol, section 13). The copy of a hole needs no source.
+ * a new handle (protocol, section 13). The copy of a hole needs no source. A member of a stripe is
+ * computed by a {@link MemberBuilder}.
  *
  * <p>Limits the number of concurrent copies and the rate of each. Thread-safe.
  */
@@ -63,6 +65,7 @@ public final class ChunkCopier {
 
   private final PeerConnector peers;
   private final LocalReplicas local;
+  private final StripeDecoder.Context decoding;
   private final CopyTarget.Factory targets;
   private final Function<ChunkHandle, Executor> executors;
   private final Scheduler scheduler;
@@ -73,6 +76,7 @@ public final class ChunkCopier {
   // Guarded by this.
   private final CopyQueue packed = new CopyQueue(MAX_RUNNING_PACKED);
   private final CopyQueue large;
+  private final CopyQueue parity; // apart, so that no repair waits for it
   private final CopyQueue onWrite = new CopyQueue(MAX_RUNNING_ON_WRITE);
   private final CopyPauses pauses = new CopyPauses(CopyPauses.MAX_NANOS);
 
@@ -90,6 +94,7 @@ public final class ChunkCopier {
   public ChunkCopier(
       PeerConnector peers,
       LocalReplicas local,
+      StripeDecoder.Context decoding,
       CopyTarget.Factory targets,
       Function<ChunkHandle, Executor> executors,
       Scheduler scheduler,
@@ -98,11 +103,13 @@ public final class ChunkCopier {
       long bytesPerSecond) {
     this.peers = peers;
     this.local = local;
+    this.decoding = decoding;
     this.targets = targets;
     this.executors = executors;
     this.scheduler = scheduler;
     this.clock = clock;
     this.large = new CopyQueue(maxRunning);
+    this.parity = new CopyQueue(maxRunning);
     this.bytesPerSecond = bytesPerSecond;
   }
 
@@ -114,6 +121,7 @@ public final class ChunkCopier {
     synchronized (this) {
       if (packed.contains(command.chunk())
           || large.contains(command.chunk())
+          || parity.contains(command.chunk())
           || onWrite.contains(command.chunk())
           || !pauses.mayBegin(command.chunk(), command.learner().replica(), clock.nanos())) {
         return;
@@ -126,6 +134,9 @@ public final class ChunkCopier {
   private CopyQueue queueOf(CopyCommand command) {
     if (command.original().isPresent()) {
       return onWrite;
+    }
+    if (command.rebuild().filter(Erasure.Rebuild::encodes).isPresent()) {
+      return parity;
     }
     return CopyTarget.isPacked(command) ? packed : large;
   }
@@ -178,6 +189,8 @@ public final class ChunkCopier {
               install = target;
               if (command.original().filter(ChunkHandle::isHole).isPresent()) {
                 fill(target, command.seal().orElseThrow());
+              } else if (command.rebuild().isPresent()) {
+                rebuild(target, command.rebuild().get());
               } else {
                 pull();
               }
@@ -190,6 +203,33 @@ public final class ChunkCopier {
     private void fill(CopyTarget target, ChunkSeal seal) throws IOException {
       target.writeZeros(seal.lengthBytes());
       finishSealed(target, WholeChunk.snapshot(seal.serial(), command.version(), seal), seal);
+    }
+
+    private void rebuild(CopyTarget target, Erasure.Rebuild rebuild) {
+      long begun = clock.nanos();
+      var _ =
+          new MemberBuilder(decoding, rebuild, target, executor, bytes -> pauseNanos(begun, bytes))
+              .build(command.version())
+              .whenComplete(
+                  (state, failure) -> executor.execute(() -> rebuilt(target, state, failure)));
+    }
+
+    private void rebuilt(CopyTarget target, @Nullable Snapshot state, @Nullable Throwable failure) {
+      try {
+        if (state == null) {
+          giveUp(failure);
+        } else {
+          finish(target, state);
+        }
+      } catch (IOException | LeaseFsException e) {
+        giveUp(e);
+      }
+    }
+
+    /** How long the rate limit delays a copy that has received this many bytes. */
+    private long pauseNanos(long begun, long bytes) {
+      long early = begun + bytes * 1_000_000_000L / bytesPerSecond - clock.nanos();
+      return command.original().isEmpty() ? Math.max(0, early) : 0;
     }
 
     private void pull() {
@@ -405,9 +445,8 @@ public final class ChunkCopier {
       if (waitingBytes.get() > MAX_WAITING_BYTES) {
         return false;
       }
-      long due = begun + bytes.get() * 1_000_000_000L / bytesPerSecond;
-      long early = due - clock.nanos();
-      if (early > 0 && copyTask.command.original().isEmpty()) {
+      long early = copyTask.pauseNanos(begun, bytes.get());
+      if (early > 0) {
         var _ = scheduler.after(early, listener);
         return false;
       }

@@ -2,11 +2,16 @@ package io.leasefs.chunkserver.fault;
 
 import io.leasefs.chunkserver.session.ClusterConnector;
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Injects partitions and delays into the connections to the masters. */
 public final class FaultyMasters implements ClusterConnector {
@@ -34,12 +39,16 @@ public final class FaultyMasters implements ClusterConnector {
 
     @Override
     public CompletableFuture<Registration.Response> register(Registration.Request request) {
+      return call(() -> master.register(request));
+    }
+
+    private <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> request) {
       // A dropped request or response never completes; the caller has its own timeout.
       if (faults.dropsTo(Faults.MASTER)) {
         return new CompletableFuture<>();
       }
       return network
-          .later(faults.delayToNanos(Faults.MASTER), () -> master.register(request))
+          .later(faults.delayToNanos(Faults.MASTER), request)
           .thenCompose(
               response ->
                   network.later(
@@ -48,6 +57,12 @@ public final class FaultyMasters implements ClusterConnector {
                           faults.dropsFrom(Faults.MASTER)
                               ? new CompletableFuture<>()
                               : CompletableFuture.completedFuture(response)));
+    }
+
+    @Override
+    public CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
+        ChunkHandle chunk, ServerId server) {
+      return call(() -> master.reconstruction(chunk, server));
     }
 
     @Override

@@ -16,6 +16,7 @@ import io.leasefs.common.api.ChunkApi.ReplicaStatus;
 import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -23,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -198,6 +200,11 @@ public final class FaultyPeers implements PeerConnector {
     @Override
     public CompletableFuture<ReadEnd> read(ReadRequest request, Sink<ReadPart> parts) {
       return fetch(() -> peer.read(request, parts));
+    }
+
+    @Override
+    public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+      return fetch(() -> peer.sync(chunk, version, seal));
     }
 
     @Override

@@ -1,9 +1,13 @@
 package io.leasefs.chunkserver.session;
 
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.server.security.TokenVerifier;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -25,6 +29,12 @@ public record KeyReceiver(ClusterApi master, TokenVerifier verifier) implements 
                   }
                 });
     return result;
+  }
+
+  @Override
+  public CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
+      ChunkHandle chunk, ServerId server) {
+    return master.reconstruction(chunk, server);
   }
 
   @Override

@@ -60,6 +60,7 @@ public final class MasterSession {
 
   private volatile int heldLeases;
   private volatile boolean leaderAnswers;
+  private volatile Optional<ClusterApi> masterOfStripes = Optional.empty();
 
   /**
    * Creates a session.
@@ -126,6 +127,11 @@ public final class MasterSession {
   /** Whether the leader currently answers this server's heartbeats. Thread-safe. */
   public boolean isConnected() {
     return leaderAnswers;
+  }
+
+  /** The last master to renew the session, if it uses erasure coding. Thread-safe. */
+  public Optional<ClusterApi> masterOfStripes() {
+    return masterOfStripes;
   }
 
   private void step(SessionEvent event) {
@@ -270,11 +276,16 @@ public final class MasterSession {
     stream =
         master(connect.master())
             .heartbeat(
-                response -> executor.execute(() -> answered(connection, response)),
+                response -> executor.execute(() -> answered(connect, response)),
                 why -> executor.execute(() -> broken(connection, why)));
   }
 
-  private void answered(long connection, Heartbeat.Response response) {
+  private void answered(SessionAction.Connect from, Heartbeat.Response response) {
+    long connection = from.connection();
+    if (response.ttlNanos() > 0 && connection == streamConnection) {
+      masterOfStripes =
+          Optional.of(master(from.master())).filter(_ -> response.usesErasureCoding());
+    }
     if (!responded && connection == streamConnection) {
       responded = true;
       logger.info("heartbeats are answered connection={}", connection);

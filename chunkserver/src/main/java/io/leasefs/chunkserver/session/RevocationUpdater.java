@@ -1,12 +1,16 @@
 package io.leasefs.chunkserver.session;
 
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.IdentityApi.RevocationList;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.edge.Clock;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.server.security.AccessControl;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -39,6 +43,12 @@ public final class RevocationUpdater {
         return hasList()
             ? master.register(request)
             : fetch(identities).thenCompose(_ -> master.register(request));
+      }
+
+      @Override
+      public CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
+          ChunkHandle chunk, ServerId server) {
+        return master.reconstruction(chunk, server);
       }
 
       @Override

@@ -7,6 +7,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
@@ -83,33 +84,87 @@ final class StatusCommand extends BaseCommand {
 
   private static Map<String, Object> json(ClusterStatus status, String health) {
     return Json.object(
-        "clusterId", status.clusterId(),
-        "health", health,
-        "version", status.version(),
-        "leader", status.leader().name(),
-        "term", status.term(),
-        "logIndex", status.logIndex(),
-        "upMillis", status.upMillis(),
-        "reportsIn", status.reportsIn(),
-        "nodesLive", status.nodesLive(),
-        "nodesSilent", status.nodesSilent(),
-        "nodesDraining", status.nodesDraining(),
-        "nodesDead", status.nodesDead(),
-        "usedBytes", status.usedBytes(),
-        "totalBytes", status.totalBytes(),
-        "files", status.files(),
-        "folders", status.folders(),
-        "chunks", status.chunks(),
-        "replicas", status.replicas(),
-        "underReplicated", status.underReplicated(),
-        "limitedByServers", status.limitedByServers(),
-        "stale", status.stale(),
-        "damaged", status.damaged(),
-        "unavailable", status.unavailable(),
-        "leasesHeld", status.leasesHeld(),
-        "trashEntries", status.trashEntries(),
-        "quarantined", status.quarantined(),
-        "lastReassignment", status.lastReassignment().map(EventRows::json).orElse(null));
+        "clusterId",
+        status.clusterId(),
+        "health",
+        health,
+        "version",
+        status.version(),
+        "leader",
+        status.leader().name(),
+        "term",
+        status.term(),
+        "logIndex",
+        status.logIndex(),
+        "upMillis",
+        status.upMillis(),
+        "reportsIn",
+        status.reportsIn(),
+        "nodesLive",
+        status.nodesLive(),
+        "nodesSilent",
+        status.nodesSilent(),
+        "nodesDraining",
+        status.nodesDraining(),
+        "nodesDead",
+        status.nodesDead(),
+        "usedBytes",
+        status.usedBytes(),
+        "totalBytes",
+        status.totalBytes(),
+        "files",
+        status.files(),
+        "folders",
+        status.folders(),
+        "chunks",
+        status.chunks(),
+        "replicas",
+        status.replicas(),
+        "underReplicated",
+        status.underReplicated(),
+        "limitedByServers",
+        status.limitedByServers(),
+        "stale",
+        status.stale(),
+        "damaged",
+        status.damaged(),
+        "unavailable",
+        status.unavailable(),
+        "leasesHeld",
+        status.leasesHeld(),
+        "trashEntries",
+        status.trashEntries(),
+        "quarantined",
+        status.quarantined(),
+        "erasure",
+        json(status.erasure()),
+        "lastReassignment",
+        status.lastReassignment().map(EventRows::json).orElse(null));
+  }
+
+  private static Map<String, Object> json(Erasure.Totals coded) {
+    return Json.object(
+        "stripes", coded.stripes(),
+        "degradedStripes", coded.degradedStripes(),
+        "convertingStripes", coded.convertingStripes(),
+        "dataBytes", coded.dataBytes(),
+        "storedBytes", coded.storedBytes(),
+        "waitingBytes", coded.waitingBytes());
+  }
+
+  private static List<String> text(Erasure.Totals coded) {
+    if (coded.equals(Erasure.Totals.NONE)) {
+      return List.of();
+    }
+    return List.of(
+        String.format(
+            "stripes  %d: %d degraded, %d being converted",
+            coded.stripes(), coded.degradedStripes(), coded.convertingStripes()),
+        String.format(
+            "         %s stored in %s, %s still replicated",
+            Quantities.human(coded.dataBytes()),
+            Quantities.human(coded.storedBytes()),
+            Quantities.human(coded.waitingBytes())));
   }
 
   private String text(ClusterStatus s, List<MasterStatus> masters, String health) {
@@ -152,6 +207,7 @@ final class StatusCommand extends BaseCommand {
     }
     lines.add(
         String.format("replicas %d: %d stale, %d corrupt", s.replicas(), s.stale(), s.damaged()));
+    lines.addAll(text(s.erasure()));
     lines.add(
         "leases   "
             + s.leasesHeld()

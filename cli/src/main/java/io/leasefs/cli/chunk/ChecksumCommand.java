@@ -150,8 +150,11 @@ final class ChecksumCommand extends BaseCommand implements ReadOnlyCommand {
   private List<Replica> read(FilePath path, ChunkLayout chunk, ChunkSeal seal) {
     List<Replica> inspected = new ArrayList<>();
     for (Location location : chunk.locations()) {
-      ReplicaStatus status = SettledReplica.read(this, chunk, location);
       ServerId server = location.member().server();
+      if (chunk.configuration().memberAt(server).isEmpty()) {
+        continue; // It can only reconstruct the chunk.
+      }
+      ReplicaStatus status = SettledReplica.read(this, chunk, location);
       Replica replica = new Replica(chunk.handle(), server, status, seal);
       inspected.add(replica);
       if (!status.badBlocks().isEmpty()) {

@@ -4,11 +4,13 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
@@ -158,5 +160,19 @@ public final class RoutedAdmin implements AdminApi {
   @Override
   public CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
     return ask("rebalance", 0, admin -> admin.rebalance(request));
+  }
+
+  @Override
+  public CompletableFuture<Void> setErasurePolicy(
+      FilePath directory, Optional<ErasurePolicy> policy) {
+    return ask(
+        "erasure coding policy of " + directory,
+        0,
+        admin -> admin.setErasurePolicy(directory, policy));
+  }
+
+  @Override
+  public CompletableFuture<List<Erasure.DirectoryPolicy>> erasurePolicies() {
+    return ask("erasure coding policies", 0, AdminApi::erasurePolicies);
   }
 }

@@ -84,7 +84,7 @@ class OwnershipTest {
   private static final String NOT_FOR_USERS =
       """
       SetQuota Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
-      AcceptMixedFiles ClientLeases
+      AcceptMixedFiles ClientLeases SetErasurePolicy ErasurePolicies Reconstruction
       DeleteQuarantined CacheHolders Rebalance MoveLease AddMaster RemoveMaster TransferLeader
       CreateBackup ReadBackup ListRevoked SetRevoked Register Heartbeat Peer Copy ServerEvents Fault
       GetStatistics

@@ -70,15 +70,15 @@ class RpcAccessTest {
       ua-m AdminService Status Nodes
       -a-m AdminService Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
       -a-m AdminService DeleteQuarantined AcceptMixedFiles CacheHolders Rebalance MoveLease
-      -a-m AdminService ClientLeases
+      -a-m AdminService ClientLeases SetErasurePolicy ErasurePolicies
       ua-m MastersService ListMasters
       -a-m MastersService AddMaster RemoveMaster TransferLeader CreateBackup ReadBackup
       uacm IdentityService WhoAmI
       -acm IdentityService ListRevoked
       -a-m IdentityService SetRevoked
-      --c- ClusterService Register Heartbeat
-      uacm ChunkService Read
-      ua-m ChunkService Mutate Sync Inspect StoreChunks
+      --c- ClusterService Register Heartbeat Reconstruction
+      uacm ChunkService Read Sync
+      ua-m ChunkService Mutate Inspect StoreChunks
       --c- ChunkService Peer Copy
       -a-m ChunkService ServerEvents Fault
       -a-m StatisticsService GetStatistics

@@ -7,6 +7,7 @@ import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
@@ -64,7 +65,66 @@ public interface AdminApi {
       Optional<ClusterEvent> lastReassignment,
       long quarantined,
       int nodesSilent,
-      long limitedByServers) {
+      long limitedByServers,
+      Erasure.Totals erasure) {
+    /** A status without erasure coding. */
+    public ClusterStatus(
+        String clusterId,
+        String version,
+        ServerId leader,
+        long term,
+        long logIndex,
+        long upMillis,
+        boolean reportsIn,
+        int nodesLive,
+        int nodesDraining,
+        int nodesDead,
+        long usedBytes,
+        long totalBytes,
+        long files,
+        long folders,
+        long chunks,
+        long replicas,
+        long underReplicated,
+        long stale,
+        long damaged,
+        long unavailable,
+        long leasesHeld,
+        long trashEntries,
+        Optional<ClusterEvent> lastReassignment,
+        long quarantined,
+        int nodesSilent,
+        long limitedByServers) {
+      this(
+          clusterId,
+          version,
+          leader,
+          term,
+          logIndex,
+          upMillis,
+          reportsIn,
+          nodesLive,
+          nodesDraining,
+          nodesDead,
+          usedBytes,
+          totalBytes,
+          files,
+          folders,
+          chunks,
+          replicas,
+          underReplicated,
+          stale,
+          damaged,
+          unavailable,
+          leasesHeld,
+          trashEntries,
+          lastReassignment,
+          quarantined,
+          nodesSilent,
+          limitedByServers,
+          Erasure.Totals.NONE);
+    }
+
     /** The same as {@link #folders}. */
     public long directories() {
       return folders;
@@ -337,5 +397,18 @@ public interface AdminApi {
             ErrorCode.INVALID_ARGUMENT,
             "this master does not support rebalancing",
             "upgrade the master"));
+  }
+
+  /**
+   * Sets or removes a directory's erasure coding policy. Its files are converted in the background.
+   */
+  default CompletableFuture<Void> setErasurePolicy(
+      FilePath directory, Optional<ErasurePolicy> policy) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("setErasurePolicy"));
+  }
+
+  /** The directories that have an erasure coding policy, by path. */
+  default CompletableFuture<List<Erasure.DirectoryPolicy>> erasurePolicies() {
+    return CompletableFuture.completedFuture(List.of());
   }
 }

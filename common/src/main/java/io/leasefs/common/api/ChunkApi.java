@@ -95,6 +95,7 @@ public interface ChunkApi {
    * @param lengthBytes the maximum length; fewer bytes are returned at the end of the chunk
    * @param mode the required consistency
    * @param findsData asks for {@link ReadEnd#data} instead of bytes
+   * @param storedOnly whether only the server's own replica may be used
    */
   record ReadRequest(
       ChunkHandle chunk,
@@ -103,7 +104,20 @@ public interface ChunkApi {
       long offset,
       long lengthBytes,
       ReadMode mode,
-      boolean findsData) {
+      boolean findsData,
+      boolean storedOnly) {
+    /** A read that the server may answer by reconstructing a coded chunk. */
+    public ReadRequest(
+        ChunkHandle chunk,
+        long version,
+        Optional<ChunkSeal> seal,
+        long offset,
+        long lengthBytes,
+        ReadMode mode,
+        boolean findsData) {
+      this(chunk, version, seal, offset, lengthBytes, mode, findsData, false);
+    }
+
     public ReadRequest(
         ChunkHandle chunk,
         long version,

@@ -1,5 +1,8 @@
 package io.leasefs.common.api;
 
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ServerId;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -17,6 +20,15 @@ public interface ClusterApi {
    * once when the stream ends for any reason.
    */
   HeartbeatStream heartbeat(Consumer<Heartbeat.Response> responses, Consumer<String> broken);
+
+  /**
+   * How this server can compute a chunk that it cannot read. Empty if the chunk is not coded, has
+   * lost too many members, or should be read from another server.
+   */
+  default CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
+      ChunkHandle chunk, ServerId server) {
+    return CompletableFuture.completedFuture(Optional.empty());
+  }
 
   /** The server's side of an open stream. */
   interface HeartbeatStream {

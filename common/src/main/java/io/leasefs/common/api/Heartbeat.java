@@ -192,7 +192,45 @@ public final class Heartbeat {
       List<SessionId> deadExceptions,
       long appliedOrdinal,
       Optional<PageRequest> pageRequest,
-      List<ChunkTokens.SigningKey> tokenKeys) {
+      List<ChunkTokens.SigningKey> tokenKeys,
+      boolean usesErasureCoding) {
+    /** A response of a cluster without erasure coding. */
+    public Response(
+        String clusterId,
+        long term,
+        ServerId leader,
+        long number,
+        long answersSequence,
+        Status status,
+        Optional<ServerAddress> leaderHint,
+        long ttlNanos,
+        List<LeaseGrant> grants,
+        List<LeaseName> revocations,
+        List<Command> commands,
+        long deadWatermark,
+        List<SessionId> deadExceptions,
+        long appliedOrdinal,
+        Optional<PageRequest> pageRequest,
+        List<ChunkTokens.SigningKey> tokenKeys) {
+      this(
+          clusterId,
+          term,
+          leader,
+          number,
+          answersSequence,
+          status,
+          leaderHint,
+          ttlNanos,
+          grants,
+          revocations,
+          commands,
+          deadWatermark,
+          deadExceptions,
+          appliedOrdinal,
+          pageRequest,
+          tokenKeys,
+          false);
+    }
 
     public Response withTokenKeys(List<ChunkTokens.SigningKey> keys) {
       return new Response(
@@ -211,7 +249,8 @@ public final class Heartbeat {
           deadExceptions,
           appliedOrdinal,
           pageRequest,
-          keys);
+          keys,
+          usesErasureCoding);
     }
   }
 
@@ -265,6 +304,7 @@ public final class Heartbeat {
    *
    * @param original if present, the server instead copies the source's replica of this sealed
    *     chunk, and the result is the first version of a new chunk
+   * @param rebuild if present, the server computes the content, and the source is the learner
    */
   public record CopyCommand(
       ChunkSpec spec,
@@ -273,8 +313,20 @@ public final class Heartbeat {
       Member source,
       ServerAddress sourceAddress,
       Optional<ChunkSeal> seal,
-      Optional<ChunkHandle> original)
+      Optional<ChunkHandle> original,
+      Optional<Erasure.Rebuild> rebuild)
       implements Command {
+    /** A command that copies a replica. */
+    public CopyCommand(
+        ChunkSpec spec,
+        Member learner,
+        long version,
+        Member source,
+        ServerAddress sourceAddress,
+        Optional<ChunkSeal> seal,
+        Optional<ChunkHandle> original) {
+      this(spec, learner, version, source, sourceAddress, seal, original, Optional.empty());
+    }
 
     @Override
     public ChunkHandle chunk() {

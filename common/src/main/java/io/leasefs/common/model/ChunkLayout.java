@@ -10,7 +10,8 @@ import java.util.Optional;
  * @param index position in the file, from 0
  * @param fileOffset first byte of the chunk in the file
  * @param configuration the newest active one
- * @param locations the members that the master can reach now, in chain order
+ * @param locations the members that the master can reach now, in chain order. If an erasure coded
+ *     chunk has none, the servers that can reconstruct it.
  * @param seal present once its length is logged
  * @param token the primary's fencing token; 0 if there is none
  */

@@ -70,6 +70,15 @@ function spaceTiles(space) {
   ];
 }
 
+/** @param {Overview["status"]["erasure"]} coded */
+function erasureTile(coded) {
+  if (!coded.stripes && !coded.waitingBytes) return null;
+  const stored = bytes(coded.dataBytes + coded.parityBytes);
+  const degraded = count(coded.degradedStripes, "degraded stripe");
+  const detail = `stored in ${stored}, ${bytes(coded.waitingBytes)} waiting, ${degraded}`;
+  return tile("Erasure coded", bytes(coded.dataBytes), detail);
+}
+
 /** @param {Overview} overview */
 export function tiles(overview) {
   const { status, ttlMillis, heartbeatMillis } = overview;
@@ -100,6 +109,7 @@ export function tiles(overview) {
       `${count(status.chunks, "chunk")}, ${count(status.replicas, "replica")}`,
     ),
     spaceTiles(overview.space),
+    erasureTile(status.erasure),
     waiting
       ? tile(
           "Repair",

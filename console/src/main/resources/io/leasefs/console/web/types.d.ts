@@ -118,6 +118,13 @@ export interface Status {
   damaged: number;
   unavailable: number;
   leasesHeld: number;
+  erasure: {
+    stripes: number;
+    degradedStripes: number;
+    dataBytes: number;
+    parityBytes: number;
+    waitingBytes: number;
+  };
 }
 
 export interface Server {

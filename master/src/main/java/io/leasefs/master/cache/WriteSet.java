@@ -62,6 +62,7 @@ final class WriteSet {
   WriteSet(Operation operation, StateView view) {
     switch (operation) {
       case Operation.RecoverLease o -> reaches(view, o.path(), false);
+      case Operation.SetErasurePolicy o -> reaches(view, o.directory(), false);
       case Operation.FileOperation o ->
           ChangeRules.touches(o).forEach(touch -> add(view, o.call(), touch));
       case Operation.WriteFiles o -> {
@@ -94,6 +95,9 @@ final class WriteSet {
       case Operation.OrderReplica _,
           Operation.JoinReplica _,
           Operation.RemoveReplica _,
+          Operation.AddStripe _,
+          Operation.DissolveStripe _,
+          Operation.RemoveStripe _,
           Operation.RegisterServer _,
           Operation.DrainServer _,
           Operation.RemoveServer _ -> {}

@@ -129,6 +129,9 @@ public final class OrphanCollector {
     if (!facts.isOutside(entry, server, report) || entry.pending().isPresent()) {
       return false;
     }
+    if (ReplicaFacts.isWhole(entry, report) && facts.reliesOnDegradedStripe(entry.handle())) {
+      return false;
+    }
     // A later version of a sealed chunk is an abandoned reopening, in which nothing was written.
     if (facts.accepted(server, report) > entry.active().version() && !facts.isHeldWhole(entry)) {
       return false;

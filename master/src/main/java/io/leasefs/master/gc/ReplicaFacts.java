@@ -2,12 +2,14 @@ package io.leasefs.master.gc;
 
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.LeaderContext;
+import java.util.List;
 import java.util.Optional;
 
 /** Compares reported replicas with a chunk's log record. Every deletion depends on these checks. */
@@ -56,6 +58,33 @@ public final class ReplicaFacts {
   /** Whether a reachable member holds the whole sealed chunk. */
   public boolean isHeldWhole(ChunkEntry entry) {
     return entry.active().members().stream().anyMatch(member -> holdsSeal(entry, member));
+  }
+
+  /** The members of the chunk's stripe that no reachable server holds whole. */
+  public List<ChunkEntry> missingFromStripe(ChunkHandle chunk) {
+    return context.read(view -> view.stripes().members(chunk)).stream()
+        .filter(member -> !isHeldWhole(member))
+        .toList();
+  }
+
+  /**
+   * How many more members the chunk's stripe can lose; negative if it has lost too many, or the
+   * chunk is not coded.
+   */
+  public int spareMembers(ChunkHandle chunk) {
+    return context
+        .stripe(chunk)
+        .map(stripe -> stripe.scheme().parity() - missingFromStripe(chunk).size())
+        .orElse(-1);
+  }
+
+  /**
+   * Whether the chunk relies on a stripe that lacks a member, so that no intact replica of it is
+   * surplus.
+   */
+  public boolean reliesOnDegradedStripe(ChunkHandle chunk) {
+    return context.stripe(chunk).filter(stripe -> !stripe.dissolving()).isPresent()
+        && !missingFromStripe(chunk).isEmpty();
   }
 
   private boolean holdsSeal(ChunkEntry entry, Member member) {

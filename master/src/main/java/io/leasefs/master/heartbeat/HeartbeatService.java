@@ -388,7 +388,8 @@ public final class HeartbeatService {
             ended.living(),
             context.read(StateView::lastApplied),
             reports.pageRequest(request.server()),
-            List.of()));
+            List.of(),
+            context.read(view -> view.stripes().areUsed())));
   }
 
   private List<LeaseGrant> grants(Answer answer) {

@@ -10,6 +10,8 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.ErasurePolicy;
+import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
@@ -568,7 +570,10 @@ public sealed interface Operation {
   record RenameSnapshot(ClientCall call, FilePath snapshot, String name, long wallMillis)
       implements SnapshotOperation, NamespaceOperation {}
 
-  /** Reserves the ordinal, for a writer's session, as the handle of a copy of a shared chunk. */
+  /**
+   * Reserves the ordinal, for a writer's session, as the handle of a copy of a shared chunk; or for
+   * a chunkserver's session, as that of a parity chunk.
+   */
   record ReserveCopy(SessionId session, List<Placement> placements) implements SnapshotOperation {
     public ReserveCopy {
       placements = List.copyOf(placements);
@@ -598,6 +603,36 @@ public sealed interface Operation {
       servers = List.copyOf(servers);
     }
   }
+
+  // ---------------------------------------------------------------- erasure coding
+
+  /** A change of policies or stripes (protocol, section 17). */
+  sealed interface StripeOperation extends Operation {}
+
+  /** Sets a directory's policy, or removes it. */
+  record SetErasurePolicy(FilePath directory, Optional<ErasurePolicy> policy)
+      implements StripeOperation {}
+
+  /**
+   * Adds stored parity, and drops all other replicas of the data chunks.
+   *
+   * @param replicas one for each member, data first
+   */
+  record AddStripe(long term, ErasureScheme scheme, List<Replica> replicas)
+      implements StripeOperation {
+    public AddStripe {
+      replicas = List.copyOf(replicas);
+    }
+
+    /** A verified and synced replica. */
+    public record Replica(ChunkHandle chunk, ChunkSeal seal, Member member) {}
+  }
+
+  /** Gives a stripe's data chunks their files' replication factors again. */
+  record DissolveStripe(ChunkHandle stripe) implements StripeOperation {}
+
+  /** Frees the parity and the deleted data of a stripe that no file relies on. */
+  record RemoveStripe(ChunkHandle stripe) implements StripeOperation {}
 
   // ---------------------------------------------------------------- cache sessions
 

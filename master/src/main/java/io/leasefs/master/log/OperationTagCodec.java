@@ -1,5 +1,6 @@
 package io.leasefs.master.log;
 
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.rpc.codec.IdentityCodec;
 import io.leasefs.proto.v1.OperationProto;
 
@@ -51,6 +52,7 @@ final class OperationTagCodec {
       case Operation.ChangeLocks o -> to.setChangeLocks(LockOperationCodec.toProto(o)).build();
       case Operation.SetRevoked o -> to.setSetRevoked(ClusterOperationCodec.toProto(o)).build();
       case Operation.SnapshotOperation o -> SnapshotOperationCodec.toProto(o);
+      case Operation.StripeOperation o -> StripeOperationCodec.toProto(o);
       case Operation.Barrier o ->
           to.setBarrier(OperationProto.Barrier.getDefaultInstance()).build();
     };
@@ -76,6 +78,11 @@ final class OperationTagCodec {
       case REPLACE_CHUNK -> SnapshotOperationCodec.toModel(from.getReplaceChunk(), false);
       case REPLACE_CHUNK_ANYWHERE ->
           SnapshotOperationCodec.toModel(from.getReplaceChunkAnywhere(), true);
+      case SET_ERASURE_POLICY -> StripeOperationCodec.toModel(from.getSetErasurePolicy());
+      case ADD_STRIPE -> StripeOperationCodec.toModel(from.getAddStripe());
+      case DISSOLVE_STRIPE ->
+          new Operation.DissolveStripe(new ChunkHandle(from.getDissolveStripe()));
+      case REMOVE_STRIPE -> new Operation.RemoveStripe(new ChunkHandle(from.getRemoveStripe()));
       case REGISTER_SERVER -> ClusterOperationCodec.toModel(from.getRegisterServer());
       case DRAIN_SERVER -> ClusterOperationCodec.toModel(from.getDrainServer());
       case REMOVE_SERVER -> ClusterOperationCodec.toModel(from.getRemoveServer());

@@ -1,5 +1,6 @@
 package io.leasefs.master.reconfig;
 
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat.Command;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
@@ -319,7 +320,15 @@ final class CopyOnWrite {
   private Command command(Copy copy, ChunkHandle handle, Placement place) {
     ChunkEntry source = copy.source;
     Member learner = new Member(place.server(), place.disk(), new ReplicaId(handle.value()));
-    Member from = source.isHole() ? learner : copy.sourceFor(place.server(), handle);
+    Optional<Erasure.Rebuild> rebuild =
+        context
+            .reconstruction(source.handle())
+            .filter(_ -> !placer.hasReportedSource(source, copy.sources))
+            .map(member -> new Erasure.Rebuild(member, false, 0, 0));
+    Member from =
+        copy.sources.isEmpty() || rebuild.isPresent()
+            ? learner
+            : copy.sourceFor(place.server(), handle);
     ChunkSpec spec = source.spec();
     return new CopyCommand(
         new ChunkSpec(handle, spec.file(), spec.capacityBytes(), spec.durability()),
@@ -328,7 +337,8 @@ final class CopyOnWrite {
         from,
         context.address(from.server()),
         source.seal(),
-        Optional.of(source.handle()));
+        Optional.of(source.handle()),
+        rebuild);
   }
 
   private void commit(Copy copy, ChunkHandle handle, List<ServerId> stored) {

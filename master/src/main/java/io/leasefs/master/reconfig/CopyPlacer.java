@@ -43,7 +43,7 @@ final class CopyPlacer {
       return placer.places(
           replication, source.spec().capacityBytes(), mayAvoid ? avoided : Set.of());
     }
-    if (sources(source).isEmpty()) {
+    if (sources(source).isEmpty() && context.reconstruction(source.handle()).isEmpty()) {
       throw new LeaseFsException(
           ErrorCode.TOO_FEW_SERVERS,
           "chunk " + source.handle() + " is shared, and no replica to copy can be reached",
@@ -72,6 +72,13 @@ final class CopyPlacer {
                     .map(report -> isIntact(report, member.replica()))
                     .orElse(true))
         .toList();
+  }
+
+  /** Whether one of these members is known to be readable. */
+  boolean hasReportedSource(ChunkEntry source, List<Member> members) {
+    return sources(source).stream()
+        .filter(members::contains)
+        .anyMatch(member -> context.replicas.find(source.handle(), member.server()).isPresent());
   }
 
   static boolean isIntact(ReplicaReport report, ReplicaId replica) {

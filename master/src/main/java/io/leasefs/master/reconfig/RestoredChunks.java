@@ -1,5 +1,6 @@
 package io.leasefs.master.reconfig;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.SealAnswer;
@@ -218,7 +219,8 @@ public final class RestoredChunks {
   }
 
   private void propose(ChunkEntry entry, FileEntry file, RestoreOperation operation) {
-    ChunkReference sharer = context.read(view -> view.references().of(entry)).getLast();
+    ChunkReference sharer =
+        Iterables.getLast(context.read(view -> view.references().of(entry)), entry.owner());
     proposals.propose(
         entry.handle(),
         operation,

@@ -1,9 +1,11 @@
 package io.leasefs.master.replication;
 
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.term.ChunkSet;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Cluster-wide totals, updated whenever a chunk is checked. Healthy chunks take no memory. */
 public final class HealthCounts {
@@ -28,6 +30,7 @@ public final class HealthCounts {
   private final ChunkSet underReplicated = new ChunkSet();
   private final ChunkSet unavailable = new ChunkSet();
   private final ChunkSet limitedByServers = new ChunkSet();
+  private final ChunkSet degradedStripes = new ChunkSet();
   private final Sum damaged = new Sum();
   private final Sum stale = new Sum();
 
@@ -45,6 +48,17 @@ public final class HealthCounts {
     limitedByServers.remove(chunk);
     damaged.set(chunk, 0);
     stale.set(chunk, 0);
+  }
+
+  /** Call it after a chunk's count has changed. A stripe is named by a chunk, and ends with it. */
+  void updateStripe(ChunkHandle chunk, Optional<Stripe> stripe) {
+    degradedStripes.set(
+        stripe.map(Stripe::id).orElse(chunk),
+        stripe.isPresent() && stripe.get().members().stream().anyMatch(underReplicated::contains));
+  }
+
+  long degradedStripes() {
+    return degradedStripes.size();
   }
 
   public long underReplicatedChunks() {

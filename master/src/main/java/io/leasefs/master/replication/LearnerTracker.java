@@ -1,5 +1,6 @@
 package io.leasefs.master.replication;
 
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat.Command;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
@@ -13,6 +14,7 @@ import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Learner;
+import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.Outbox;
 import java.util.ArrayList;
@@ -109,6 +111,9 @@ final class LearnerTracker {
         && joins.tryAttempt(chunk, now)) {
       changes.requests().want(chunk, ChangeReason.MEMBER_JOINS, false, false, Set.of());
     }
+    if (needsRebuild(entry)) {
+      return rebuild(entry, learner.member());
+    }
     if (report.isPresent()
         && !isLearnerReplica
         && blockedWrites.clearObstacle(entry, server, report.get())) {
@@ -125,6 +130,38 @@ final class LearnerTracker {
                     context.address(source.server()),
                     entry.seal(),
                     Optional.empty()));
+  }
+
+  private boolean needsRebuild(ChunkEntry entry) {
+    return context.stripe(entry.handle()).isPresent()
+        && entry.active().members().stream().noneMatch(member -> health.isUsable(entry, member));
+  }
+
+  /**
+   * The command may overwrite a corrupt replica, so it needs enough sources that are known to be
+   * intact.
+   */
+  private Optional<CopyCommand> rebuild(ChunkEntry entry, Member learner) {
+    Stripe stripe = context.stripe(entry.handle()).orElse(null);
+    if (stripe == null || new ReplicaFacts(context).spareMembers(entry.handle()) < 0) {
+      return Optional.empty();
+    }
+    return context
+        .reconstruction(entry.handle())
+        .map(
+            from ->
+                new Erasure.Rebuild(from, false, entry.active().firstSerial(), stripe.id().value()))
+        .map(
+            rebuild ->
+                new CopyCommand(
+                    entry.spec(),
+                    learner,
+                    entry.active().version(),
+                    learner,
+                    context.address(learner.server()),
+                    entry.seal(),
+                    Optional.empty(),
+                    Optional.of(rebuild)));
   }
 
   /**
@@ -156,6 +193,7 @@ final class LearnerTracker {
     if (!report.get().replica().equals(learner.member().replica())) {
       // A member's replica is no obstacle: it is deleted for its replacement.
       return report.get().accepted() >= version
+          && !needsRebuild(entry)
           && !ReplicaFacts.isMember(entry, learner.member().server(), report.get().replica());
     }
     boolean early = !holdsLoggedSeal(entry, report.get()) || report.get().accepted() < version;

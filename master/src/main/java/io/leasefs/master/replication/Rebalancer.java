@@ -18,6 +18,7 @@ import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.ReplicaPlacer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -197,7 +198,8 @@ public final class Rebalancer {
   private boolean examine(ChunkEntry entry, Map<ServerId, Candidate> targets) {
     List<ServerId> holders =
         new ArrayList<>(entry.active().members().stream().map(Member::server).toList());
-    Set<ServerId> occupied = context.replicas.of(entry.handle()).keySet();
+    Set<ServerId> occupied = new HashSet<>(context.replicas.of(entry.handle()).keySet());
+    occupied.addAll(context.read(view -> view.stripes().excludedServers(entry)));
     long bytes = entry.seal().orElseThrow().lengthBytes();
     Predicate<ServerId> accepts =
         server -> !occupied.contains(server) && hasRoom(targets.get(server), entry);

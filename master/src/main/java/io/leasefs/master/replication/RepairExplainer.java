@@ -3,17 +3,21 @@ package io.leasefs.master.replication;
 import io.leasefs.common.api.AdminApi.Wait;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.replication.ReplicationPlanner.Copy;
 import io.leasefs.master.replication.ReplicationPlanner.Facts;
 import io.leasefs.master.replication.ReplicationPlanner.Health;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.ReplicaPlacer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Explains why a chunk lacks replicas or is still on a draining server. */
 final class RepairExplainer {
@@ -37,6 +41,45 @@ final class RepairExplainer {
   }
 
   Optional<Wait> explain(ChunkEntry entry) {
+    return context
+        .stripe(entry.handle())
+        .flatMap(stripe -> explainStripe(entry, stripe))
+        .or(() -> explainReplicas(entry));
+  }
+
+  private Optional<Wait> explainStripe(ChunkEntry entry, Stripe stripe) {
+    List<ChunkEntry> missing = new ReplicaFacts(context).missingFromStripe(entry.handle());
+    if (missing.isEmpty()) {
+      return context.read(view -> view.stripes().members(entry.handle())).stream()
+          .filter(member -> !member.hasOwner())
+          .flatMap(member -> explainReplicas(member).stream())
+          .findFirst()
+          .map(wait -> about(entry, "chunk " + wait.chunk() + " of its stripe is ", wait));
+    }
+    ErasureScheme scheme = stripe.scheme();
+    String state =
+        "its "
+            + scheme
+            + " stripe is degraded ("
+            + (scheme.width() - missing.size())
+            + " of "
+            + scheme.width()
+            + "); ";
+    if (missing.size() > scheme.parity()) {
+      return Optional.of(
+          new Wait(
+              entry.handle(), state + "a rebuild needs " + scheme.data(), Optional.empty(), -1));
+    }
+    ChunkEntry lost = missing.contains(entry) ? entry : missing.getFirst();
+    long now = context.clock.nanos();
+    return Optional.of(about(entry, state, nextStep(lost, scheduler.facts(lost, now), "", now)));
+  }
+
+  private static Wait about(ChunkEntry entry, String prefix, Wait wait) {
+    return new Wait(entry.handle(), prefix + wait.what(), wait.holder(), wait.untilNanos());
+  }
+
+  private Optional<Wait> explainReplicas(ChunkEntry entry) {
     ChunkHandle chunk = entry.handle();
     Map<ServerId, ReplicaReport> reports = context.replicas.of(chunk);
     if (health.isHealthy(entry, reports) || context.isDeleted(entry)) {
@@ -92,6 +135,15 @@ final class RepairExplainer {
           state + down.get() + " is down; repair starts unless it returns in time",
           down,
           servers.nanosUntilLost(down.get(), now));
+    }
+    Set<ServerId> excluded = context.read(view -> view.stripes().excludedServers(entry));
+    if (!excluded.isEmpty()) {
+      String next =
+          placer.choose(entry, placer.candidates(excluded)).isPresent()
+              ? "repair is queued"
+              : "each member needs its own chunkserver: start or add one, free space, undo a drain,"
+                  + " or use 'leasefs ec clear'";
+      return new Wait(chunk, state + next, Optional.empty(), -1);
     }
     Optional<ServerId> corrupt =
         first(facts.members(), Health.REPAIRING).or(() -> first(facts.members(), Health.CORRUPT));

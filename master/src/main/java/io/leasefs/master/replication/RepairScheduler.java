@@ -4,6 +4,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.reconfig.Reconfigurator;
@@ -53,6 +54,7 @@ final class RepairScheduler {
   private final MembershipLog membership;
   private final BlockedWrites blockedWrites;
   private final ReplicaMoves moves;
+  private final ReplicaFacts replicas;
 
   RepairScheduler(
       LeaderContext context,
@@ -70,6 +72,7 @@ final class RepairScheduler {
     this.membership = membership;
     this.blockedWrites = blockedWrites;
     this.moves = new ReplicaMoves(context, membership, budget);
+    this.replicas = new ReplicaFacts(context);
   }
 
   ReplicaMoves moves() {
@@ -99,6 +102,9 @@ final class RepairScheduler {
     for (Step step : planner.plan(facts)) {
       switch (step) {
         case AddCopy add -> ready.add(chunk, priority(facts, add));
+        case DropCopy drop
+            when facts.members().contains(new Copy(drop.member(), Health.GOOD))
+                && replicas.reliesOnDegradedStripe(chunk) -> {}
         case DropCopy drop -> membership.remove(entry, drop.member(), drop.why());
         case LeaveOut out -> exclude(entry, out.member(), now);
       }
@@ -160,7 +166,8 @@ final class RepairScheduler {
         entry.pending().isPresent(),
         members,
         copying,
-        damaged ? takers(entry) : Set.of());
+        damaged ? takers(entry) : Set.of(),
+        replicas.spareMembers(entry.handle()));
   }
 
   /** Puts last a member that is unconfirmed, else one that shares its rack, else the fullest. */
@@ -199,7 +206,10 @@ final class RepairScheduler {
   }
 
   /** A chunk that no server can take leaves the queue until its next check. */
-  private void start(ChunkEntry entry, AddCopy add, int priority, List<Candidate> candidates) {
+  private void start(ChunkEntry entry, AddCopy add, int priority, List<Candidate> all) {
+    Set<ServerId> excluded = context.read(view -> view.stripes().excludedServers(entry));
+    List<Candidate> candidates =
+        all.stream().filter(one -> !excluded.contains(one.server())).toList();
     Set<ServerId> occupied = new HashSet<>(add.without());
     occupied.addAll(context.replicas.of(entry.handle()).keySet());
     List<Candidate> eligible =
@@ -217,6 +227,10 @@ final class RepairScheduler {
           .add(entry.handle(), priority);
       return;
     }
+    if (add.good() == 0) {
+      rebuildInPlace(entry, candidates);
+      return;
+    }
     blockedWrites.deleteSpareOrphan(entry, servers(candidates));
     Optional<Member> replaced = blockedWrites.toReplace(entry, servers(candidates));
     replaced
@@ -230,6 +244,22 @@ final class RepairScheduler {
         .ifPresentOrElse(
             same -> addLearner(entry, same, replaced.map(Member::replica)),
             () -> blockedWrites.makeRoom(entry, add.without()));
+  }
+
+  /**
+   * Overwrites a corrupt or former replica, because every other server has a member of the stripe.
+   */
+  private void rebuildInPlace(ChunkEntry entry, List<Candidate> candidates) {
+    placer
+        .choose(
+            entry,
+            candidates.stream()
+                .filter(one -> hasBudget(one) && entry.learnerAt(one.server()).isEmpty())
+                .toList())
+        .ifPresent(
+            target ->
+                addLearner(
+                    entry, target, entry.active().memberAt(target.server()).map(Member::replica)));
   }
 
   private void addLearner(ChunkEntry entry, Candidate target, Optional<ReplicaId> replaced) {
@@ -270,8 +300,11 @@ final class RepairScheduler {
     return servers;
   }
 
+  /** The number of further losses that would destroy the chunk, unless it blocks writes. */
   private static int priority(Facts facts, AddCopy add) {
-    return !facts.sealed() && add.good() < facts.least() ? RepairQueue.WRITES_BLOCKED : add.good();
+    return !facts.sealed() && add.good() < facts.least()
+        ? RepairQueue.WRITES_BLOCKED
+        : Math.max(add.good(), facts.spareMembers() + 1);
   }
 
   private static boolean isBad(Health health) {

@@ -210,9 +210,11 @@ final class ReplicaHealth {
         stale++;
       }
     }
-    int requested = requested(entry);
+    // A stripe protects its members until it is removed, also while they are replicated again.
+    boolean reconstructible = new ReplicaFacts(context).spareMembers(entry.handle()) >= 0;
+    int requested = reconstructible ? 1 : requested(entry);
     return new ReplicaCount(
-        requested, attainable(entry, requested), good, damaged, repairable, stale);
+        requested, attainable(entry, requested), good, damaged, repairable, stale, reconstructible);
   }
 
   /** A new replica may be logged up to a heartbeat before its server reports it. */

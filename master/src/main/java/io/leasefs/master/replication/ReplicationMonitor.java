@@ -1,6 +1,7 @@
 package io.leasefs.master.replication;
 
 import io.leasefs.common.api.AdminApi.Wait;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
@@ -43,6 +44,7 @@ public final class ReplicationMonitor {
   private final RepairScheduler scheduler;
   private final RepairExplainer explainer;
   private final Rebalancer rebalancer;
+  private final StripeConverter converter;
   private final HealthCounts counts = new HealthCounts();
   private final ChunkSet suspectsInTrash = new ChunkSet();
 
@@ -71,8 +73,9 @@ public final class ReplicationMonitor {
     scheduler =
         new RepairScheduler(context, changes, placer, health, learners, membership, blockedWrites);
     explainer = new RepairExplainer(context, health, scheduler, servers, placer);
-    rebalancer =
-        new Rebalancer(context, placer, health, scheduler.moves(), this::rebalanceMustWait);
+    rebalancer = new Rebalancer(context, placer, health, scheduler.moves(), this::repairComesFirst);
+    converter =
+        new StripeConverter(context, changes, placer, health, orphans, this::repairComesFirst);
     context.onChunkChanged(this::changed);
     context.replicas.listen(
         (server, chunk) -> {
@@ -86,6 +89,7 @@ public final class ReplicationMonitor {
     servers.update(now);
     deleter.expire(now);
     queue.tick(now);
+    converter.tick();
     schedule();
   }
 
@@ -108,6 +112,10 @@ public final class ReplicationMonitor {
 
   public Rebalancer rebalancer() {
     return rebalancer;
+  }
+
+  public Erasure.Totals erasureTotals() {
+    return converter.totals(counts.degradedStripes());
   }
 
   public HealthCounts counts() {
@@ -142,7 +150,7 @@ public final class ReplicationMonitor {
   }
 
   /** A silent server soon either answers or loses its session. */
-  private boolean rebalanceMustWait() {
+  private boolean repairComesFirst() {
     return !servers.reportsIn()
         || scheduler.hasBacklog()
         || context.servers.all().stream()
@@ -225,6 +233,7 @@ public final class ReplicationMonitor {
       counts.remove(entry.handle());
     } else {
       counts.set(entry.handle(), health.count(entry, reports, now));
+      counts.updateStripe(entry.handle(), context.stripe(entry.handle()));
     }
   }
 
@@ -239,6 +248,7 @@ public final class ReplicationMonitor {
 
   private void forget(ChunkHandle chunk) {
     counts.remove(chunk);
+    counts.updateStripe(chunk, context.stripe(chunk));
     suspectsInTrash.remove(chunk);
     health.forget(chunk);
     blockRepair.forget(chunk);

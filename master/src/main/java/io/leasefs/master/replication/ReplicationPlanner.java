@@ -55,6 +55,7 @@ public final class ReplicationPlanner {
    * @param moving whether a configuration change is pending
    * @param members if there are too many, the last good one is removed
    * @param takers servers that could store a new replica, including those of current members
+   * @param spareMembers how many more members its stripe can lose; negative if it cannot be rebuilt
    */
   public record Facts(
       ChunkHandle chunk,
@@ -64,7 +65,8 @@ public final class ReplicationPlanner {
       boolean moving,
       List<Copy> members,
       List<Copy> learners,
-      Set<ServerId> takers) {}
+      Set<ServerId> takers,
+      int spareMembers) {}
 
   /** One action. */
   public sealed interface Step {
@@ -74,7 +76,8 @@ public final class ReplicationPlanner {
   /**
    * Add a replica.
    *
-   * @param good the number of good replicas; fewer is more urgent
+   * @param good the number of good replicas; fewer is more urgent, and with none the chunk is
+   *     rebuilt
    * @param without servers that already have a member or learner
    */
   public record AddCopy(ChunkHandle chunk, int good, Set<ServerId> without) implements Step {}
@@ -97,6 +100,12 @@ public final class ReplicationPlanner {
     int expected = staying + copying + (good + copying >= facts.least() ? away : 0);
     if (good > 0 && expected < facts.goal()) {
       steps.add(new AddCopy(facts.chunk(), good, servers(facts)));
+    }
+    // A stripe waits for a briefly absent member too, unless it could survive no further loss.
+    if (good + copying == 0
+        && facts.spareMembers() >= 0
+        && (away == 0 || facts.spareMembers() == 0)) {
+      steps.add(new AddCopy(facts.chunk(), 0, servers(facts)));
     }
     for (Copy learner : facts.learners()) {
       if (learner.health() != Health.GOOD && learner.health() != Health.AWAY) {

@@ -3,12 +3,15 @@ package io.leasefs.master.service;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.ErasurePolicy;
+import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
@@ -115,6 +118,38 @@ public final class AdminService implements AdminApi {
     return loop.later(
         (leader, reply) ->
             propose(leader.context(), new Operation.AcceptMixedFiles(path), reply, () -> {}));
+  }
+
+  @Override
+  public CompletableFuture<Void> setErasurePolicy(
+      FilePath directory, Optional<ErasurePolicy> policy) {
+    return loop.later(
+        (leader, reply) -> {
+          LeaderContext context = leader.context();
+          if (!context.read(StateView::hasCurrentRules) && !context.upgradesRules()) {
+            throw new LeaseFsException(
+                ErrorCode.INVALID_ARGUMENT,
+                "a master is down or too old for erasure coding",
+                "start and upgrade all masters");
+          }
+          policy.ifPresent(wanted -> requireServers(context, wanted.scheme()));
+          propose(context, new Operation.SetErasurePolicy(directory, policy), reply, () -> {});
+        });
+  }
+
+  private static void requireServers(LeaderContext context, ErasureScheme scheme) {
+    long servers = context.servers.all().stream().filter(server -> !server.draining()).count();
+    if (servers < scheme.width()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          scheme + " needs " + scheme.width() + " chunkservers, and the cluster has " + servers,
+          "add chunkservers, or choose a smaller scheme");
+    }
+  }
+
+  @Override
+  public CompletableFuture<List<Erasure.DirectoryPolicy>> erasurePolicies() {
+    return query(leader -> leader.context().read(view -> view.erasurePolicies().list()));
   }
 
   private static void propose(

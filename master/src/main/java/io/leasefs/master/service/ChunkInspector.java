@@ -22,6 +22,7 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Pending;
 import io.leasefs.master.state.chunk.ChunkReference;
+import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.LeaderContext;
 import java.util.ArrayList;
@@ -46,13 +47,15 @@ final class ChunkInspector {
         view.references().of(entry).stream()
             .filter(one -> one.file().equals(file))
             .findFirst()
-            .orElseThrow();
+            .orElse(Stripe.NO_FILE);
     return new ChunkStatus(
-        layouts.at(view, entry, position, unreachable).withoutPlaceholder(),
+        entry.hasOwner()
+            ? layouts.at(view, entry, position, unreachable).withoutPlaceholder()
+            : layouts.chunk(view, entry, 0, unreachable),
         file,
-        view.path(file),
+        view.path(file).filter(_ -> entry.hasOwner()),
         entry.lastVersion(),
-        view.file(file).map(FileEntry::replication).orElse(0),
+        view.stripes().keeper(entry).map(FileEntry::replication).orElse(0),
         entry.pending().map(pending -> pending(leader, entry, pending)),
         lease(leader.context(), chunk),
         replicas(leader.context(), entry));
@@ -71,7 +74,12 @@ final class ChunkInspector {
     if (leader.replication().count(entry).readable()) {
       leader.replication().explain(entry).ifPresent(waits::add);
     } else {
-      waits.add(new Wait(chunk, whyNotRead(leader.context(), entry), Optional.empty(), -1));
+      waits.add(
+          new Wait(
+              chunk,
+              whyNotRead(leader.context(), entry) + whyNotReconstructed(leader.context(), entry),
+              Optional.empty(),
+              -1));
     }
     if (!waits.isEmpty() && leader.context().read(view -> isInTrash(view, entry))) {
       waits.add(
@@ -82,6 +90,14 @@ final class ChunkInspector {
               -1));
     }
     return waits;
+  }
+
+  /** What to add to the description of a chunk that cannot be read. */
+  static String whyNotReconstructed(LeaderContext context, ChunkEntry entry) {
+    return context
+        .stripe(entry.handle())
+        .map(stripe -> "; its " + stripe.scheme() + " stripe has lost too many members")
+        .orElse("");
   }
 
   static boolean isInTrash(StateView view, ChunkEntry entry) {

@@ -77,7 +77,8 @@ final class ClusterSummary {
         lastReassignment,
         leader.orphans().quarantinedCount(),
         silent,
-        counts.chunksLimitedByServers());
+        counts.chunksLimitedByServers(),
+        leader.replication().erasureTotals());
   }
 
   static List<NodeStatus> nodes(LeaderContext context, Layouts layouts) {

@@ -15,6 +15,7 @@ import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.replication.ReplicaCount;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.ChunkSet;
 import java.nio.charset.StandardCharsets;
@@ -178,8 +179,13 @@ final class FileSystemCheck {
 
   private boolean checkSuspects(StateView view, ChunkSet suspects) {
     for (int i = 0; i < SLICE && !suspects.isEmpty(); i++) {
-      view.chunk(suspects.removeFirst())
-          .ifPresent(
+      ChunkHandle suspect = suspects.first();
+      List<ChunkHandle> affected =
+          view.stripes().of(suspect).map(Stripe::members).orElse(List.of(suspect));
+      affected.forEach(suspects::remove);
+      affected.stream()
+          .flatMap(chunk -> view.chunk(chunk).stream())
+          .forEach(
               entry ->
                   view.references().of(entry).stream()
                       .flatMap(one -> view.paths(one.file()).stream())
@@ -242,8 +248,10 @@ final class FileSystemCheck {
     if (!replicas.readable()) {
       found.accept(
           Severity.UNAVAILABLE,
-          "no good replica is reachable; expected on " + names(entry.active()));
-    } else if (replicas.good() == 0) {
+          "no good replica is reachable; expected on "
+              + names(entry.active())
+              + ChunkInspector.whyNotReconstructed(leader.context(), entry));
+    } else if (replicas.good() == 0 && !replicas.reconstructible()) {
       found.accept(
           Severity.PENDING,
           "every replica has corrupt blocks; reads and repair combine the intact ones");

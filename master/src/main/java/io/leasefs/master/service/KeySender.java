@@ -1,9 +1,13 @@
 package io.leasefs.master.service;
 
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.server.security.TokenSigner;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -12,6 +16,12 @@ public record KeySender(ClusterApi master, TokenSigner signer) implements Cluste
   @Override
   public CompletableFuture<Registration.Response> register(Registration.Request request) {
     return master.register(request).thenApply(response -> response.withTokenKeys(signer.keys()));
+  }
+
+  @Override
+  public CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
+      ChunkHandle chunk, ServerId server) {
+    return master.reconstruction(chunk, server);
   }
 
   @Override

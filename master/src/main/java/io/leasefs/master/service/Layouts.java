@@ -101,14 +101,36 @@ public final class Layouts {
                       ChunkHandle.hole(zeros), file, entry.chunkBytes(), entry.durability()),
                   index)
               : view.chunk(handles.get(next++)).orElseThrow().at(new ChunkReference(file, index));
-      chunks.add(chunk(view, chunk, offset, unreachable));
+      chunks.add(forReaders(view, chunk(view, chunk, offset, unreachable), unreachable));
       offset += chunk.loggedLength().orElse(0);
     }
     return new FileLayout(file, status, chunks, next == handles.size());
   }
 
-  private ChunkLayout chunk(
-      StateView view, ChunkEntry entry, long fileOffset, Set<ServerId> unreachable) {
+  /**
+   * A coded chunk without a reachable replica is read from the servers of its stripe, which
+   * reconstruct it.
+   */
+  private ChunkLayout forReaders(StateView view, ChunkLayout chunk, Set<ServerId> unreachable) {
+    if (!chunk.locations().isEmpty()
+        || view.stripes().reconstruction(chunk.handle(), unreachable::contains).isEmpty()) {
+      return chunk;
+    }
+    List<Location> others =
+        view.stripes().members(chunk.handle()).stream()
+            .flatMap(member -> chunk(view, member, 0, unreachable).locations().stream().limit(1))
+            .toList();
+    return new ChunkLayout(
+        chunk.spec(),
+        chunk.index(),
+        chunk.fileOffset(),
+        chunk.configuration(),
+        others,
+        chunk.seal(),
+        chunk.token());
+  }
+
+  ChunkLayout chunk(StateView view, ChunkEntry entry, long fileOffset, Set<ServerId> unreachable) {
     List<Location> locations = new ArrayList<>();
     for (Member member : readableMembers(view, entry)) {
       Optional<ServerEntry> server = view.server(member.server());

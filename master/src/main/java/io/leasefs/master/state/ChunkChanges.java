@@ -537,7 +537,11 @@ final class ChunkChanges {
         || chunk.learnerAt(server).isPresent()) {
       throw stale(chunk, server + " has a replica already");
     }
+    if (StripeReads.excludedServers(chunks, chunk).contains(server)) {
+      throw stale(chunk, server + " has another member of its stripe");
+    }
     if (member.isPresent()
+        && chunks.stripes().of(chunk.handle()).isEmpty()
         && ((chunk.isSealed() && !operation.sealed())
             || chunk.pending().flatMap(Pending::seed).isPresent()
             || chunk.pending().isEmpty())) {

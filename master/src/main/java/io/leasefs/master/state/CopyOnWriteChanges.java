@@ -49,7 +49,7 @@ final class CopyOnWriteChanges {
 
   Value reserve(ReserveCopy operation, long ordinal) {
     SessionEntry session = sessions.session(operation.session());
-    if (session == null || session.isServer()) {
+    if (session == null) {
       throw new LeaseFsException(
           ErrorCode.UNKNOWN_SESSION, "session " + operation.session() + " has ended");
     }

@@ -71,6 +71,7 @@ public final class MetadataState extends StateView {
   private final RestoreChanges restoreChanges;
   private final SnapshotChanges snapshotChanges;
   private final CopyOnWriteChanges copyOnWrite;
+  private final StripeChanges stripeChanges;
   private final SnapshotGuard guard;
 
   /** The state before the first entry. */
@@ -92,6 +93,7 @@ public final class MetadataState extends StateView {
     restoreChanges = new RestoreChanges(namespace, chunks, sessions);
     snapshotChanges = new SnapshotChanges(namespace, chunks);
     copyOnWrite = new CopyOnWriteChanges(namespace, chunks, sessions, chunkChanges);
+    stripeChanges = new StripeChanges(namespace, chunks, sessions, stripes());
     guard = new SnapshotGuard(namespace, chunks);
     smallFiles =
         new SmallFileChanges(
@@ -201,6 +203,7 @@ public final class MetadataState extends StateView {
       case Operation.ChangeLocks o -> applied(locks.apply(o, at, term));
       case Operation.SetRevoked o -> applied(identities.apply(o, at));
       case SnapshotOperation o -> route(at, term, o);
+      case Operation.StripeOperation o -> applied(stripeChanges.apply(o, term));
       case Barrier o -> applied(Done.DONE);
     };
   }
@@ -401,6 +404,12 @@ public final class MetadataState extends StateView {
                 chunk.loggedLength().isPresent() || i == file.chunks.length - 1,
                 "unsealed, not last",
                 chunk);
+          }
+        });
+    chunks.forEach(
+        chunk -> {
+          if (!chunk.hasOwner() && chunks.stripes().of(chunk.handle()).isPresent()) {
+            held[0]++;
           }
         });
     if (held[0] != chunks.referenceCount()) {

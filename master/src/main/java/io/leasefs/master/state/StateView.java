@@ -20,6 +20,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.namespace.ChunkReferences;
+import io.leasefs.master.state.namespace.ErasurePolicies;
 import io.leasefs.master.state.namespace.Evictions;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileEntry;
@@ -425,6 +426,16 @@ public abstract sealed class StateView permits MetadataState {
   /** Snapshots and copies. The result must not be kept beyond the read. */
   public SnapshotReads snapshots() {
     return new SnapshotReads(namespace, chunks);
+  }
+
+  /** Stripes and their members. The result must not be kept beyond the read. */
+  public StripeReads stripes() {
+    return new StripeReads(this);
+  }
+
+  /** The result must not be kept beyond the read. */
+  public ErasurePolicies erasurePolicies() {
+    return namespace.erasurePolicies();
   }
 
   /** The files that contain each chunk. The result must not be kept beyond the read. */

@@ -1,5 +1,6 @@
 package io.leasefs.master.term;
 
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -21,6 +22,7 @@ import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.log.OperationLog.Role;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.state.namespace.FileEntry;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -136,8 +138,17 @@ public final class LeaderContext implements Reconfiguration.Servers {
    * entry was read.
    */
   public Optional<FileEntry> file(ChunkEntry entry) {
-    return read(
-        view -> view.file(view.references().keeper(view.chunk(entry.handle()).orElse(entry))));
+    return read(view -> view.stripes().keeper(view.chunk(entry.handle()).orElse(entry)));
+  }
+
+  /** The stripe that has this member. */
+  public Optional<Stripe> stripe(ChunkHandle member) {
+    return read(view -> view.stripes().of(member));
+  }
+
+  /** How a coded chunk can be computed from the servers that answer. */
+  public Optional<Erasure.Reconstruction> reconstruction(ChunkHandle member) {
+    return read(view -> view.stripes().reconstruction(member, this::suspect));
   }
 
   /** Whether a file needs its own copy of the chunk in order to change it. */
@@ -156,7 +167,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
                 .or(() -> leadership.witness.find(view.restores()::isOfAnotherRestore)));
   }
 
-  /** Whether all files with the chunk are permanently deleted. */
+  /** Whether all files with the chunk are permanently deleted, and no stripe needs it. */
   public boolean isDeleted(ChunkEntry entry) {
     Optional<FileEntry> file = file(entry);
     return file.isEmpty() || file.get().place() == FileEntry.Place.DELETING;

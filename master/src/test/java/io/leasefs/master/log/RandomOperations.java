@@ -77,6 +77,7 @@ public final class RandomOperations {
 
   private final Random random;
   private final StateView state;
+  private final RandomStripes stripes;
   private final TreeMap<ClientId, Long> sequences = new TreeMap<>();
   private final TreeMap<ClientId, Long> floors = new TreeMap<>();
   private long serial;
@@ -89,11 +90,15 @@ public final class RandomOperations {
   public RandomOperations(Random random, StateView state) {
     this.random = random;
     this.state = state;
+    this.stripes = new RandomStripes(random, state);
   }
 
   /** The next operation; the term of an entry is 3, of a stale clock decision 2. */
   public Operation next() {
     wall += random.nextInt(50);
+    if (stripes.isEncoding() || random.nextInt(30) == 0) {
+      return stripes.next(path().parent());
+    }
     if (random.nextInt(12) == 0) {
       return lockOperation();
     }

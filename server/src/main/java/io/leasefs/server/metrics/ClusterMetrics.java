@@ -52,6 +52,21 @@ public final class ClusterMetrics {
     total("replicas.quarantined", "replicas in quarantine", ClusterStatus::quarantined);
     total("leases", "chunk leases", ClusterStatus::leasesHeld);
     total("term", "Raft term of the leader", ClusterStatus::term);
+    total("stripes", "erasure coded stripes", now -> now.erasure().stripes());
+    total("stripes.degraded", "stripes that lack a member", now -> now.erasure().degradedStripes());
+    total(
+        "stripes.converting",
+        "stripes being encoded or dissolved",
+        now -> now.erasure().convertingStripes());
+    total("erasure.data.bytes", "length of the coded chunks", now -> now.erasure().dataBytes());
+    total(
+        "erasure.stored.bytes",
+        "coded chunks with their parity",
+        now -> now.erasure().storedBytes());
+    total(
+        "erasure.waiting.bytes",
+        "bytes under a policy that are still replicated",
+        now -> now.erasure().waitingBytes());
     rebalance("running", "1 during a rebalancing run", run -> run.state().isActive() ? 1 : 0);
     rebalance("moved.bytes", "bytes moved by the latest run", Rebalance.Report::movedBytes);
     rebalance("remaining.bytes", "estimated bytes left to move", Rebalance.Report::remainingBytes);

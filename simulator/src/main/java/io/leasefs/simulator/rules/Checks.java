@@ -59,6 +59,7 @@ public final class Checks implements MessageObserver {
     this.loop = loop;
     this.replies = new ReplyRules(loop, cluster);
     observers.add(replies);
+    observers.add(new StripeRules(loop, cluster));
     this.seeds = new SeedRules(loop);
     this.sessions = new SessionRules(loop, terms, clocksInBound);
     this.reads = new ReadRules(loop, clocksInBound);

@@ -36,6 +36,9 @@ public final class ClusterView {
   /** The replicas that a master has told their server to delete. */
   final Set<ReplicaName> released = new HashSet<>();
 
+  /** The chunks that a master has told a server to compute from a stripe. */
+  final Set<ChunkHandle> rebuilt = new HashSet<>();
+
   private @Nullable Supplier<ReplicatedState> log;
 
   /** The highest ordinal that any master was seen to have applied. */
@@ -57,6 +60,10 @@ public final class ClusterView {
     for (Heartbeat.Command command : response.commands()) {
       if (command instanceof Heartbeat.DeleteCommand delete) {
         released.add(new ReplicaName(server, delete.chunk(), delete.replica()));
+      } else if (command instanceof Heartbeat.CopyCommand copy
+          && copy.rebuild().isPresent()
+          && copy.original().isEmpty()) {
+        rebuilt.add(copy.chunk());
       }
     }
   }

@@ -6,6 +6,7 @@ import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.state.StripeReads;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import java.io.IOException;
 import java.util.List;
@@ -54,8 +55,21 @@ public final class ConvergenceRules {
         .allMatch(report -> report != null && report.accepted() >= entry.active().version());
   }
 
-  /** Returns whether the chunk has a running member that is neither corrupt nor uncertain. */
+  /**
+   * Returns whether the chunk has a running member that is neither corrupt nor uncertain, or can be
+   * reconstructed from such.
+   */
   public boolean hasGoodMember(ChunkEntry entry) {
+    return hasGoodReplica(entry)
+        || cluster.newestLog().read(view -> canReconstruct(view.stripes(), entry.handle()));
+  }
+
+  private boolean canReconstruct(StripeReads stripes, ChunkHandle chunk) {
+    long good = stripes.members(chunk).stream().filter(this::hasGoodReplica).count();
+    return stripes.of(chunk).filter(stripe -> good >= stripe.scheme().data()).isPresent();
+  }
+
+  private boolean hasGoodReplica(ChunkEntry entry) {
     return entry.active().members().stream()
         .map(member -> cluster.replica(member, entry.handle()))
         .anyMatch(held -> held != null && held.core().certainty() == Heartbeat.Certainty.CERTAIN);
@@ -77,13 +91,22 @@ public final class ConvergenceRules {
         first = snapshot;
         content = checksum;
         by = member;
-      } else if (!first.equals(snapshot)) {
+      } else if (!first.equals(snapshot)
+          && !(cluster.rebuilt.contains(chunk) && endAlike(first, snapshot))) {
         return "chunk " + chunk + ": " + by + " has " + first + ", " + member + " has " + snapshot;
       } else if (content != checksum) {
         return "chunk " + chunk + ": content differs between " + by + " and " + member;
       }
     }
     return null;
+  }
+
+  /** Parity covers neither results nor earlier versions. */
+  private static boolean endAlike(Snapshot one, Snapshot other) {
+    return one.serial() == other.serial()
+        && one.lengthBytes() == other.lengthBytes()
+        && one.seal().equals(other.seal())
+        && one.history().getLast().equals(other.history().getLast());
   }
 
   /** Describes a member whose content fails its checksums, or returns null if there is none. */

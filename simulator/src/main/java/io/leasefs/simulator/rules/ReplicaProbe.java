@@ -4,10 +4,12 @@ import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.pack.PackEntry;
 import io.leasefs.chunkserver.pack.PackStore;
 import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
@@ -30,6 +32,21 @@ public final class ReplicaProbe {
 
   static Optional<ChunkServer.Copy> find(ChunkServer server, ChunkHandle chunk) {
     return ScopedValue.where(LOOKING, true).call(() -> server.copy(chunk));
+  }
+
+  /** The replica's bytes; empty if they cannot be read. */
+  static Optional<byte[]> content(ChunkServer.Copy copy) {
+    int length = (int) copy.stored().committedLength();
+    try {
+      ByteBuffer payload =
+          ScopedValue.where(LOOKING, true)
+              .call(() -> copy.stored().read(0, length, length, ByteBuffer::allocate).payload());
+      byte[] bytes = new byte[payload.remaining()];
+      payload.get(bytes);
+      return Optional.of(bytes);
+    } catch (IOException | LeaseFsException e) {
+      return Optional.empty();
+    }
   }
 
   /** The chunks that a restart would find in the packs of this disk. */

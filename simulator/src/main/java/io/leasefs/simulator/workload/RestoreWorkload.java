@@ -81,6 +81,7 @@ public final class RestoreWorkload {
       RecordLedger records,
       Collection<CellLedger> ledgers,
       @Nullable SnapshotRules snapshots,
+      boolean codesChunks,
       Random random,
       Driver driver) {
     this.loop = loop;
@@ -89,7 +90,7 @@ public final class RestoreWorkload {
     this.random = random;
     this.driver = driver;
     this.rules = new RestoreRules(loop, records, ledgers, snapshots);
-    this.sharesChunks = snapshots != null;
+    this.sharesChunks = snapshots != null || codesChunks;
     this.interruptsLoad = !swarm.losesAcknowledged() && random.nextBoolean();
     world.checks().observe(rules);
   }

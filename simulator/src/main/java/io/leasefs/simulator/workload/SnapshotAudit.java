@@ -92,7 +92,9 @@ public final class SnapshotAudit {
             || !view.references().of(chunk).contains(new ChunkReference(file.id(), i))) {
           return Optional.of(name + " lacks that reference: " + chunk);
         }
-        if (chunk.isSealed() && chunk.active().members().size() < file.replication()) {
+        if (chunk.isSealed()
+            && chunk.active().members().size() < file.replication()
+            && view.stripes().of(chunk.handle()).isEmpty()) {
           return Optional.of(name + " is not repaired: " + chunk);
         }
       }

@@ -37,7 +37,9 @@ public enum Workload {
   /** Mounts that work under delegations, in both modes. */
   DELEGATIONS(4),
   /** Hard links and exchanges, with and without delegations. */
-  LINKS(4);
+  LINKS(4),
+  /** Erasure coding of all workloads' files, if there are four servers or more. */
+  ERASURE(3);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

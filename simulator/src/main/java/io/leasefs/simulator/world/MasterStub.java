@@ -2,6 +2,7 @@ package io.leasefs.simulator.world;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.Registration;
@@ -19,6 +20,7 @@ import java.lang.reflect.Proxy;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -142,6 +144,18 @@ final class MasterStub implements ClusterApi {
     Set<ChunkHandle> both = new HashSet<>(one);
     both.addAll(other);
     return both;
+  }
+
+  @Override
+  public CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
+      ChunkHandle chunk, ServerId server) {
+    return network.call(
+        from,
+        address,
+        Services.class,
+        "reconstruction",
+        CALL_NANOS,
+        (Services services) -> services.chunkservers().reconstruction(chunk, server));
   }
 
   @Override

@@ -73,6 +73,9 @@ public final class PowerFailures {
     }
     return !swarm.cutsInTurn()
         || replicasOf(node).keySet().stream()
+            // The members of a stripe are synced.
+            .filter(
+                chunk -> masters.state().read(view -> view.stripes().of(chunk.handle())).isEmpty())
             .filter(
                 chunk ->
                     chunk.active().memberAt(node.id).isPresent() || chunk.pending().isPresent())

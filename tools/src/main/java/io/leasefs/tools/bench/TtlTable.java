@@ -75,7 +75,8 @@ public final class TtlTable {
   public Row row(long ttlNanos) throws IOException, InterruptedException {
     double[] load = renewals(ttlNanos);
     Verdict verdict;
-    try (DemoStage stage = new DemoStage(DemoStage.config(ttlNanos, false), ttlNanos, progress)) {
+    try (DemoStage stage =
+        new DemoStage(DemoStage.config(ttlNanos, false, DemoStage.NODES), ttlNanos, progress)) {
       verdict = new Demos(progress, null, null).onOwn(Demo.Kind.FAILOVER, stage);
     }
     return new Row(ttlNanos, load[0], load[1], verdict);

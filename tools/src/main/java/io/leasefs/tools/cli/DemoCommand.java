@@ -31,6 +31,7 @@ import picocli.CommandLine.Parameters;
       DemoCommand.Secondary.class,
       LockDemoCommand.class,
       DelegationDemoCommand.class,
+      ErasureDemoCommand.class,
       SnapshotDemoCommand.class,
       DemoCommand.Verify.class
     },

@@ -24,6 +24,10 @@ abstract class NarratedCommand extends BaseCommand {
 
   private final long beganNanos = System.nanoTime();
 
+  int chunkServers() {
+    return DemoStage.NODES;
+  }
+
   /** Adjusts the demo's own cluster before it starts. */
   MiniConfig configure(MiniConfig config) {
     return config;
@@ -32,7 +36,9 @@ abstract class NarratedCommand extends BaseCommand {
   final DemoStage startStage() throws IOException, InterruptedException {
     long ttlNanos = LeaseTimes.parse("--ttl", ttl);
     return new DemoStage(
-        configure(DemoStage.config(ttlNanos, keep).withSecure(secure)), ttlNanos, this::say);
+        configure(DemoStage.config(ttlNanos, keep, chunkServers()).withSecure(secure)),
+        ttlNanos,
+        this::say);
   }
 
   final synchronized void say(String sentence) {

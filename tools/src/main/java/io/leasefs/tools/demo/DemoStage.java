@@ -12,7 +12,8 @@ import java.util.function.Consumer;
 
 /** A demo's own mini-cluster, its clients and its narration. Thread-safe. */
 public final class DemoStage implements AutoCloseable {
-  private static final int NODES = 4;
+  /** The usual number of chunkservers. */
+  public static final int NODES = 4;
 
   private final LeaseTerms terms;
   private final Consumer<String> narrator;
@@ -33,12 +34,13 @@ public final class DemoStage implements AutoCloseable {
     this.cluster = MiniCluster.start(config);
   }
 
-  /** One master and four chunkservers that allow faults, in a new temporary directory. */
-  public static MiniConfig config(long ttlNanos, boolean keep) throws IOException {
+  /** One master and chunkservers that allow faults, in a new temporary directory. */
+  public static MiniConfig config(long ttlNanos, boolean keep, int chunkServers)
+      throws IOException {
     List<String> masterFlags = new ArrayList<>(MiniConfig.leaseTtl(ttlNanos));
     masterFlags.add("--allow-faults");
     return MiniConfig.inNewFolder(
-            "leasefs-demo-", keep, NODES, masterFlags, List.of("--allow-faults"))
+            "leasefs-demo-", keep, chunkServers, masterFlags, List.of("--allow-faults"))
         .withJvmFlags("-XX:TieredStopAtLevel=1");
   }
 

@@ -2,6 +2,7 @@ package io.leasefs.tools.torture;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.testkit.MiniCluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -70,6 +71,7 @@ public final class WorkloadMix implements AutoCloseable {
                 new SmallFileWorkload(),
                 new EditWorkload(),
                 new HoleWorkload(),
+                new ErasureWorkload(),
                 new ConcatRaceWorkload(clients),
                 new RenameWorkload(clients),
                 new TrashWorkload(),
@@ -106,11 +108,16 @@ public final class WorkloadMix implements AutoCloseable {
     LeaseFs admin = clients.admin();
     // The root is the bucket, in which the gateway stages its uploads.
     var _ = admin.setOwner(root, Frontends.USER, Frontends.USER);
+
     for (Workload workload : workloads()) {
       String user = workload.user();
       String home = root + "/" + workload.name();
       var _ = admin.mkdirs(home);
       var _ = admin.setOwner(home, user, user);
+      LeaseFs.join(
+          admin
+              .admin()
+              .setErasurePolicy(FilePath.parse(home), Optional.of(ErasureWorkload.POLICY)));
       WorkloadLoop loop =
           new WorkloadLoop(
               workload,

@@ -219,6 +219,7 @@ public final class ChunkCodec {
             .setOffset(value.offset())
             .setLengthBytes(value.lengthBytes())
             .setFindsData(value.findsData())
+            .setStoredOnly(value.storedOnly())
             .setMode(READ_MODE.toProto(value.mode()));
     value.seal().ifPresent(seal -> builder.setSeal(ProtoCodec.toProto(seal)));
     return builder.build();
@@ -232,7 +233,8 @@ public final class ChunkCodec {
         value.getOffset(),
         value.getLengthBytes(),
         READ_MODE.toModel(value.getMode()),
-        value.getFindsData());
+        value.getFindsData(),
+        value.getStoredOnly());
   }
 
   private static PartProto part(long offset, Checksums checksums) {

@@ -357,6 +357,7 @@ public final class ClusterCodec {
             .addAllRevocations(each(value.revocations(), ClusterCodec::toProto))
             .addAllCommands(each(value.commands(), ClusterCodec::toProto))
             .setDeadWatermark(value.deadWatermark())
+            .setUsesErasureCoding(value.usesErasureCoding())
             .addAllTokenKeys(each(value.tokenKeys(), TokenCodec::toProto))
             .addAllDeadExceptions(each(value.deadExceptions(), SessionId::value))
             .setAppliedOrdinal(value.appliedOrdinal());
@@ -386,7 +387,8 @@ public final class ClusterCodec {
         value.hasPageRequest()
             ? Optional.of(ReportPageCodec.toModel(value.getPageRequest()))
             : Optional.empty(),
-        each(value.getTokenKeysList(), TokenCodec::toModel));
+        each(value.getTokenKeysList(), TokenCodec::toModel),
+        value.getUsesErasureCoding());
   }
 
   public static CommandProto toProto(Heartbeat.Command value) {
@@ -463,6 +465,7 @@ public final class ClusterCodec {
             .setSource(ProtoCodec.toProto(value.source()))
             .setSourceAddress(ProtoCodec.toProto(value.sourceAddress()));
     value.original().ifPresent(chunk -> builder.setOriginal(chunk.value()));
+    value.rebuild().ifPresent(rebuild -> builder.setRebuild(ErasureCodec.toProto(rebuild)));
     value.seal().ifPresent(seal -> builder.setSeal(ProtoCodec.toProto(seal)));
     return builder.build();
   }
@@ -525,7 +528,10 @@ public final class ClusterCodec {
         ProtoCodec.toModel(value.getSource()),
         ProtoCodec.toModel(value.getSourceAddress()),
         value.hasSeal() ? Optional.of(ProtoCodec.toModel(value.getSeal())) : Optional.empty(),
-        value.hasOriginal() ? Optional.of(new ChunkHandle(value.getOriginal())) : Optional.empty());
+        value.hasOriginal() ? Optional.of(new ChunkHandle(value.getOriginal())) : Optional.empty(),
+        value.hasRebuild()
+            ? Optional.of(ErasureCodec.toModel(value.getRebuild()))
+            : Optional.empty());
   }
 
   /** Returns the error for a malformed message, or one from a newer version. */

@@ -268,7 +268,8 @@ public final class MasterCodec {
             .setTrashEntries(value.trashEntries())
             .setQuarantined(value.quarantined())
             .setNodesSilent(value.nodesSilent())
-            .setLimitedByServers(value.limitedByServers());
+            .setLimitedByServers(value.limitedByServers())
+            .setErasure(ErasureCodec.toProto(value.erasure()));
     value
         .lastReassignment()
         .ifPresent(event -> builder.setLastReassignment(ProtoCodec.toProto(event)));
@@ -304,7 +305,8 @@ public final class MasterCodec {
             : Optional.empty(),
         value.getQuarantined(),
         value.getNodesSilent(),
-        value.getLimitedByServers());
+        value.getLimitedByServers(),
+        ErasureCodec.toModel(value.getErasure()));
   }
 
   public static NodeStatusProto toProto(AdminApi.NodeStatus value) {

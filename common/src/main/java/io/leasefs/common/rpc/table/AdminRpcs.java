@@ -5,17 +5,20 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.CachingCodec;
+import io.leasefs.common.rpc.codec.ErasureCodec;
 import io.leasefs.common.rpc.codec.MasterCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.RebalanceCodec;
@@ -30,7 +33,9 @@ import io.leasefs.proto.v1.ChunkRequest;
 import io.leasefs.proto.v1.ClientLeasesRequest;
 import io.leasefs.proto.v1.ClientLeasesResponse;
 import io.leasefs.proto.v1.DeleteQuarantinedRequest;
+import io.leasefs.proto.v1.DirectoryPolicyProto;
 import io.leasefs.proto.v1.DrainRequest;
+import io.leasefs.proto.v1.ErasurePoliciesRequest;
 import io.leasefs.proto.v1.EventsRequest;
 import io.leasefs.proto.v1.EventsResponse;
 import io.leasefs.proto.v1.LeasesRequest;
@@ -398,5 +403,32 @@ public interface AdminRpcs extends AdminApi {
   @Override
   default CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
     return REBALANCE.call(calls(), RebalanceCodec.toProto(request));
+  }
+
+  Rpc<DirectoryPolicyProto, Void> SET_ERASURE_POLICY =
+      TABLE.addVoid(
+          AdminServiceGrpc.getSetErasurePolicyMethod(),
+          Access.ADMINS.withAudit(),
+          (admin, request) ->
+              admin.setErasurePolicy(
+                  new FilePath(request.getDirectory()), ErasureCodec.policy(request)));
+
+  @Override
+  default CompletableFuture<Void> setErasurePolicy(
+      FilePath directory, Optional<ErasurePolicy> policy) {
+    return SET_ERASURE_POLICY.call(calls(), ErasureCodec.toProto(directory, policy));
+  }
+
+  Rpc<ErasurePoliciesRequest, List<Erasure.DirectoryPolicy>> ERASURE_POLICIES =
+      TABLE.add(
+          AdminServiceGrpc.getErasurePoliciesMethod(),
+          Access.ADMINS,
+          (admin, request) -> admin.erasurePolicies(),
+          ErasureCodec::toProto,
+          ErasureCodec::toModel);
+
+  @Override
+  default CompletableFuture<List<Erasure.DirectoryPolicy>> erasurePolicies() {
+    return ERASURE_POLICIES.call(calls(), ErasurePoliciesRequest.getDefaultInstance());
   }
 }

@@ -42,7 +42,7 @@ public interface ChunkRpcs extends ChunkApi {
   Rpc<SyncRequest, Void> SYNC =
       TABLE.add(
           ChunkServiceGrpc.getSyncMethod(),
-          Access.CLIENTS,
+          Access.EVERYONE,
           (chunks, request) ->
               chunks.sync(
                   new ChunkHandle(request.getChunk()),

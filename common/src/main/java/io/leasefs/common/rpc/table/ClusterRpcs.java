@@ -1,13 +1,19 @@
 package io.leasefs.common.rpc.table;
 
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.ClusterCodec;
+import io.leasefs.common.rpc.codec.ErasureCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.common.security.Caller;
 import io.leasefs.proto.v1.ClusterServiceGrpc;
+import io.leasefs.proto.v1.ReconstructionRequest;
 import io.leasefs.proto.v1.RegisterRequest;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Both ends of each unary method of {@link ClusterApi}; see {@link MethodTable}. */
@@ -31,5 +37,26 @@ public interface ClusterRpcs extends ClusterApi {
   @Override
   default CompletableFuture<Registration.Response> register(Registration.Request request) {
     return REGISTER.call(calls(), ClusterCodec.toProto(request));
+  }
+
+  Rpc<ReconstructionRequest, Optional<Erasure.Reconstruction>> RECONSTRUCTION =
+      TABLE.add(
+          ClusterServiceGrpc.getReconstructionMethod(),
+          Access.CHUNKSERVERS,
+          (cluster, request) ->
+              cluster.reconstruction(
+                  new ChunkHandle(request.getChunk()), new ServerId(request.getServer())),
+          ErasureCodec::toProto,
+          ErasureCodec::toModel);
+
+  @Override
+  default CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
+      ChunkHandle chunk, ServerId server) {
+    return RECONSTRUCTION.call(
+        calls(),
+        ReconstructionRequest.newBuilder()
+            .setChunk(chunk.value())
+            .setServer(server.name())
+            .build());
   }
 }

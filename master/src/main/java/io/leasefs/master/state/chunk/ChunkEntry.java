@@ -126,6 +126,11 @@ public record ChunkEntry(
     return handle().isHole();
   }
 
+  /** False if only a stripe keeps the chunk. */
+  public boolean hasOwner() {
+    return !spec.file().equals(Stripe.NO_FILE.file());
+  }
+
   /** The position of the chunk in its owner. */
   public ChunkReference owner() {
     return new ChunkReference(spec.file(), index);

@@ -1,11 +1,13 @@
 package io.leasefs.master.state.chunk;
 
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.Member;
 import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.state.chunk.ChunkEntry.Learner;
 import io.leasefs.master.state.chunk.ChunkEntry.Lease;
 import io.leasefs.master.state.chunk.ChunkEntry.Step;
+import java.util.Optional;
 
 /** The conditions that every logged chunk satisfies. */
 final class ChunkInvariants {
@@ -52,6 +54,19 @@ final class ChunkInvariants {
   private static void require(boolean holds, ChunkEntry chunk, String what) {
     if (!holds) {
       throw new IllegalStateException("chunk " + chunk.handle() + " " + what + ": " + chunk);
+    }
+  }
+
+  /** Checks that a stripe's members exist, are in no other stripe and cannot change. */
+  static void check(Stripe stripe, ChunkTable chunks) {
+    for (ChunkHandle handle : stripe.members()) {
+      ChunkEntry member = chunks.find(handle);
+      if (member == null) {
+        throw new IllegalStateException("chunk " + handle + " is missing from " + stripe);
+      }
+      require(member.isShareable() && member.sealedForEver(), member, "is coded, but not final");
+      require(
+          chunks.stripes().of(handle).equals(Optional.of(stripe)), member, "is in another stripe");
     }
   }
 }

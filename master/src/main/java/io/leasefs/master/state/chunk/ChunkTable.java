@@ -39,6 +39,7 @@ public final class ChunkTable {
   private final NavigableMap<ChunkHandle, ChunkEntry> active = new TreeMap<>();
   private final PackedChunks packed = new PackedChunks();
   private final SharedReferences shared = new SharedReferences();
+  private final StripeTable stripes = new StripeTable();
   private final SortedMap<ServerId, Integer> countByServer = new TreeMap<>();
   private final SortedMap<ServerId, Long> bytesByServer = new TreeMap<>();
   private final SortedMap<SessionId, NavigableSet<ChunkHandle>> bySession = new TreeMap<>();
@@ -121,7 +122,7 @@ public final class ChunkTable {
   }
 
   private void reportUsage(ChunkEntry entry, Usage before, Usage after) {
-    if (!before.equals(after)) {
+    if (!before.equals(after) && entry.hasOwner()) {
       usageListener.accept(entry.spec().file(), sum(after, before, -1));
     }
   }
@@ -198,8 +199,8 @@ public final class ChunkTable {
   }
 
   /**
-   * Removes a reference, and the chunk with its last one. If the reference is the owner's, the
-   * newest of the other files becomes the owner.
+   * Removes a reference, and the chunk with its last one unless a stripe needs it. If the reference
+   * is the owner's, the newest of the other files becomes the owner.
    */
   public void release(ChunkHandle handle, ChunkReference reference) {
     if (!isOwner(handle, reference)) {
@@ -210,16 +211,16 @@ public final class ChunkTable {
       return;
     }
     Optional<ChunkReference> next = shared.newest(handle);
-    if (next.isEmpty()) {
+    if (next.isEmpty() && stripes.of(handle).isEmpty()) {
       remove(handle);
       freed.add(handle);
       return;
     }
     ChunkEntry entry = get(handle);
-    release(handle, next.get());
+    next.ifPresent(heir -> release(handle, heir));
     remove(handle);
     // The former owner's writers may still name this handle, so it is never written again.
-    put(entry.at(next.get()).withContent(entry.content(), true));
+    put(entry.at(next.orElse(Stripe.NO_FILE)).withContent(entry.content(), true));
   }
 
   /** Returns the chunks that have lost their last reference since the previous call. */
@@ -269,6 +270,41 @@ public final class ChunkTable {
     return usage(usage(handle).lengthBytes(), 0);
   }
 
+  // ---------------------------------------------------------------- stripes
+
+  public StripeTable stripes() {
+    return stripes;
+  }
+
+  /** Adds or replaces. Its members must be in the table. */
+  public void put(Stripe stripe) {
+    changeParityShares(stripe, () -> stripes.put(stripe));
+  }
+
+  /** Also frees the members that no file has. */
+  public void remove(Stripe stripe) {
+    changeParityShares(stripe, () -> stripes.remove(stripe));
+    for (ChunkHandle member : stripe.members()) {
+      if (!get(member).hasOwner()) {
+        release(member, Stripe.NO_FILE);
+      }
+    }
+  }
+
+  private void changeParityShares(Stripe stripe, Runnable change) {
+    List<Usage> before = stripe.data().stream().map(this::usage).toList();
+    change.run();
+    for (int i = 0; i < before.size(); i++) {
+      ChunkEntry entry = get(stripe.data().get(i));
+      reportUsage(entry, before.get(i), usage(entry));
+    }
+  }
+
+  private Usage withParity(ChunkHandle handle, Usage replicas) {
+    long share = stripes.parityShare(handle, replicas.lengthBytes());
+    return share == 0 ? replicas : sum(replicas, new Usage(0, 0, 0, share, 0), 1);
+  }
+
   // ---------------------------------------------------------------- reads
 
   public long size() {
@@ -301,11 +337,11 @@ public final class ChunkTable {
     ChunkEntry entry = active.get(handle);
     return entry != null
         ? usage(entry)
-        : Objects.requireNonNullElse(packed.usage(handle.value()), NO_USAGE);
+        : withParity(handle, Objects.requireNonNullElse(packed.usage(handle.value()), NO_USAGE));
   }
 
   private Usage usage(ChunkEntry entry) {
-    return usage(knownLength(entry), entry.active().members().size());
+    return withParity(entry.handle(), usage(knownLength(entry), entry.active().members().size()));
   }
 
   public static Usage usage(long lengthBytes, long replicas) {
@@ -395,6 +431,7 @@ public final class ChunkTable {
     snapshot.addList(new ArrayList<>(active.values()), ChunkEntryCodec::write);
     packed.capture(snapshot);
     shared.capture(snapshot);
+    stripes.capture(snapshot);
     snapshot.add(
         sink -> {
           sink.number(size);
@@ -428,6 +465,7 @@ public final class ChunkTable {
     if (source.format() >= 6) {
       shared.read(source);
     }
+    stripes.read(source);
     size = source.number();
     members = source.number();
     for (long left = source.number(); left > 0; left--) {
@@ -451,6 +489,7 @@ public final class ChunkTable {
           fresh.count(entry, 1);
           fresh.index(entry, true);
         });
+    stripes.forEach(stripe -> ChunkInvariants.check(stripe, this));
     boolean equal =
         fresh.countByServer.equals(countByServer)
             && fresh.bytesByServer.equals(bytesByServer)

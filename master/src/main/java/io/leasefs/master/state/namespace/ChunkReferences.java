@@ -52,7 +52,8 @@ public final class ChunkReferences {
 
   /** Every position of the chunk, its owner's first. */
   public List<ChunkReference> of(ChunkEntry entry) {
-    List<ChunkReference> all = new ArrayList<>(List.of(entry.owner()));
+    List<ChunkReference> all =
+        new ArrayList<>(entry.hasOwner() ? List.of(entry.owner()) : List.of());
     all.addAll(chunks.sharers(entry.handle()));
     return all;
   }

@@ -28,6 +28,10 @@ public record FileEntry(
     openings = List.copyOf(openings);
   }
 
+  public FileEntry withReplication(int factor) {
+    return new FileEntry(file, place, factor, chunkBytes, durability, chunks, openings, fenceFloor);
+  }
+
   /** Whether a file or directory is visible, in the trash or permanently deleted. */
   public enum Place {
     VISIBLE,

@@ -50,6 +50,7 @@ public final class Namespace {
   private final RecentDeletions recentDeletions = new RecentDeletions();
   final FormerAncestors formerAncestors = new FormerAncestors();
   private final RestoreTable restores = new RestoreTable();
+  private final ErasurePolicies erasurePolicies = new ErasurePolicies(this);
   final InodeTree tree;
   private final SnapshotTable snapshots;
   private final HardLinks links;
@@ -96,6 +97,7 @@ public final class Namespace {
       references.read(source);
     }
     formerAncestors.read(source, inodes);
+    erasurePolicies.read(source);
   }
 
   // ---------------------------------------------------------------- rules
@@ -296,6 +298,10 @@ public final class Namespace {
 
   public ChunkReferences references() {
     return references;
+  }
+
+  public ErasurePolicies erasurePolicies() {
+    return erasurePolicies;
   }
 
   public HardLinks links() {
@@ -708,6 +714,7 @@ public final class Namespace {
     snapshots.capture(snapshot);
     references.capture(snapshot);
     formerAncestors.capture(snapshot);
+    erasurePolicies.capture(snapshot);
   }
 
   /** Follows the chunks in a checkpoint, because charges are computed from their lengths. */

@@ -252,6 +252,7 @@ public final class Removals {
     namespace.formerAncestors.remove(inode);
     namespace.restores().forget(inode.id);
     namespace.references().forget(inode.id);
+    namespace.erasurePolicies().forget(inode.id);
     namespace.recentDeletions().remove(inode);
     if (inode instanceof Inode.Link link) {
       namespace.links().purged(link, origin);

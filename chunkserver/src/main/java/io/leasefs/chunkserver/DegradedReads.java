@@ -1,0 +1,221 @@
+package io.leasefs.chunkserver;
+
+import io.leasefs.chunkserver.copy.StripeDecoder;
+import io.leasefs.common.api.ChunkApi.ReadEnd;
+import io.leasefs.common.api.ChunkApi.ReadPart;
+import io.leasefs.common.api.ChunkApi.ReadRequest;
+import io.leasefs.common.api.ChunkApi.Sink;
+import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.concurrent.SerialExecutor;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ServerId;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves coded chunks that this server cannot read from its disks, by reconstructing them
+ * (protocol, section 17). Clients cannot do that, because a stripe's other members may belong to
+ * other users. Thread-safe.
+ */
+final class DegradedReads {
+  /** Each holds a buffer for every member that it reads. */
+  private static final int MAX_SLICES = 12;
+
+  private static final int MAX_LOOKUPS = 1_024;
+
+  /** How long a lookup may take, and how long its answer is used. */
+  private static final long LOOKUP_NANOS = 1_000_000_000L;
+
+  private final ServerId self;
+  private final Supplier<Optional<ClusterApi>> master;
+  private final StripeDecoder.Context decoding;
+  private final Semaphore slices = new Semaphore(MAX_SLICES);
+  private final Map<ChunkHandle, CompletableFuture<Optional<StripeDecoder>>> lookups =
+      new ConcurrentHashMap<>();
+
+  /**
+   * @param master the leader, if the cluster uses erasure coding
+   */
+  DegradedReads(
+      ServerId self, Supplier<Optional<ClusterApi>> master, StripeDecoder.Context decoding) {
+    this.self = self;
+    this.master = master;
+    this.decoding = decoding;
+  }
+
+  /** Reads the stored replica, and reconstructs the rest of the range if that fails. */
+  CompletableFuture<ReadEnd> read(ReadRequest request, Sink<ReadPart> parts, ReadService stored) {
+    if (request.storedOnly() || !mayBeCoded(request.seal())) {
+      return stored.read(request, parts);
+    }
+    Reading reading = new Reading(request, parts);
+    parts.onReady(() -> reading.listener.run());
+    return orElse(
+        stored.read(request, reading), request.chunk(), request.seal(), reading::reconstruct);
+  }
+
+  /** A stripe was synced before it was logged, so a member that can be reconstructed is durable. */
+  CompletableFuture<Void> sync(
+      ChunkHandle chunk, Optional<ChunkSeal> seal, CompletableFuture<Void> stored) {
+    return mayBeCoded(seal) ? orElse(stored, chunk, seal, _ -> CompletableFuture.allOf()) : stored;
+  }
+
+  private boolean mayBeCoded(Optional<ChunkSeal> seal) {
+    return seal.isPresent() && master.get().isPresent();
+  }
+
+  private <T> CompletableFuture<T> orElse(
+      CompletableFuture<T> stored,
+      ChunkHandle chunk,
+      Optional<ChunkSeal> seal,
+      Function<StripeDecoder, CompletableFuture<T>> degraded) {
+    return stored.exceptionallyCompose(
+        failure -> {
+          if (StripeDecoder.hasCode(failure, ErrorCode.BUSY)
+              || StripeDecoder.hasCode(failure, ErrorCode.INVALID_ARGUMENT)) {
+            return stored;
+          }
+          return lookUp(chunk)
+              .thenCompose(
+                  found ->
+                      found
+                          .filter(decoder -> seal.equals(Optional.of(decoder.seal())))
+                          .map(degraded)
+                          .orElse(stored));
+        });
+  }
+
+  /**
+   * Never fails. An empty answer is not kept, because the master may be about to notice a failure.
+   */
+  private CompletableFuture<Optional<StripeDecoder>> lookUp(ChunkHandle chunk) {
+    ClusterApi leader = master.get().orElse(null);
+    if (leader == null || lookups.size() >= MAX_LOOKUPS) {
+      return lookups.getOrDefault(chunk, CompletableFuture.completedFuture(Optional.empty()));
+    }
+    CompletableFuture<Optional<StripeDecoder>> lookup = new CompletableFuture<>();
+    CompletableFuture<Optional<StripeDecoder>> earlier = lookups.putIfAbsent(chunk, lookup);
+    if (earlier != null) {
+      return earlier;
+    }
+    Runnable end =
+        () -> {
+          lookups.remove(chunk, lookup);
+          lookup.complete(Optional.empty());
+        };
+    var _ = decoding.scheduler().after(LOOKUP_NANOS, end);
+    var _ =
+        leader
+            .reconstruction(chunk, self)
+            .exceptionally(_ -> Optional.empty())
+            .thenAccept(
+                found ->
+                    found.ifPresentOrElse(
+                        member -> lookup.complete(Optional.of(new StripeDecoder(decoding, member))),
+                        end));
+    return lookup;
+  }
+
+  /** Passes the parts of one read on, and knows where to continue it. */
+  private final class Reading implements Sink<ReadPart> {
+    private final ReadRequest request;
+    private final Sink<ReadPart> parts;
+    private final CompletableFuture<ReadEnd> result = new CompletableFuture<>();
+    private volatile Runnable listener = () -> {};
+    private volatile long offset;
+
+    /** Confined to the mailbox. */
+    private boolean decodes;
+
+    Reading(ReadRequest request, Sink<ReadPart> parts) {
+      this.request = request;
+      this.parts = parts;
+      this.offset = request.offset();
+    }
+
+    CompletableFuture<ReadEnd> reconstruct(StripeDecoder decoder) {
+      Executor mailbox = new SerialExecutor(decoding.executor());
+      listener = () -> mailbox.execute(() -> next(decoder, mailbox));
+      listener.run();
+      return result;
+    }
+
+    private void next(StripeDecoder decoder, Executor mailbox) {
+      if (decodes || result.isDone()) {
+        return;
+      }
+      long length = decoder.seal().lengthBytes();
+      long end = request.offset() + Math.min(request.lengthBytes(), length - request.offset());
+      if (offset >= end || request.findsData()) {
+        result.complete(new ReadEnd(length, request.version(), true));
+      } else if (!parts.isOpen()) {
+        result.completeExceptionally(
+            new LeaseFsException(ErrorCode.UNREACHABLE, "the reader has gone"));
+      } else if (parts.isReady()) {
+        decode(decoder, end, mailbox);
+      }
+    }
+
+    private void decode(StripeDecoder decoder, long end, Executor mailbox) {
+      if (!slices.tryAcquire()) {
+        result.completeExceptionally(
+            new LeaseFsException(ErrorCode.BUSY, self + " is reconstructing too many chunks"));
+        return;
+      }
+      decodes = true;
+      var _ =
+          decoder
+              .read(offset, end)
+              .thenAccept(
+                  slice ->
+                      accept(
+                          new ReadPart(
+                              offset, Checksums.of(slice.payload(), Frame.PIECE), slice.payload())))
+              .whenComplete((_, failure) -> mailbox.execute(() -> decoded(failure)));
+    }
+
+    private void decoded(@Nullable Throwable failure) {
+      slices.release();
+      decodes = false;
+      if (failure == null) {
+        listener.run();
+      } else {
+        lookups.remove(request.chunk());
+        result.completeExceptionally(failure);
+      }
+    }
+
+    @Override
+    public void accept(ReadPart part) {
+      offset = part.offset() + part.payload().remaining();
+      parts.accept(part);
+    }
+
+    @Override
+    public boolean isReady() {
+      return parts.isReady();
+    }
+
+    @Override
+    public boolean isOpen() {
+      return parts.isOpen();
+    }
+
+    @Override
+    public void onReady(Runnable task) {
+      listener = task;
+    }
+  }
+}

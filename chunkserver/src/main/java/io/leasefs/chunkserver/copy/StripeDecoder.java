@@ -1,0 +1,210 @@
+package io.leasefs.chunkserver.copy;
+
+import io.leasefs.chunkserver.pipeline.PeerConnector;
+import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.ChunkApi.ReadRequest;
+import io.leasefs.common.api.Erasure;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.checksum.ReedSolomon;
+import io.leasefs.common.concurrent.SerialExecutor;
+import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkSeal;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.SequencedSet;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes ranges of one member of a stripe from the others. When a source fails or is slow,
+ * another is asked. Thread-safe; never blocks.
+ */
+public final class StripeDecoder {
+  /** Whole blocks, and too small for the garbage collector's special handling of large arrays. */
+  public static final int SLICE_BYTES = 7 * Frame.PIECE;
+
+  private static final long HEDGE_NANOS = 500_000_000L;
+  private static final long TIMEOUT_NANOS = 5_000_000_000L;
+
+  /**
+   * What all decoders of a server share.
+   *
+   * @param executor runs the arithmetic
+   */
+  public record Context(PeerConnector servers, Executor executor, Scheduler scheduler) {}
+
+  /** A computed range and the members that it came from, whose arrays are padded with zeros. */
+  public record Slice(ByteBuffer payload, SortedMap<Integer, byte[]> inputs) {}
+
+  private final Context context;
+  private final Erasure.Reconstruction member;
+  private final Executor mailbox;
+
+  /** Those that have failed or were slow come last. Confined to the mailbox. */
+  private final SequencedSet<Erasure.Source> sources;
+
+  public StripeDecoder(Context context, Erasure.Reconstruction member) {
+    this.context = context;
+    this.member = member;
+    this.mailbox = new SerialExecutor(context.executor());
+    this.sources = new LinkedHashSet<>(member.sources());
+  }
+
+  public ChunkSeal seal() {
+    return member.seal();
+  }
+
+  /**
+   * Computes the first slice of a range. Fails with CORRUPT if too many sources are corrupt, or
+   * else with UNREACHABLE.
+   */
+  public CompletableFuture<Slice> read(long offset, long end) {
+    long limit = Math.min(end, offset - offset % Frame.PIECE + SLICE_BYTES);
+    Gathering gathering = new Gathering(offset, (int) (limit - offset));
+    mailbox.execute(gathering::begin);
+    return gathering.result;
+  }
+
+  /** Collects one range from enough sources. Confined to the mailbox. */
+  private final class Gathering {
+    final CompletableFuture<Slice> result = new CompletableFuture<>();
+    private final long offset;
+    private final int length;
+    private final List<Erasure.Source> unasked = new ArrayList<>();
+    private final List<Erasure.Source> awaited = new ArrayList<>();
+    private final SortedMap<Integer, byte[]> inputs = new TreeMap<>();
+    private Scheduler.Cancellable timer = () -> {};
+    private boolean hedges;
+    private ErrorCode failure = ErrorCode.CORRUPT;
+
+    Gathering(long offset, int length) {
+      this.offset = offset;
+      this.length = length;
+    }
+
+    void begin() {
+      unasked.addAll(sources);
+      timer = context.scheduler().after(HEDGE_NANOS, () -> mailbox.execute(this::hedge));
+      advance();
+    }
+
+    private void hedge() {
+      if (!result.isDone()) {
+        hedges = true;
+        awaited.forEach(sources::addLast);
+        timer = context.scheduler().after(TIMEOUT_NANOS, () -> fail(ErrorCode.UNREACHABLE));
+        advance();
+      }
+    }
+
+    private void advance() {
+      int missing = member.scheme().data() - inputs.size();
+      for (Erasure.Source source : List.copyOf(unasked)) {
+        if (missing > 0 && (hedges || awaited.size() < missing) && isNeeded(source)) {
+          ask(source);
+        }
+      }
+      if (missing == 0) {
+        timer.cancel();
+        byte[] output = ReedSolomon.compute(inputs, member.index());
+        result.complete(new Slice(ByteBuffer.wrap(output, 0, length), inputs));
+      } else if (awaited.isEmpty()) {
+        timer.cancel();
+        fail(failure);
+      }
+    }
+
+    private boolean isNeeded(Erasure.Source source) {
+      return !inputs.containsKey(source.index())
+          && awaited.stream().noneMatch(other -> other.index() == source.index());
+    }
+
+    private void ask(Erasure.Source source) {
+      unasked.remove(source);
+      awaited.add(source);
+      int stored = Math.clamp(source.seal().lengthBytes() - offset, 0, length);
+      byte[] padded = new byte[Math.ceilDiv(length, Long.BYTES) * Long.BYTES];
+      ByteBuffer input = ByteBuffer.wrap(padded, 0, stored);
+      var _ =
+          fetch(source, input)
+              .whenComplete(
+                  (_, thrown) ->
+                      mailbox.execute(
+                          () ->
+                              arrived(
+                                  source,
+                                  thrown == null && !input.hasRemaining() ? padded : null,
+                                  thrown)));
+    }
+
+    /** A member counts as zeros beyond its end. */
+    private CompletableFuture<?> fetch(Erasure.Source source, ByteBuffer input) {
+      if (!input.hasRemaining()) {
+        return CompletableFuture.allOf();
+      }
+      ReadRequest request =
+          new ReadRequest(
+              source.chunk(),
+              source.version(),
+              Optional.of(source.seal()),
+              offset,
+              input.remaining(),
+              ReadMode.DEFAULT,
+              /* findsData= */ false,
+              /* storedOnly= */ true);
+      return context
+          .servers()
+          .connect(source.server(), source.address())
+          .read(
+              request,
+              part -> {
+                if (part.offset() == offset + input.position()
+                    && part.payload().remaining() <= input.remaining()
+                    && part.checksums().match(part.payload(), Frame.PIECE)) {
+                  input.put(part.payload().duplicate());
+                }
+              });
+    }
+
+    private void arrived(
+        Erasure.Source source, byte @Nullable [] input, @Nullable Throwable thrown) {
+      if (result.isDone()) {
+        return;
+      }
+      awaited.remove(source);
+      if (input != null) {
+        inputs.put(source.index(), input);
+      } else {
+        sources.addLast(source);
+        failure = hasCode(thrown, ErrorCode.CORRUPT) ? failure : ErrorCode.UNREACHABLE;
+      }
+      advance();
+    }
+
+    private void fail(ErrorCode code) {
+      result.completeExceptionally(
+          new LeaseFsException(
+              code,
+              "too few members of its "
+                  + member.scheme()
+                  + " stripe can be read at offset "
+                  + offset,
+              "see 'leasefs fsck'"));
+    }
+  }
+
+  /** Whether a future has failed with this code. */
+  public static boolean hasCode(@Nullable Throwable thrown, ErrorCode code) {
+    Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+    return cause instanceof LeaseFsException known && known.code() == code;
+  }
+}

@@ -1,0 +1,148 @@
+package io.leasefs.cli.admin;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.CommandGroup;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.Erasure;
+import io.leasefs.common.model.ErasurePolicy;
+import io.leasefs.common.model.ErasureScheme;
+import io.leasefs.common.model.FilePath;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs ec set|clear|ls}. */
+@Command(
+    description = "Store cold files with erasure coding instead of replicas.",
+    subcommands = {EcCommand.Set.class, EcCommand.Clear.class, EcCommand.Ls.class},
+    footer =
+        """
+        Files are written replicated and converted in the background. 'leasefs status' shows the
+        progress, and 'leasefs du' the stored bytes.
+
+        Examples:
+          leasefs ec ls
+          leasefs ec clear /
+        """)
+final class EcCommand extends CommandGroup {
+  @Command(
+      name = "set",
+      description = "Erasure code the files below directories.",
+      footer =
+          """
+          rs-6-3 adds 3 parity chunks to every 6 data chunks. It needs 9 chunkservers, and
+          survives the loss of any 3.
+
+          Examples:
+            leasefs mkdir -p /archive
+            leasefs ec set rs-2-2 /archive
+            leasefs ec set rs-2-2 /archive --after 7d
+          """)
+  static final class Set extends BaseCommand {
+    @Option(
+        names = "--after",
+        paramLabel = "DURATION",
+        description = "How long a file must be unchanged. Default: 1h.")
+    private String after = "1h";
+
+    @Parameters(
+        index = "0",
+        paramLabel = "SCHEME",
+        description = "Such as rs-3-2, rs-6-3 or rs-10-4.")
+    private String scheme = "";
+
+    @Parameters(index = "1..*", paramLabel = "PATH", arity = "1..*", description = "Directories.")
+    private List<String> paths = new ArrayList<>();
+
+    @Override
+    protected int run() throws Exception {
+      var policy =
+          new ErasurePolicy(
+              ErasureScheme.parse(scheme), Quantities.parseDuration(after) / 1_000_000);
+      return each(
+          paths,
+          path -> {
+            await(client().admin().setErasurePolicy(path, Optional.of(policy)));
+            out().answer(json(path, policy), "");
+          });
+    }
+  }
+
+  @Command(
+      name = "clear",
+      description = "Remove the policies of directories.",
+      footer =
+          """
+          Their files are replicated again, unless a directory above has a policy.
+
+          Examples:
+            leasefs ec clear /
+            leasefs ec clear --json /
+          """)
+  static final class Clear extends BaseCommand {
+    @Parameters(paramLabel = "PATH", arity = "1..*", description = "Directories.")
+    private List<String> paths = new ArrayList<>();
+
+    @Override
+    protected int run() throws Exception {
+      return each(
+          paths,
+          path -> {
+            await(client().admin().setErasurePolicy(path, Optional.empty()));
+            out().answer(Json.object("path", path.text()), "");
+            await(client().admin().erasurePolicies()).reversed().stream()
+                .map(Erasure.DirectoryPolicy::directory)
+                .filter(path::isWithin)
+                .findFirst()
+                .ifPresent(
+                    above ->
+                        note("leasefs: warning: the policy of " + above + " applies to " + path));
+          });
+    }
+  }
+
+  @Command(
+      name = "ls",
+      description = "List the directories that have a policy.",
+      footer =
+          """
+
+          Examples:
+            leasefs ec ls
+            leasefs ec ls --json
+          """)
+  static final class Ls extends BaseCommand {
+    @Override
+    protected int run() {
+      Listing listing = out().listing("SCHEME", ">AFTER", "PATH");
+      for (Erasure.DirectoryPolicy one : await(client().admin().erasurePolicies())) {
+        String path = one.directory().text();
+        listing.add(
+            path,
+            json(one.directory(), one.policy()),
+            one.policy().scheme().toString(),
+            Quantities.duration(one.policy().afterMillis() * 1_000_000),
+            path);
+      }
+      listing.finish();
+      return ExitCode.DONE;
+    }
+  }
+
+  private static Map<String, Object> json(FilePath path, ErasurePolicy policy) {
+    return Json.object(
+        "path",
+        path.text(),
+        "scheme",
+        policy.scheme().toString(),
+        "afterMillis",
+        policy.afterMillis());
+  }
+}

@@ -1,0 +1,136 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.api.Erasure;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ErasurePolicy;
+import io.leasefs.common.model.ErasureScheme;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.format.StateSnapshot;
+import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.namespace.FileEntry.Place;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** The directories that have an erasure coding policy. A file follows its nearest one. */
+public final class ErasurePolicies {
+  private static final int MAX_POLICIES = 1_024;
+
+  private final SortedMap<Long, ErasurePolicy> byDirectory = new TreeMap<>();
+  private final Namespace namespace;
+
+  ErasurePolicies(Namespace namespace) {
+    this.namespace = namespace;
+  }
+
+  /** Sets or removes a policy. A rejection has changed nothing. */
+  public void set(FilePath path, Optional<ErasurePolicy> policy) {
+    Inode.Directory directory = namespace.requireDirectory(path);
+    if (namespace.snapshots().isReadOnly(directory)) {
+      throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
+    }
+    if (policy.isEmpty()) {
+      forget(directory.id);
+    } else if (byDirectory.size() < MAX_POLICIES || byDirectory.containsKey(directory.id)) {
+      byDirectory.put(directory.id, policy.get());
+    } else {
+      throw LeaseFsException.at(
+          path.text(),
+          ErrorCode.INVALID_ARGUMENT,
+          MAX_POLICIES + " directories have a policy already; set one on a common ancestor");
+    }
+  }
+
+  void forget(long directory) {
+    byDirectory.remove(directory);
+  }
+
+  public boolean isEmpty() {
+    return byDirectory.isEmpty();
+  }
+
+  /** Leaves out deleted directories. */
+  public List<Erasure.DirectoryPolicy> list() {
+    List<Erasure.DirectoryPolicy> all = new ArrayList<>();
+    byDirectory.forEach(
+        (id, policy) -> {
+          Inode directory = namespace.known(id);
+          if (namespace.placeOf(directory) == Place.VISIBLE) {
+            all.add(new Erasure.DirectoryPolicy(namespace.pathOf(directory), policy));
+          }
+        });
+    all.sort(Comparator.comparing(one -> one.directory().text()));
+    return all;
+  }
+
+  /** The policy under which a chunk is to be coded: that of the first of its names that has one. */
+  public Optional<ErasurePolicy> of(ChunkEntry chunk) {
+    long length = chunk.loggedLength().orElse(0);
+    return names(chunk)
+        .flatMap(name -> above(name).stream())
+        .filter(policy -> length >= policy.minChunkBytes())
+        .findFirst();
+  }
+
+  /** Whether the chunk's owner is closed, and has been unchanged for as long as the policy asks. */
+  public boolean isCold(ChunkEntry chunk, ErasurePolicy policy, long wallMillis) {
+    FileId owner = chunk.spec().file();
+    long age = Math.max(0, wallMillis - namespace.known(owner.value()).changedMillis);
+    return age >= policy.afterMillis() && namespace.writers().openings(owner).isEmpty();
+  }
+
+  /**
+   * Whether a coded chunk may stay in this scheme. Deleting a file must not take more space, so a
+   * chunk that only the trash and snapshots keep stays while any directory uses the scheme.
+   */
+  public boolean allow(ChunkEntry chunk, ErasureScheme scheme) {
+    Stream<ErasurePolicy> policies =
+        names(chunk).allMatch(namespace.snapshots()::isReadOnly)
+            ? byDirectory.values().stream()
+            : names(chunk).flatMap(name -> above(name).stream());
+    return policies.anyMatch(policy -> policy.scheme().equals(scheme));
+  }
+
+  private Stream<Inode> names(ChunkEntry chunk) {
+    return namespace.references().of(chunk).stream()
+        .map(reference -> namespace.known(reference.file().value()))
+        .flatMap(file -> namespace.links().visibleEntries(file).stream());
+  }
+
+  private Optional<ErasurePolicy> above(Inode entry) {
+    for (Inode at = entry.parent; at != null; at = at.parent) {
+      ErasurePolicy policy = byDirectory.get(at.id);
+      if (policy != null) {
+        return Optional.of(policy);
+      }
+    }
+    return Optional.empty();
+  }
+
+  void capture(StateSnapshot snapshot) {
+    snapshot.addList(
+        new ArrayList<>(new TreeMap<>(byDirectory).entrySet()),
+        (sink, entry) -> {
+          sink.number(entry.getKey());
+          sink.text(entry.getValue().scheme().toString());
+          sink.number(entry.getValue().afterMillis());
+          sink.number(entry.getValue().minChunkBytes());
+        });
+  }
+
+  void read(StateSource source) {
+    for (long left = source.format() >= 9 ? source.number() : 0; left > 0; left--) {
+      byDirectory.put(
+          InodeCodec.directory(namespace.inodes, source.number()).id,
+          new ErasurePolicy(ErasureScheme.parse(source.text()), source.number(), source.number()));
+    }
+  }
+}

@@ -1,0 +1,342 @@
+package io.leasefs.simulator;
+
+import static io.leasefs.simulator.Script.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasefs.chunkserver.copy.StripeDecoder;
+import io.leasefs.client.data.AsyncEditor;
+import io.leasefs.client.data.AsyncReader;
+import io.leasefs.client.data.ChunkReads;
+import io.leasefs.client.data.FileSync;
+import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.meta.LocationCache;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.Erasure;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.ErasurePolicy;
+import io.leasefs.common.model.ErasureScheme;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.replicated.Checkpoint;
+import io.leasefs.master.state.MetadataState;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.world.ChunkNode;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Six files of one chunk each, in two rs-3-2 stripes. */
+class ErasureScenariosTest {
+  private static final ErasureScheme SCHEME = ErasureScheme.parse("rs-3-2");
+  private static final FilePath ARCHIVE = new FilePath("/archive");
+  private static final int FILES = 6;
+
+  private final Map<FilePath, byte[]> files = new LinkedHashMap<>();
+  private Script script;
+  private ClientEdges edges;
+  private MasterRouter router;
+
+  @AfterEach
+  void stop() {
+    script.close();
+  }
+
+  @Test
+  void usageCountsTheParityAndSurvivesACheckpoint() throws Exception {
+    convert(5);
+    long length = files.values().stream().mapToLong(content -> content.length).sum();
+    long parity = 2L * (length(5) + length(2));
+    assertThat(status().erasure()).isEqualTo(new Erasure.Totals(2, 0, 0, length, parity, 0));
+    assertThat(script.chunks()).hasSize(10).allMatch(chunk -> chunk.active().members().size() == 1);
+    assertThat(status().stale()).isZero();
+
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    Checkpoint.write(script.world.state().read(view -> (MetadataState) view), bytes);
+    MetadataState loaded = Checkpoint.read(new ByteArrayInputStream(bytes.toByteArray()));
+    loaded.invariant();
+    assertThat(loaded.usage(ARCHIVE).storedBytes())
+        .isBetween(length + parity - FILES, length + parity);
+    assertThat(loaded.stripes().totals(0, 0, 0)).isEqualTo(status().erasure());
+    assertThat(loaded.erasurePolicies().list())
+        .containsExactly(new Erasure.DirectoryPolicy(ARCHIVE, new ErasurePolicy(SCHEME, 0)));
+  }
+
+  @Test
+  void aSchemeNeedsEnoughServersAndFilesNeedTheirAge() {
+    write(5);
+    assertThatThrownBy(() -> setPolicy(new ErasurePolicy(ErasureScheme.parse("rs-6-3"), 0)))
+        .hasMessageContaining("rs-6-3 needs 9 chunkservers, and the cluster has 5");
+    setPolicy(new ErasurePolicy(SCHEME, 10_000));
+    script.pass(5 * SECOND);
+    assertThat(status().erasure().stripes()).isZero();
+    assertThat(status().erasure().waitingBytes()).isGreaterThan((long) FILES * length(0));
+    script.pass(8 * SECOND);
+    assertThat(status().erasure().stripes()).isEqualTo(2);
+  }
+
+  @Test
+  void readsOverwritesAndSyncsSurviveTwoLossesWithNoServerToRebuildOn() {
+    convert(5);
+    kill(holder(0), holder(1));
+    readAll();
+    await(new FileSync(edges, router, 10 * SECOND, stat(1)).sync(Optional.empty()));
+    script.pass(10 * SECOND);
+    assertThat(status().erasure().degradedStripes()).isEqualTo(2);
+    assertThat(status().unavailable()).isZero();
+    assertThat(fsck())
+        .hasSize(FILES)
+        .allMatch(finding -> finding.what().contains("(3 of 5); each member needs its own"));
+
+    overwrite(path(0), 1_000, new byte[] {1, 2, 3});
+    readAll();
+    assertThat(chunk(0).active().members()).hasSize(3);
+  }
+
+  @Test
+  void aThirdLossIsAnErrorUntilAServerReturns() {
+    convert(5);
+    kill(holder(0), holder(1), holder(2));
+    assertThatThrownBy(() -> read(path(0))).hasMessageContaining("no replica can be reached");
+    assertThat(fsck().getFirst().severity()).isEqualTo(AdminApi.Severity.UNAVAILABLE);
+    assertThat(fsck().getFirst().what()).contains("stripe has lost too many members");
+    script.restart(holder(2));
+    readAll();
+  }
+
+  @Test
+  void survivorsAreReplicatedOnlyOnceTheLossesAreFinal() {
+    convert(5);
+    ChunkNode[] dead =
+        script.world.chunkServers().nodes().stream()
+            .filter(node -> node != holder(0))
+            .limit(3)
+            .toArray(ChunkNode[]::new);
+    kill(dead);
+    script.pass(20 * SECOND);
+    assertThat(status().erasure().convertingStripes()).isZero();
+    Stream.of(dead).forEach(node -> script.world.masters().drain(node, false));
+    script.pass(5 * SECOND);
+    assertThat(chunk(0).active().members()).hasSize(2);
+  }
+
+  @Test
+  void lostMembersAreRebuiltAndCanServeTheNextRebuild() {
+    convert(7);
+    kill(holder(0), holder(1));
+    script.pass(15 * SECOND);
+    assertThat(status().underReplicated()).isZero();
+    assertThat(status().erasure().degradedStripes()).isZero();
+    kill(holder(2), holder(0));
+    readAll();
+  }
+
+  @Test
+  void aCorruptMemberIsReadAtOnceAndRebuiltOnItsOwnServer() throws Exception {
+    convert(5);
+    Member before = chunk(0).active().members().getFirst();
+    var disk = holder(0).disk();
+    String name =
+        disk.names().stream()
+            .filter(
+                one -> one.endsWith("/" + Long.toHexString(chunk(0).handle().value()) + ".data"))
+            .findFirst()
+            .orElseThrow();
+    disk.flipBit(name, 70_000, 3);
+    readAll();
+    script.pass(5 * SECOND);
+    assertThat(chunk(0).active().members())
+        .singleElement()
+        .isNotEqualTo(before)
+        .returns(before.server(), Member::server);
+    assertThat(fsck()).isEmpty();
+  }
+
+  @Test
+  void aStripeSurvivesAPowerFailureOfAllServersAsItIsLogged() {
+    write(5);
+    setPolicy(new ErasurePolicy(SCHEME, 0));
+    script.until(5 * SECOND, "two stripes", () -> script.chunks().size() == 10);
+    script.world.chunkServers().nodes().forEach(script.world.power()::cut);
+    script.world.startAll();
+    script.pass(2 * SECOND);
+    assertThat(fsck()).isEmpty();
+    readAll();
+  }
+
+  @Test
+  void aDrainMovesMembersOnlyToAServerWithoutOne() {
+    convert(6);
+    ServerId first = holder(0).id();
+    script.world.masters().drain(holder(0), false);
+    script.pass(5 * SECOND);
+    assertThat(script.chunks()).noneMatch(chunk -> chunk.active().memberAt(first).isPresent());
+    ChunkNode second = holder(0);
+    script.world.masters().drain(second, false);
+    script.pass(5 * SECOND);
+    assertThat(holder(0)).isSameAs(second);
+    assertThat(fsck().getFirst().what()).contains("draining", "each member needs its own");
+  }
+
+  @Test
+  void aDeletedMemberIsKeptUntilItsStripeIsMostlyDeleted() {
+    convert(5);
+    delete(0);
+    assertThat(script.chunks()).hasSize(10);
+    kill(holder(1), holder(2));
+    readAll();
+    script.world.startAll();
+    delete(1);
+    assertThat(script.chunks()).hasSize(6);
+    assertThat(chunk(2).active().members()).hasSize(3);
+    assertThat(script.world.checks().convergence.ownerless()).isNull();
+    readAll();
+  }
+
+  @Test
+  void removingThePolicyReplicatesEvenDegradedStripes() {
+    convert(5);
+    kill(holder(0), holder(1));
+    setPolicy(null);
+    script.pass(20 * SECOND);
+    assertThat(status().erasure()).isEqualTo(Erasure.Totals.NONE);
+    assertThat(script.chunks())
+        .hasSize(FILES)
+        .allMatch(chunk -> chunk.active().members().size() == 3);
+    readAll();
+  }
+
+  private void convert(int servers) {
+    write(servers);
+    setPolicy(new ErasurePolicy(SCHEME, 0));
+    script.pass(4 * SECOND);
+    assertThat(status().erasure().stripes()).isEqualTo(2);
+  }
+
+  private void write(int servers) {
+    script = new Script(1, servers);
+    SimulatedProcess process = script.clientHost(2).begin(this);
+    edges = new ClientEdges(process, process, process, script.world.clientNetwork(process));
+    router =
+        new MasterRouter(
+            script.world.masters().addresses(),
+            new ClientId(1, 1),
+            edges,
+            RetryPolicy.DEFAULT,
+            10 * SECOND);
+    await(router.change("mkdir", (master, id) -> master.mkdir(id, ARCHIVE, true, 0755)));
+    for (int file = 0; file < FILES; file++) {
+      Script.Writer creator = script.writer(1, path(file), 0);
+      creator.close();
+      creator.kill();
+      byte[] content = new byte[length(file)];
+      new Random(file).nextBytes(content);
+      files.put(path(file), content.clone());
+      overwrite(path(file), 0, content);
+    }
+  }
+
+  /** Some files end in the decoder's first slice and some in its second. */
+  private static int length(int file) {
+    return StripeDecoder.SLICE_BYTES + 10_001 * (file - 1);
+  }
+
+  private void overwrite(FilePath path, int offset, byte[] bytes) {
+    AsyncEditor editor =
+        await(AsyncEditor.open(edges, router.forSpareClient(), path, 0, 10 * SECOND));
+    await(editor.write(offset, ByteBuffer.wrap(bytes)));
+    await(editor.close());
+    System.arraycopy(bytes, 0, files.get(path), offset, bytes.length);
+  }
+
+  private void delete(int file) {
+    files.remove(path(file));
+    await(router.change("delete", (master, id) -> master.delete(id, path(file), false, true)));
+    script.pass(8 * SECOND);
+  }
+
+  private void readAll() {
+    files.forEach(
+        (path, content) ->
+            assertThat(Arrays.mismatch(read(path), content)).as(path.text()).isEqualTo(-1));
+  }
+
+  /** Reads in two parts, the second of which starts within a block. */
+  private byte[] read(FilePath path) {
+    var source =
+        new AsyncReader.Source(
+            edges,
+            router,
+            new LocationCache(1),
+            new ChunkReads(edges, router),
+            RetryPolicy.DEFAULT,
+            SECOND,
+            10 * SECOND,
+            null);
+    AsyncReader reader = await(AsyncReader.open(path, source, ReadMode.DEFAULT));
+    ByteBuffer content = ByteBuffer.allocate(await(reader.length()).intValue());
+    await(reader.read(0, content.limit(13)));
+    await(reader.read(13, content.limit(content.capacity())));
+    return content.array();
+  }
+
+  private void setPolicy(ErasurePolicy policy) {
+    await(
+        router.askAdmin(
+            "policy", 0, admin -> admin.setErasurePolicy(ARCHIVE, Optional.ofNullable(policy))));
+  }
+
+  private AdminApi.ClusterStatus status() {
+    return await(router.askAdmin("status", 0, AdminApi::status));
+  }
+
+  private List<AdminApi.Finding> fsck() {
+    return await(router.askAdmin("fsck", 0, admin -> admin.check(FilePath.ROOT, "", 100)));
+  }
+
+  private void kill(ChunkNode... nodes) {
+    Stream.of(nodes).map(ChunkNode::host).forEach(script.world::kill);
+  }
+
+  private static FilePath path(int file) {
+    return ARCHIVE.child("f" + file);
+  }
+
+  private FileStatus stat(int file) {
+    return script.world.state().read(view -> view.stat(path(file)));
+  }
+
+  private ChunkEntry chunk(int file) {
+    FileId id = stat(file).id();
+    return script.world.state().read(view -> view.chunkAt(id, 0)).orElseThrow();
+  }
+
+  private ChunkNode holder(int file) {
+    return script.world.chunkServers().nodes().stream()
+        .filter(node -> chunk(file).active().memberAt(node.id()).isPresent())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private <T> T await(CompletableFuture<T> reply) {
+    script.until(20 * SECOND, "a reply", reply::isDone);
+    return reply.join();
+  }
+}
