@@ -760,6 +760,32 @@ class ActionQueueTest {
   }
 
   @Test
+  void aPromiseThatIsRecoveredAfterItsFsyncFailedSurvivesAPowerCut() throws IOException {
+    StoredChunk chunk = create(Durability.SYNCED);
+    fixture.submit(chunk, append(1, 10, true));
+    fixture.runAll();
+    boolean[] forced = {false};
+    fixture.disk.setHook(
+        (operation, name) -> forced[0] |= operation == Operation.FORCE && name.equals(JOURNAL));
+    // The disk chooses at random which sectors a failed fsync loses.
+    for (int version = 2; version < 30; version++) {
+      forced[0] = false;
+      fixture.disk.failForces("51c.journal", 1);
+      fixture.submit(chunk, new StorePromise(2, version));
+      while (!forced[0]) {
+        assertThat(fixture.runOne()).isTrue();
+      }
+      fixture.disk.killProcess();
+      assertThat(fixture.chunk(fixture.open(), HANDLE).image().promised()).isEqualTo(version);
+
+      fixture.cutPower();
+      chunk = fixture.chunk(fixture.open(), HANDLE);
+      assertThat(chunk.image().promised()).isEqualTo(version);
+      assertThat(chunk.image().certainty()).isEqualTo(Certainty.CERTAIN);
+    }
+  }
+
+  @Test
   void whatFailedWhereNoMarkCouldBeLeftIsDamagedAfterARestart() throws IOException {
     StoredChunk chunk = create(Durability.SYNCED);
     fixture.submit(chunk, append(1, 10, true));

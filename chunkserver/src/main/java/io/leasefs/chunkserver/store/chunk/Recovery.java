@@ -485,6 +485,7 @@ public final class Recovery {
             || file.lastSerial() > journal.watermark().dataSerial();
     if (changed || unforced) {
       data.force();
+      journal.rewriteUnforced();
       journal.file().force();
     }
     // A process may also have been killed between renaming a synced journal and syncing its name.

@@ -13,6 +13,8 @@ import java.util.List;
  * watermark; {@link #read} may be called from any thread.
  */
 public final class Journal {
+  private static final int REWRITE_BYTES = 64 << 10;
+
   private final DiskFile file;
   private long end;
   private Watermark written;
@@ -49,6 +51,16 @@ public final class Journal {
   /** The length that is known to be durable. The watermark may not say so yet. */
   public long forcedBytes() {
     return Math.max(forcedBytes, written.journalBytes());
+  }
+
+  /**
+   * Writes the records above the watermark again. If an fsync of them has failed just before a
+   * crash, the kernel still serves them from memory, but no later fsync would write them.
+   */
+  public void rewriteUnforced() throws IOException {
+    for (long at = forcedBytes(); at < end; at += REWRITE_BYTES) {
+      file.write(read(file, at, (int) Math.min(REWRITE_BYTES, end - at)), at);
+    }
   }
 
   /** Notes that an fsync has covered this length. */
