@@ -11,6 +11,7 @@ import io.leasefs.master.log.Operation.DisownReplicas;
 import io.leasefs.master.log.Operation.RestoreOperation;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -70,6 +71,22 @@ final class RestorePlanner {
         .or(facts.entry().isSealed() ? planner::keepSeal : planner::checkOpen);
   }
 
+  /**
+   * Whether the replicas of this version still have the logged seal. Nothing was written in it
+   * then, so the chunk's snapshots and clones are intact.
+   */
+  static boolean isAbandoned(ChunkEntry entry, long version, Collection<ReplicaReport> reports) {
+    List<ReplicaReport> started =
+        reports.stream()
+            .filter(
+                report -> report.accepted() == version && report.state() != ReplicaState.DAMAGED)
+            .toList();
+    return entry.isSealed()
+        && !entry.isOfAnotherFile(version)
+        && !started.isEmpty()
+        && started.stream().allMatch(report -> report.seal().equals(entry.seal()));
+  }
+
   private Optional<RestoreOperation> adoptNewerContent() {
     List<Replica> usable = where(replica -> isUsable(replica.report()));
     if (!facts.replaceable() || usable.isEmpty()) {
@@ -88,6 +105,9 @@ final class RestorePlanner {
           : Optional.empty();
     }
     if ((!newerVersion && !entry.isLost()) || hasForeignReplica()) {
+      return Optional.empty();
+    }
+    if (isAbandoned(entry, newest.accepted(), facts.reports().values())) {
       return Optional.empty();
     }
     // Replicas of older versions cannot be the recovery source, but they can be caught up.

@@ -121,7 +121,12 @@ public final class RestoredChunks {
   }
 
   boolean isLostVersion(ChunkEntry entry, long version) {
-    return context.read(view -> view.restores().isLostVersion(entry, version));
+    return context.read(view -> view.restores().isLostVersion(entry, version))
+        && !isAbandoned(entry, version);
+  }
+
+  private boolean isAbandoned(ChunkEntry entry, long version) {
+    return RestorePlanner.isAbandoned(entry, version, context.replicas.of(entry.handle()).values());
   }
 
   /** Keeps a replica with a version that was not adopted from becoming the recovery source. */

@@ -8,6 +8,7 @@ import io.leasefs.common.api.AdminApi.Severity;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Heartbeat.SettledCommand;
 import io.leasefs.common.api.MasterApi.OpenFile;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
@@ -82,6 +83,30 @@ class RestoreScenariosTest {
     assertThat(world.get(world.client.stat(FILE)).lengthBytes()).isEqualTo(40);
     assertThat(chunks()).containsExactly(first);
     assertThat(unavailable()).isEmpty();
+  }
+
+  @Test
+  void abandonedVersionLeavesClonesIntactAndTheChunkWritable() {
+    ChunkHandle chunk = closed("/f");
+    FilePath clone = FilePath.parse("/clone");
+    world.get(world.client.cloneTree(world.request(), FILE, clone, SnapshotApi.CloneMode.CREATE));
+    change(
+        chunk,
+        replica -> {
+          replica.promised = 2;
+          replica.accepted = 2;
+          replica.lastSerial++;
+        });
+    resume();
+    assertThat(unavailable()).isEmpty();
+    assertThat(world.state.file(world.state.lookUp(clone)).orElseThrow().chunks())
+        .containsExactly(chunk);
+
+    world.get(world.client.delete(world.request(), clone, false, true));
+    world.pass(5 * SECOND);
+    OpenFile open = world.get(openForWrite());
+    var layout = world.get(world.client.locateWrite(open.status().id(), open.openNumber(), 0));
+    assertThat(layout.chunks().getFirst().primary()).isPresent();
   }
 
   @Test
