@@ -16,6 +16,7 @@ import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.rules.ClusterView.Version;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
@@ -125,6 +126,17 @@ public final class Checks implements MessageObserver {
   /** The term of the newest applied entry. */
   public long newestTerm() {
     return newestTerm;
+  }
+
+  /**
+   * Call it before a restore. Of a chunk that was deleted after the backup, only a stale replica
+   * may be left.
+   */
+  public void beforeRestore(ReplicatedState saved) {
+    saved.read(view -> view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE)).stream()
+        .map(ChunkEntry::handle)
+        .filter(cluster::isPurged)
+        .forEach(reads::cut);
   }
 
   /** A single master starts from a backup, so ordinals and terms go back. */

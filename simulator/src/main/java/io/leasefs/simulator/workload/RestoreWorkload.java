@@ -147,6 +147,7 @@ public final class RestoreWorkload {
     ClientStack client = newClient();
     loop.note("RESTORE of " + saved.lastApplied() + " over " + world.state().lastApplied());
     rules.restoring(saved.lastApplied(), restored.step(), world.state().lastApplied());
+    world.checks().beforeRestore(saved);
     world.masters().restore(restored);
     disturbBeforeRaise(client, files);
     raiseGeneration(client);
