@@ -16,6 +16,7 @@ import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Erasure;
+import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.ErasureScheme;
@@ -223,6 +224,53 @@ class ErasureScenariosTest {
     readAll();
   }
 
+  @Test
+  void stripesSurviveTheLossOfARackAlsoAfterARebalanceAndARebuild() {
+    start(12);
+    List<ChunkNode> nodes = List.copyOf(script.world.chunkServers().nodes());
+    List<List<ChunkNode>> racks =
+        List.of(nodes.subList(0, 2), nodes.subList(2, 4), nodes.subList(4, 12));
+    for (List<ChunkNode> rack : racks) {
+      for (ChunkNode node : rack) {
+        node.setRack("r" + racks.indexOf(rack));
+        kill(node);
+        script.restart(node);
+      }
+    }
+    script.pass(5 * SECOND);
+    writeFiles();
+    setPolicy(new ErasurePolicy(SCHEME, 0));
+    script.pass(4 * SECOND);
+    assertEachRackMayFail(racks);
+
+    var request = new Rebalance.Request(Rebalance.Action.START, 1, 1 << 30);
+    await(router.askAdmin("rebalance", 0, admin -> admin.rebalance(request)));
+    script.pass(5 * SECOND);
+    assertEachRackMayFail(racks);
+
+    kill(nodes.getFirst());
+    script.pass(20 * SECOND);
+    assertThat(status().underReplicated()).isZero();
+    assertEachRackMayFail(racks);
+    kill(racks.getLast().toArray(ChunkNode[]::new));
+    readAll();
+  }
+
+  private void assertEachRackMayFail(List<List<ChunkNode>> racks) {
+    for (ChunkEntry chunk : script.chunks()) {
+      List<ChunkEntry> stripe =
+          script.world.state().read(view -> view.stripes().members(chunk.handle()));
+      assertThat(stripe).hasSize(SCHEME.width());
+      for (List<ChunkNode> rack : racks) {
+        assertThat(rack)
+            .filteredOn(
+                node ->
+                    stripe.stream().anyMatch(one -> one.active().memberAt(node.id()).isPresent()))
+            .hasSizeLessThanOrEqualTo(SCHEME.parity());
+      }
+    }
+  }
+
   private void convert(int servers) {
     write(servers);
     setPolicy(new ErasurePolicy(SCHEME, 0));
@@ -231,6 +279,11 @@ class ErasureScenariosTest {
   }
 
   private void write(int servers) {
+    start(servers);
+    writeFiles();
+  }
+
+  private void start(int servers) {
     script = new Script(1, servers);
     SimulatedProcess process = script.clientHost(2).begin(this);
     edges = new ClientEdges(process, process, process, script.world.clientNetwork(process));
@@ -241,6 +294,9 @@ class ErasureScenariosTest {
             edges,
             RetryPolicy.DEFAULT,
             10 * SECOND);
+  }
+
+  private void writeFiles() {
     await(router.change("mkdir", (master, id) -> master.mkdir(id, ARCHIVE, true, 0755)));
     for (int file = 0; file < FILES; file++) {
       Script.Writer creator = script.writer(1, path(file), 0);

@@ -201,8 +201,15 @@ public final class Rebalancer {
     Set<ServerId> occupied = new HashSet<>(context.replicas.of(entry.handle()).keySet());
     occupied.addAll(context.read(view -> view.stripes().excludedServers(entry)));
     long bytes = entry.seal().orElseThrow().lengthBytes();
+    Predicate<ServerId> keepsStripeSafe =
+        placer
+            .onSafeRack(entry)
+            .or(server -> placer.rack(server).equals(placer.rack(holders.getFirst())));
     Predicate<ServerId> accepts =
-        server -> !occupied.contains(server) && hasRoom(targets.get(server), entry);
+        server ->
+            !occupied.contains(server)
+                && keepsStripeSafe.test(server)
+                && hasRoom(targets.get(server), entry);
     Optional<Move> move = plan.choose(holders, bytes, accepts);
     // A dry run has only one pass, so it takes all of a chunk's moves at once.
     while (isDryRun() && move.isPresent()) {

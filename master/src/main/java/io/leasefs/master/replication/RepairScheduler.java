@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Rebuilds lost replicas and removes excess ones, as {@link ReplicationPlanner} decides. Copies
@@ -194,8 +195,7 @@ final class RepairScheduler {
   }
 
   private String rack(Copy copy) {
-    var server = context.servers.find(copy.member().server());
-    return server == null ? "" : server.rack();
+    return placer.rack(copy.member().server());
   }
 
   Optional<AddCopy> addition(Facts facts) {
@@ -213,7 +213,8 @@ final class RepairScheduler {
     Set<ServerId> occupied = new HashSet<>(add.without());
     occupied.addAll(context.replicas.of(entry.handle()).keySet());
     List<Candidate> eligible =
-        candidates.stream().filter(one -> !occupied.contains(one.server())).toList();
+        preferSafeRacks(
+            entry, candidates.stream().filter(one -> !occupied.contains(one.server())).toList());
     Optional<Candidate> target =
         placer.choose(entry, eligible.stream().filter(this::hasBudget).toList());
     if (target.isPresent()) {
@@ -244,6 +245,20 @@ final class RepairScheduler {
         .ifPresentOrElse(
             same -> addLearner(entry, same, replaced.map(Member::replica)),
             () -> blockedWrites.makeRoom(entry, add.without()));
+  }
+
+  /** A member of a stripe waits for a busy server rather than go to a rack that has too many. */
+  private List<Candidate> preferSafeRacks(ChunkEntry entry, List<Candidate> candidates) {
+    if (context.stripe(entry.handle()).isEmpty()) {
+      return candidates;
+    }
+    Predicate<ServerId> isSafe = placer.onSafeRack(entry);
+    List<Candidate> safe =
+        candidates.stream()
+            .filter(
+                one -> isSafe.test(one.server()) && one.freeBytes() >= entry.spec().capacityBytes())
+            .toList();
+    return safe.isEmpty() ? candidates : safe;
   }
 
   /**

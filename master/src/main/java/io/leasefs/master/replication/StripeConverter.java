@@ -209,7 +209,7 @@ final class StripeConverter {
         .forEach(chunk -> window.put(chunk.handle(), chunk));
     collected.removeFirst();
     List<AddStripe.Replica> data = new ArrayList<>();
-    StripePlanner.plan(scheme, window.values().stream().map(this::describe).toList())
+    StripePlanner.plan(scheme, window.values().stream().map(this::describe).toList(), placer::rack)
         .forEach(
             (server, chunk) -> {
               ChunkEntry entry = Objects.requireNonNull(window.get(chunk.handle()));

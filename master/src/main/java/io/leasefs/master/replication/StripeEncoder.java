@@ -92,7 +92,9 @@ final class StripeEncoder {
     data.forEach(replica -> taken.add(replica.member().server()));
     List<Placement> places =
         Tolerated.get(
-                () -> placer.places(scheme.parity(), encoding.lengths().max().orElseThrow(), taken),
+                () ->
+                    placer.placesForParity(
+                        scheme.parity(), encoding.lengths().max().orElseThrow(), taken),
                 ErrorCode.NO_SPACE,
                 ErrorCode.STARTING,
                 ErrorCode.TOO_FEW_SERVERS)

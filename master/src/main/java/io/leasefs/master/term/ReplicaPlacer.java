@@ -3,7 +3,6 @@ package io.leasefs.master.term;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.log.Operation.Placement;
@@ -11,9 +10,12 @@ import io.leasefs.master.placement.PlacementPolicy;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** Chooses servers for new replicas by applying the placement policy to the live servers. */
 public final class ReplicaPlacer {
@@ -34,9 +36,14 @@ public final class ReplicaPlacer {
 
   /** As above, avoiding the given servers. */
   public List<Placement> places(int goal, long capacityBytes, Set<ServerId> without) {
+    return places(goal, capacityBytes, without, List.of());
+  }
+
+  private List<Placement> places(
+      int goal, long capacityBytes, Set<ServerId> without, List<String> racks) {
     List<Candidate> candidates = candidates(without);
     List<Candidate> chosen =
-        policy.choose(candidates, List.of(), goal, capacityBytes, random.nextLong());
+        policy.choose(candidates, racks, goal, capacityBytes, random.nextLong());
     int least = ControlSettings.minReplicas(goal);
     if (chosen.size() >= least) {
       return chosen.stream().map(this::place).toList();
@@ -61,6 +68,27 @@ public final class ReplicaPlacer {
         "start more chunkservers");
   }
 
+  /** Places a stripe's parity on the racks that have least of its data. */
+  public List<Placement> placesForParity(int count, long lengthBytes, Set<ServerId> data) {
+    return places(count, lengthBytes, data, data.stream().map(this::rack).toList());
+  }
+
+  /** Empty for an unknown server. */
+  public String rack(ServerId id) {
+    Server server = context.servers.find(id);
+    return server == null ? "" : server.rack();
+  }
+
+  /**
+   * Selects the servers on whose rack a member leaves its stripe able to lose that rack. For a
+   * chunk that is not coded, these are all.
+   */
+  public Predicate<ServerId> onSafeRack(ChunkEntry entry) {
+    List<String> racks = racks(context.read(view -> view.stripes().excludedServers(entry)));
+    int parity = context.stripe(entry.handle()).map(stripe -> stripe.scheme().parity()).orElse(1);
+    return server -> Collections.frequency(racks, rack(server)) < parity;
+  }
+
   /** Whether a server may be missing only because this master has just started or resumed. */
   private boolean serversAreReconnecting() {
     boolean resumed = context.pauses.excusedNanos(context.clock.nanos()) > 0;
@@ -71,20 +99,26 @@ public final class ReplicaPlacer {
 
   /** Chooses one of the candidates for an additional replica of a chunk. */
   public Optional<Candidate> choose(ChunkEntry entry, List<Candidate> candidates) {
+    List<ServerId> holders =
+        new ArrayList<>(context.read(view -> view.stripes().excludedServers(entry)));
+    entry.active().members().forEach(member -> holders.add(member.server()));
+    entry.learners().forEach(learner -> holders.add(learner.member().server()));
+    return policy
+        .choose(candidates, racks(holders), 1, entry.spec().capacityBytes(), random.nextLong())
+        .stream()
+        .findFirst();
+  }
+
+  /** The rack of a replica that is being replaced is left out: it is free for the replacement. */
+  private List<String> racks(Collection<ServerId> holders) {
     List<String> racks = new ArrayList<>();
-    List<Member> replicas = new ArrayList<>(entry.active().members());
-    entry.learners().forEach(learner -> replicas.add(learner.member()));
-    for (Member member : replicas) {
-      Server server = context.servers.find(member.server());
-      // The rack of a replica that is being replaced is free for its replacement.
+    for (ServerId holder : holders) {
+      Server server = context.servers.find(holder);
       if (server != null && server.session().isPresent() && !server.draining()) {
         racks.add(server.rack());
       }
     }
-    return policy
-        .choose(candidates, racks, 1, entry.spec().capacityBytes(), random.nextLong())
-        .stream()
-        .findFirst();
+    return racks;
   }
 
   /** Commits to a candidate, which counts towards its recent load. */

@@ -26,6 +26,7 @@ public final class ChunkNode {
   final Host host;
   final SimulatedDisk disk;
   int boot = 1;
+  String rack;
 
   /** Disk operations left until the process dies, or negative for never. */
   long dieIn = -1;
@@ -46,6 +47,7 @@ public final class ChunkNode {
     this.id = id;
     this.host = host;
     this.disk = disk;
+    this.rack = "rack-" + id;
   }
 
   public Host host() {
@@ -58,6 +60,11 @@ public final class ChunkNode {
 
   public SimulatedDisk disk() {
     return disk;
+  }
+
+  /** Takes effect at the next start. */
+  public void setRack(String name) {
+    rack = name;
   }
 
   /** Identifies the running kernel, as Linux's boot id does. */

@@ -189,7 +189,7 @@ public final class SimulatedChunkServers {
 
   private ChunkServerConfig config(ChunkNode node, String boot) {
     ChunkServerConfig usual =
-        ChunkServerConfig.of(node.id, "rack-" + node.id, boot, masters.addresses())
+        ChunkServerConfig.of(node.id, node.rack, boot, masters.addresses())
             .acceptingOldImage(node.acceptsOldImage);
     if (forgetNanos > 0) {
       usual = usual.withResultRetention(forgetNanos);
