@@ -8,12 +8,14 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.s3.bench.S3BenchCommand;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.tools.bench.Bench;
 import io.leasefs.tools.bench.BenchResult;
 import io.leasefs.tools.bench.ClientTarget;
+import io.leasefs.tools.bench.ErasureBench;
 import io.leasefs.tools.bench.MastersBench;
 import io.leasefs.tools.bench.Meter;
 import io.leasefs.tools.bench.ScaleBench;
@@ -53,6 +55,7 @@ import picocli.CommandLine.Parameters;
       "and failover gaps for each of --ttls) and scale (memory, write rate, idle CPU and restart",
       "time with --files files of 4 KiB, then one master with synthetic chunkservers). The defaults",
       "of scale need 14 GB of disk and 8 GB of RAM.",
+      "The workload erasure (stored size, CPU time and reads under --scheme) also runs alone.",
       "",
       "Examples:",
       "  leasefs bench w1 r1",
@@ -65,7 +68,8 @@ public final class BenchCommand extends BaseCommand {
   private static final String SCALE = "scale";
   private static final String MASTERS = "masters";
   private static final String TLS = "tls";
-  private static final List<String> ALONE = List.of(TTL, SCALE, MASTERS, TLS);
+  private static final String ERASURE = "erasure";
+  private static final List<String> ALONE = List.of(TTL, SCALE, MASTERS, TLS, ERASURE);
   private static final int NODES = 4;
 
   @Option(
@@ -121,6 +125,12 @@ public final class BenchCommand extends BaseCommand {
       description = "Lease times for 'ttl'. Default: 1s,3s,10s,30s.")
   private List<String> ttls = new ArrayList<>();
 
+  @Option(
+      names = "--scheme",
+      paramLabel = "SCHEME",
+      description = "Erasure coding scheme for 'erasure'. Default: rs-3-2.")
+  private String scheme = "rs-3-2";
+
   @Parameters(paramLabel = "WORKLOAD", arity = "0..*", description = "Workloads to run.")
   private List<String> workloads = new ArrayList<>();
 
@@ -157,6 +167,12 @@ public final class BenchCommand extends BaseCommand {
     }
     if (workloads.contains(TLS)) {
       TlsBench.run((int) (Quantities.parseSize(size) >> 20), replication, out()::event);
+      return ExitCode.DONE;
+    }
+    if (workloads.contains(ERASURE)) {
+      new ErasureBench(
+              ErasureScheme.parse(scheme), (int) (Quantities.parseSize(size) >> 20), out()::event)
+          .run();
       return ExitCode.DONE;
     }
     if (workloads.contains(SCALE)) {
