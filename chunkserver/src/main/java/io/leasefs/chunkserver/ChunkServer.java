@@ -3,7 +3,7 @@ package io.leasefs.chunkserver;
 import io.leasefs.chunkserver.copy.BlockRepairer;
 import io.leasefs.chunkserver.copy.ChunkCopier;
 import io.leasefs.chunkserver.copy.CopySource;
-import io.leasefs.chunkserver.copy.StripeDecoder;
+import io.leasefs.chunkserver.copy.Decoding;
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyClients;
 import io.leasefs.chunkserver.fault.FaultyMasters;
@@ -209,10 +209,12 @@ public final class ChunkServer implements ChunkApi {
             payloads,
             PEER_QUEUE_BYTES);
     peerService.replyThrough(peers);
-    StripeDecoder.Context decoding =
-        new StripeDecoder.Context(
-            (server, address) ->
-                server.equals(config.name()) ? this : toPeers.connect(server, address),
+    Decoding decoding =
+        new Decoding(
+            PeerConnector.withDirectReads(
+                (server, address) ->
+                    server.equals(config.name()) ? this : toPeers.connect(server, address),
+                toPeers::directReads),
             edges.disk,
             edges.scheduler);
     ChunkCopier copier =
@@ -401,7 +403,7 @@ public final class ChunkServer implements ChunkApi {
       throws IOException {
     return table.isServing()
         && !(faults.isPresent() && faults.get().affects(Faults.CLIENTS))
-        && reads.readDirect(range, reply);
+        && (reads.readDirect(range, reply) || degraded.readDirect(range, reply));
   }
 
   @Override

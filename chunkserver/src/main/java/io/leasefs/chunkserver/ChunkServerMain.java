@@ -3,6 +3,7 @@ package io.leasefs.chunkserver;
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyDisk;
 import io.leasefs.chunkserver.fault.ProcessFaults;
+import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.chunkserver.session.ClusterConnector;
 import io.leasefs.chunkserver.session.KeyReceiver;
 import io.leasefs.chunkserver.session.RevocationUpdater;
@@ -23,6 +24,7 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.DirectReadClient;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
 import io.leasefs.common.rpc.channel.Channels;
@@ -315,6 +317,10 @@ public final class ChunkServerMain {
             .secure(process.tls().orElse(null))
             .withDataProtocol(threads.data());
     process.onStop("peer channels", peers);
+    DirectReadClient direct =
+        new DirectReadClient(
+            peers, address -> new RemoteChunkServer(peers, address, PEER_TIMEOUT_NANOS));
+    process.onStop("direct reads of peers", direct);
     return new ChunkServer.Edges(
         host.clock(),
         threads.timer(),
@@ -322,8 +328,10 @@ public final class ChunkServerMain {
         threads.disk(),
         threads.heartbeat(),
         host.random(),
-        (peer, address) ->
-            new RemoteChunkServer(peers, address, PEER_TIMEOUT_NANOS, peer, record.clusterId()),
+        PeerConnector.withDirectReads(
+            (peer, address) ->
+                new RemoteChunkServer(peers, address, PEER_TIMEOUT_NANOS, peer, record.clusterId()),
+            _ -> direct),
         masters(process, heartbeats, host.clock(), tokens),
         PayloadPool::release);
   }

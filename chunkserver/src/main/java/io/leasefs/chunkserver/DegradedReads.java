@@ -1,22 +1,29 @@
 package io.leasefs.chunkserver;
 
+import io.leasefs.chunkserver.copy.Decoding;
 import io.leasefs.chunkserver.copy.StripeDecoder;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.data.DirectReadFormat;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
@@ -33,6 +40,9 @@ final class DegradedReads {
   /** Each holds a buffer for every member that it reads. */
   private static final int MAX_SLICES = 12;
 
+  /** Each also holds its reply until the client has received it. Further reads use gRPC. */
+  private static final int MAX_DIRECT_READS = 4;
+
   private static final int MAX_LOOKUPS = 1_024;
 
   /** How long a lookup may take, and how long its answer is used. */
@@ -40,16 +50,18 @@ final class DegradedReads {
 
   private final ServerId self;
   private final Supplier<Optional<ClusterApi>> master;
-  private final StripeDecoder.Context decoding;
+  private final Decoding decoding;
   private final Semaphore slices = new Semaphore(MAX_SLICES);
+  private final Semaphore directReads = new Semaphore(MAX_DIRECT_READS);
+  private final BufferPool replies =
+      BufferPool.direct(DirectReadFormat.MAX_LENGTH, MAX_DIRECT_READS);
   private final Map<ChunkHandle, CompletableFuture<Optional<StripeDecoder>>> lookups =
       new ConcurrentHashMap<>();
 
   /**
    * @param master the leader, if the cluster uses erasure coding
    */
-  DegradedReads(
-      ServerId self, Supplier<Optional<ClusterApi>> master, StripeDecoder.Context decoding) {
+  DegradedReads(ServerId self, Supplier<Optional<ClusterApi>> master, Decoding decoding) {
     this.self = self;
     this.master = master;
     this.decoding = decoding;
@@ -64,6 +76,38 @@ final class DegradedReads {
     parts.onReady(() -> reading.listener.run());
     return orElse(
         stored.read(request, reading), request.chunk(), request.seal(), reading::reconstruct);
+  }
+
+  /**
+   * See {@link DirectReads.Provider}. Only the server of another member reconstructs a chunk here.
+   * A peer asks the chunk's own server, so one reconstruction does not start another.
+   */
+  boolean readDirect(DirectReads.ChunkRange range, DirectReads.RangeReply reply)
+      throws IOException {
+    if (master.get().isEmpty() || !directReads.tryAcquire()) {
+      return false;
+    }
+    ByteBuffer bytes = replies.take();
+    try {
+      StripeDecoder decoder = lookUp(range.chunk()).join().orElse(null);
+      if (decoder == null || !decoder.seal().equals(range.seal()) || !decoder.hasSourceAt(self)) {
+        return false;
+      }
+      while (range.offset() + bytes.position() < range.end()) {
+        StripeDecoder.Slice slice =
+            decoder.read(range.offset() + bytes.position(), range.end()).join();
+        bytes.put(slice.payload());
+        decoding.recycle(slice);
+      }
+      reply.send(Checksums.of(bytes.flip(), Frame.PIECE), bytes);
+      return true;
+    } catch (CompletionException tooFewMembers) {
+      lookups.remove(range.chunk());
+      return false;
+    } finally {
+      replies.give(bytes);
+      directReads.release();
+    }
   }
 
   /** A stripe was synced before it was logged, so a member that can be reconstructed is durable. */
@@ -179,10 +223,12 @@ final class DegradedReads {
           decoder
               .read(offset, end)
               .thenAccept(
-                  slice ->
-                      accept(
-                          new ReadPart(
-                              offset, Checksums.of(slice.payload(), Frame.PIECE), slice.payload())))
+                  slice -> {
+                    accept(
+                        new ReadPart(
+                            offset, Checksums.of(slice.payload(), Frame.PIECE), slice.payload()));
+                    decoding.recycle(slice);
+                  })
               .whenComplete((_, failure) -> mailbox.execute(() -> decoded(failure)));
     }
 

@@ -65,7 +65,7 @@ public final class ChunkCopier {
 
   private final PeerConnector peers;
   private final LocalReplicas local;
-  private final StripeDecoder.Context decoding;
+  private final Decoding decoding;
   private final CopyTarget.Factory targets;
   private final Function<ChunkHandle, Executor> executors;
   private final Scheduler scheduler;
@@ -94,7 +94,7 @@ public final class ChunkCopier {
   public ChunkCopier(
       PeerConnector peers,
       LocalReplicas local,
-      StripeDecoder.Context decoding,
+      Decoding decoding,
       CopyTarget.Factory targets,
       Function<ChunkHandle, Executor> executors,
       Scheduler scheduler,

@@ -7,7 +7,6 @@ import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.VersionStart;
 import io.leasefs.common.checksum.Checksums;
-import io.leasefs.common.checksum.ReedSolomon;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -34,7 +33,7 @@ import java.util.zip.CRC32C;
 final class MemberBuilder {
   private static final long SYNC_TIMEOUT_NANOS = 30_000_000_000L;
 
-  private final StripeDecoder.Context context;
+  private final Decoding context;
   private final Erasure.Rebuild rebuild;
   private final StripeDecoder decoder;
   private final CopyTarget target;
@@ -48,7 +47,7 @@ final class MemberBuilder {
    * @param pauseNanos how long to wait after this many bytes
    */
   MemberBuilder(
-      StripeDecoder.Context context,
+      Decoding context,
       Erasure.Rebuild rebuild,
       CopyTarget target,
       Executor executor,
@@ -88,6 +87,7 @@ final class MemberBuilder {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    context.recycle(slice);
     long length = target.length();
     if (length == decoder.seal().lengthBytes()) {
       written.complete(null);
@@ -99,11 +99,13 @@ final class MemberBuilder {
   private StripeDecoder.Slice verify(long offset, StripeDecoder.Slice slice) {
     Map<Integer, byte[]> members = new TreeMap<>(slice.inputs().tailMap(1));
     members.put(rebuild.from().index(), slice.payload().array());
-    members.put(0, ReedSolomon.compute(members, 0));
+    byte[] first = context.compute(members, 0, slice.payload().remaining());
+    members.put(0, first);
     for (Erasure.Source source : rebuild.from().sources()) {
       int bytes = Math.clamp(source.seal().lengthBytes() - offset, 0, slice.payload().remaining());
       checksumOf(source).update(Objects.requireNonNull(members.get(source.index())), 0, bytes);
     }
+    context.recycle(first);
     return slice;
   }
 
@@ -119,7 +121,7 @@ final class MemberBuilder {
         throw new LeaseFsException(
             ErrorCode.CORRUPT, "the parity does not match the seal of chunk " + source.chunk());
       }
-      ChunkApi server = context.servers().connect(source.server(), source.address());
+      ChunkApi server = context.servers.connect(source.server(), source.address());
       syncs.add(server.sync(source.chunk(), source.version(), Optional.of(source.seal())));
     }
     CompletableFuture<Void> synced =

@@ -1,21 +1,18 @@
 package io.leasefs.chunkserver.copy;
 
-import io.leasefs.chunkserver.pipeline.PeerConnector;
-import io.leasefs.common.api.ChunkApi.ReadMode;
-import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Frame;
-import io.leasefs.common.checksum.ReedSolomon;
 import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ServerId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -35,28 +32,26 @@ public final class StripeDecoder {
   private static final long HEDGE_NANOS = 500_000_000L;
   private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
-  /**
-   * What all decoders of a server share.
-   *
-   * @param executor runs the arithmetic
-   */
-  public record Context(PeerConnector servers, Executor executor, Scheduler scheduler) {}
-
-  /** A computed range and the members that it came from, whose arrays are padded with zeros. */
+  /** A computed range and the members that it came from, which count as zeros beyond their ends. */
   public record Slice(ByteBuffer payload, SortedMap<Integer, byte[]> inputs) {}
 
-  private final Context context;
+  private final Decoding context;
   private final Erasure.Reconstruction member;
   private final Executor mailbox;
 
   /** Those that have failed or were slow come last. Confined to the mailbox. */
   private final SequencedSet<Erasure.Source> sources;
 
-  public StripeDecoder(Context context, Erasure.Reconstruction member) {
+  public StripeDecoder(Decoding context, Erasure.Reconstruction member) {
     this.context = context;
     this.member = member;
     this.mailbox = new SerialExecutor(context.executor());
     this.sources = new LinkedHashSet<>(member.sources());
+  }
+
+  /** Whether this server has one of the other members. */
+  public boolean hasSourceAt(ServerId server) {
+    return member.sources().stream().anyMatch(source -> source.server().equals(server));
   }
 
   public ChunkSeal seal() {
@@ -115,7 +110,7 @@ public final class StripeDecoder {
       }
       if (missing == 0) {
         timer.cancel();
-        byte[] output = ReedSolomon.compute(inputs, member.index());
+        byte[] output = context.compute(inputs, member.index(), length);
         result.complete(new Slice(ByteBuffer.wrap(output, 0, length), inputs));
       } else if (awaited.isEmpty()) {
         timer.cancel();
@@ -132,10 +127,13 @@ public final class StripeDecoder {
       unasked.remove(source);
       awaited.add(source);
       int stored = Math.clamp(source.seal().lengthBytes() - offset, 0, length);
-      byte[] padded = new byte[Math.ceilDiv(length, Long.BYTES) * Long.BYTES];
+      byte[] padded = context.takeArray();
+      Arrays.fill(padded, stored, length, (byte) 0);
       ByteBuffer input = ByteBuffer.wrap(padded, 0, stored);
       var _ =
-          fetch(source, input)
+          context
+              .members
+              .read(source, offset, input)
               .whenComplete(
                   (_, thrown) ->
                       mailbox.execute(
@@ -144,35 +142,6 @@ public final class StripeDecoder {
                                   source,
                                   thrown == null && !input.hasRemaining() ? padded : null,
                                   thrown)));
-    }
-
-    /** A member counts as zeros beyond its end. */
-    private CompletableFuture<?> fetch(Erasure.Source source, ByteBuffer input) {
-      if (!input.hasRemaining()) {
-        return CompletableFuture.allOf();
-      }
-      ReadRequest request =
-          new ReadRequest(
-              source.chunk(),
-              source.version(),
-              Optional.of(source.seal()),
-              offset,
-              input.remaining(),
-              ReadMode.DEFAULT,
-              /* findsData= */ false,
-              /* storedOnly= */ true);
-      return context
-          .servers()
-          .connect(source.server(), source.address())
-          .read(
-              request,
-              part -> {
-                if (part.offset() == offset + input.position()
-                    && part.payload().remaining() <= input.remaining()
-                    && part.checksums().match(part.payload(), Frame.PIECE)) {
-                  input.put(part.payload().duplicate());
-                }
-              });
     }
 
     private void arrived(

@@ -14,6 +14,7 @@ import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.ChunkApi.ReplicaStatus;
 import io.leasefs.common.api.ChunkApi.Sink;
+import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
@@ -48,6 +49,12 @@ public final class FaultyPeers implements PeerConnector {
   @Override
   public ChunkApi connect(ServerId peer, ServerAddress address) {
     return new FaultyPeer(inner.connect(peer, address), peer.name());
+  }
+
+  /** Faults take effect only over gRPC. */
+  @Override
+  public DirectReads directReads(ServerId peer) {
+    return faults.affects(peer.name()) ? DirectReads.NONE : inner.directReads(peer);
   }
 
   /**

@@ -82,7 +82,7 @@ class RpcAccessTest {
       --c- ChunkService Peer Copy
       -a-m ChunkService ServerEvents Fault
       -a-m StatisticsService GetStatistics
-      ua-m DirectReadService Offer
+      uacm DirectReadService Offer
       uacm DirectReadService OfferData
       ua-m BatchService Calls
       uacm Health Check Watch

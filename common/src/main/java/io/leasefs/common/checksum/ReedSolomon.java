@@ -20,6 +20,15 @@ public final class ReedSolomon {
 
   private static final int[] INVERSES = inverses();
 
+  /** Works on every platform. */
+  public static final Combiner JAVA = ReedSolomon::combine;
+
+  /** Sets the first bytes of the output to the sum of the inputs, each multiplied by its factor. */
+  public interface Combiner {
+    /** The length must be a multiple of 8. */
+    void combine(int[] factors, List<byte[]> inputs, byte[] output, int length);
+  }
+
   private ReedSolomon() {}
 
   /**
@@ -29,8 +38,20 @@ public final class ReedSolomon {
    *     multiple of 8
    */
   public static byte[] compute(Map<Integer, byte[]> known, int wanted) {
+    byte[] output = new byte[known.values().iterator().next().length];
+    compute(known, wanted, output, output.length, JAVA);
+    return output;
+  }
+
+  /**
+   * Computes the first bytes of a member. All arrays need that length, rounded up to a multiple of
+   * 8.
+   */
+  public static void compute(
+      Map<Integer, byte[]> known, int wanted, byte[] output, int length, Combiner combiner) {
     int[] positions = known.keySet().stream().mapToInt(Integer::intValue).toArray();
-    return combine(coefficients(positions, wanted), List.copyOf(known.values()));
+    int padded = (length + Long.BYTES - 1) / Long.BYTES * Long.BYTES;
+    combiner.combine(coefficients(positions, wanted), List.copyOf(known.values()), output, padded);
   }
 
   /** The factor of a data member in the member at a position. */
@@ -75,14 +96,9 @@ public final class ReedSolomon {
    * Applies Horner's rule to the bits of the factors. Unlike table lookups, its loops can be
    * vectorized.
    */
-  private static byte[] combine(int[] factors, List<byte[]> inputs) {
-    byte[] output = new byte[inputs.get(0).length];
-    if (output.length % Long.BYTES != 0
-        || inputs.stream().anyMatch(input -> input.length != output.length)) {
-      throw new IllegalArgumentException("the inputs need one length, which is a multiple of 8");
-    }
-    List<LongBuffer> sources = inputs.stream().map(ReedSolomon::words).toList();
-    LongBuffer target = words(output);
+  private static void combine(int[] factors, List<byte[]> inputs, byte[] output, int length) {
+    List<LongBuffer> sources = inputs.stream().map(input -> words(input, length)).toList();
+    LongBuffer target = words(output, length);
     long[] sum = new long[Math.min(BLOCK_WORDS, target.remaining())];
     long[][] blocks = new long[factors.length][sum.length];
     while (target.hasRemaining()) {
@@ -93,7 +109,6 @@ public final class ReedSolomon {
       combineBlocks(factors, blocks, sum);
       target.put(sum, 0, count);
     }
-    return output;
   }
 
   private static void combineBlocks(int[] factors, long[][] blocks, long[] sum) {
@@ -124,8 +139,8 @@ public final class ReedSolomon {
     }
   }
 
-  private static LongBuffer words(byte[] bytes) {
-    return ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder()).asLongBuffer();
+  private static LongBuffer words(byte[] bytes, int length) {
+    return ByteBuffer.wrap(bytes, 0, length).order(ByteOrder.nativeOrder()).asLongBuffer();
   }
 
   private static int multiply(int a, int b) {

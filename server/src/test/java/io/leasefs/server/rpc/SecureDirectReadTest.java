@@ -288,16 +288,14 @@ class SecureDirectReadTest {
   }
 
   @Test
-  void onlyClientRolesAreAdmitted() throws IOException {
+  void onlyChunkserversNeedNoToken() throws IOException {
     for (Role role : List.of(Role.USER, Role.ADMIN, Role.MASTER)) {
       Identity caller = new Identity("some-" + role, role);
       SSLSocket socket = admitted(tls(caller));
       assertThat(read(socket, token(caller))).isEqualTo("data");
       assertThat(read(socket, "")).isEqualTo("refused");
     }
-    audit.clear();
-    assertThat(firstByte(connect(tls(CS1).jdkContext()))).isEqualTo(-1);
-    assertAudited(CS1, "PERMISSION", "may not call");
+    assertThat(read(admitted(tls(CS1)), "")).isEqualTo("data");
   }
 
   @Test

@@ -50,7 +50,7 @@ public final class AccessPolicy {
     allow(ChunkServiceGrpc.getMutateMethod(), Access.CLIENTS);
     allow(ChunkServiceGrpc.getPeerMethod(), Access.CHUNKSERVERS);
     allow(ChunkServiceGrpc.getCopyMethod(), Access.CHUNKSERVERS);
-    allow(DirectReadServiceGrpc.getOfferMethod(), Access.CLIENTS);
+    allow(DirectReadServiceGrpc.getOfferMethod(), Access.EVERYONE);
     allow(DirectReadServiceGrpc.getOfferDataMethod(), Access.EVERYONE);
     // Each call in a batch is also checked by its own rule.
     allow(BatchServiceGrpc.getCallsMethod(), Access.CLIENTS);

@@ -6,6 +6,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import io.leasefs.server.rpc.auth.AccessInterceptor;
 import io.leasefs.server.rpc.auth.AccessPolicy;
@@ -59,6 +60,9 @@ final class DirectReadCaller implements AccessControl.OpenCall {
   /** Whether the token allows this read. Fails if the caller may no longer use the port. */
   boolean mayRead(ChunkRange range, String accessToken) throws IOException {
     Identity caller = checkStillAdmitted();
+    if (caller.role() == Role.CHUNKSERVER) {
+      return true; // Peers hold the signing keys, so a token would prove nothing.
+    }
     long length = range.end() - range.offset();
     try {
       tokens.verify(
