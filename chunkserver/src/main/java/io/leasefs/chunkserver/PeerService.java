@@ -11,6 +11,7 @@ import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.PeerMessage.Health;
 import io.leasefs.common.api.PeerMessage.MemberProgress;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -127,6 +128,14 @@ final class PeerService implements PeerInbox {
   @Override
   public void broken(ServerId peer, String why) {
     for (ReplicaLoop loop : table.all()) {
+      loop.post(new ReplicaEvent.PeerBroken(peer));
+    }
+  }
+
+  @Override
+  public void undeliverable(ServerId peer, ChunkHandle chunk) {
+    ReplicaLoop loop = table.loaded(chunk);
+    if (loop != null) {
       loop.post(new ReplicaEvent.PeerBroken(peer));
     }
   }

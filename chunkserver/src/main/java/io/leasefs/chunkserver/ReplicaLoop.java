@@ -91,8 +91,8 @@ final class ReplicaLoop {
   private final ArrayDeque<AppendInFlight> appends = new ArrayDeque<>();
 
   /**
-   * The peers that have exchanged messages about this chunk. A broken stream to any other peer does
-   * not concern this replica.
+   * The peers that have exchanged messages about this chunk since their stream last broke. A broken
+   * stream to any other peer does not concern this replica.
    */
   private final Set<ServerId> contactedPeers = new HashSet<>();
 
@@ -302,7 +302,7 @@ final class ReplicaLoop {
       lastDiskActionDone = Long.MAX_VALUE;
       releaseAppends(Long.MAX_VALUE);
     } else if (event instanceof ReplicaEvent.PeerBroken broken
-        && !contactedPeers.contains(broken.peer())) {
+        && !contactedPeers.remove(broken.peer())) {
       return;
     } else if (event instanceof ReplicaEvent.PeerArrived arrived) {
       contactedPeers.add(arrived.from());

@@ -1,6 +1,7 @@
 package io.leasefs.chunkserver.pipeline;
 
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 
 /** Receives the messages of peers. Called on any thread; must not block. */
@@ -10,4 +11,7 @@ public interface PeerInbox {
 
   /** Reports that a stream to or from this peer broke or cannot be opened. Messages may be lost. */
   void broken(ServerId peer, String why);
+
+  /** A message about this chunk was dropped, because the peer cannot be reached. */
+  void undeliverable(ServerId peer, ChunkHandle chunk);
 }

@@ -138,7 +138,7 @@ public final class Peers {
     }
     Outbound stream = streamTo(to);
     if (stream == null) {
-      executor.execute(() -> inbox.broken(to, "cannot be reached"));
+      executor.execute(() -> inbox.undeliverable(to, message.chunk()));
     } else if (!stream.put(message)) {
       brokenOutbound(stream, "more than " + maxQueuedBytes + " bytes are queued");
     }

@@ -205,9 +205,11 @@ final class ChainLink {
     return false;
   }
 
-  /** Records that the stream to the next member failed. */
-  void broken() {
+  /** Records that the stream to the next member failed. Returns whether that changed its health. */
+  boolean broken() {
+    boolean changed = healths[0] != Health.UNREACHABLE;
     healths[0] = Health.UNREACHABLE;
+    return changed;
   }
 
   /** Whether the next member has unacknowledged mutations. */

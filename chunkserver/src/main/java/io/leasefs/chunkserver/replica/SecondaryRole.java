@@ -22,6 +22,9 @@ final class SecondaryRole {
 
   private static final long PROGRESS_NANOS = 100_000_000;
 
+  /** The interval of reports while no mutation waits, such as those of a failed member. */
+  private static final long IDLE_PROGRESS_NANOS = 1_000_000_000;
+
   private final Replica replica;
   private final long version;
   private final List<Member> chain;
@@ -143,8 +146,8 @@ final class SecondaryRole {
 
   void broken(ServerId peer) {
     if (link != null && link.next().equals(peer)) {
-      link.broken();
-      progressDue = true;
+      // Each report is answered by a commit message, and forwarding that fails again.
+      progressDue |= link.broken();
     }
   }
 
@@ -190,9 +193,11 @@ final class SecondaryRole {
   }
 
   boolean busy() {
-    return replica.log.committedSerial() < replica.log.lastSerial()
-        || !heldBack.isEmpty()
-        || (link != null && link.busy());
+    return hasUncommitted() || (link != null && link.busy());
+  }
+
+  private boolean hasUncommitted() {
+    return replica.log.committedSerial() < replica.log.lastSerial() || !heldBack.isEmpty();
   }
 
   long wakeAt() {
@@ -203,7 +208,8 @@ final class SecondaryRole {
     if (link != null) {
       link.tick();
     }
-    if (busy() && replica.now() - reportedAt >= PROGRESS_NANOS) {
+    long interval = hasUncommitted() ? PROGRESS_NANOS : IDLE_PROGRESS_NANOS;
+    if (busy() && replica.now() - reportedAt >= interval) {
       progressDue = true;
     }
   }

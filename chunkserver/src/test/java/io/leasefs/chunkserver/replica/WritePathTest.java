@@ -396,6 +396,20 @@ class WritePathTest {
   }
 
   @Test
+  void idleChainReportsADeadMemberOnceASecond() {
+    chain.append("a", 1, 5, 1, "x");
+    chain.pass(100 * MILLI);
+
+    for (int i = 0; i < 250; i++) {
+      b.step(new ReplicaEvent.PeerBroken(new ServerId("c")));
+      chain.now += 10 * MILLI;
+      b.tick();
+    }
+
+    assertThat(chain.network).filteredOn(sent -> sent.to().name().equals("a")).hasSize(3);
+  }
+
+  @Test
   void frozenLastMemberIsTheOneReported() {
     chain.append("a", 1, 5, 1, "x");
     chain.deliverAll();
