@@ -65,6 +65,39 @@ class ManyWritersTest {
     }
   }
 
+  @Test
+  void thousandOpenFilesSurviveTheLossOfAServer() throws Exception {
+    try (MiniCluster cluster =
+            MiniCluster.start(MiniConfig.in(directory, 3, List.of(), List.of()));
+        LeaseFs files = cluster.connect();
+        ExecutorService threads = Executors.newFixedThreadPool(WRITERS)) {
+      List<FileWriter> writers = new ArrayList<>();
+      for (int file = 0; file < WRITERS; file++) {
+        writers.add(files.create("/f" + file));
+        append(writers.getLast(), 1);
+      }
+
+      cluster.chunkServers().getLast().kill();
+      List<Future<?>> results = new ArrayList<>();
+      writers.forEach(writer -> results.add(threads.submit(() -> append(writer, 2))));
+      for (Future<?> result : results) {
+        result.get();
+      }
+
+      for (int file = 0; file < WRITERS; file++) {
+        writers.get(file).close();
+        try (var reader = files.open("/f" + file)) {
+          assertThat(reader.stream().readAllBytes()).containsExactly(1, 2);
+        }
+      }
+    }
+  }
+
+  private static void append(FileWriter writer, int value) {
+    writer.write(value);
+    writer.flush();
+  }
+
   private static void assertContent(MiniCluster cluster) throws IOException {
     try (LeaseFs files = cluster.connect()) {
       for (int file = 0; file < WRITERS; file++) {

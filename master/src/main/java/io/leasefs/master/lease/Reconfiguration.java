@@ -170,6 +170,8 @@ public final class Reconfiguration {
   /** As of the last plan, a recovery source qualifies but too few replicas can join it. */
   private boolean lacksReplicas;
 
+  private boolean expectsPromises;
+
   /**
    * A source of this change was replaced already; later ones get the full time, in case all are
    * slow.
@@ -304,6 +306,11 @@ public final class Reconfiguration {
     return currentSeed != null;
   }
 
+  /** Whether the last plan still lacked a reachable member's reply to the seal command. */
+  public boolean expectsPromises() {
+    return expectsPromises;
+  }
+
   /** The server's latest reply to this version's seal command. */
   public Optional<SealAnswer> answerOf(ServerId server) {
     return Optional.ofNullable(answers.get(server)).map(Reply::answer);
@@ -314,6 +321,7 @@ public final class Reconfiguration {
     Pending pending = chunk.pending().orElseThrow();
     loneSeed = null;
     lacksReplicas = false;
+    expectsPromises = false;
     currentSeed = pending.seed().map(Seed::server).orElse(null);
     return pending.seed().isEmpty()
         ? sealing(chunk, pending, servers, settings, now)
@@ -353,6 +361,7 @@ public final class Reconfiguration {
         }
       }
     }
+    expectsPromises = !awaited.isEmpty();
     boolean useUncertain = certain.isEmpty() && silent.isEmpty();
     if (!useUncertain) {
       // Every member has stored the logged seal or version start. One that claims to be certain but

@@ -379,6 +379,14 @@ public final class ChangeDriver {
     return Optional.ofNullable(waiting.get(chunk));
   }
 
+  /** Whether the chunk has a change that waits for neither a missing replica nor a lease's end. */
+  boolean isActive(ChunkHandle chunk) {
+    Reconfiguration change = moving.get(chunk);
+    Waiting on = waiting.get(chunk);
+    return change != null
+        && (on == null || on.untilNanos() != Long.MAX_VALUE || change.expectsPromises());
+  }
+
   /** Whether the change cannot continue until more replicas are available. */
   public boolean waitsForReplicas(ChunkEntry entry) {
     Waiting on = waiting.get(entry.handle());

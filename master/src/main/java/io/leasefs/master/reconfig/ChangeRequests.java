@@ -1,6 +1,7 @@
 package io.leasefs.master.reconfig;
 
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.lease.Reconfiguration;
 import io.leasefs.master.log.Operation.BeginChange;
@@ -9,7 +10,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,7 +30,12 @@ public final class ChangeRequests {
     }
   }
 
-  private final Map<ChunkHandle, Wanted> wanted = new LinkedHashMap<>();
+  private final Map<ChunkHandle, Wanted> wanted = new HashMap<>();
+
+  /** The wanted chunks that do not wait for a slot. */
+  private final Set<ChunkHandle> candidates = new LinkedHashSet<>();
+
+  private final ChangeSlots slots = new ChangeSlots(ControlSettings.MOVES_PER_SERVER);
   private final LeaderContext context;
   private final ChunkProposals proposals;
   private final ChangeDriver driver;
@@ -57,7 +63,7 @@ public final class ChangeRequests {
     if (wanted.containsKey(chunk) && !seal) {
       return;
     }
-    wanted.put(chunk, new Wanted(reason, revoke, seal, blamed));
+    enqueue(chunk, new Wanted(reason, revoke, seal, blamed));
     beginQueued();
   }
 
@@ -67,7 +73,7 @@ public final class ChangeRequests {
     if (entry.pending().isPresent() || isQueued(chunk) || proposals.isInFlight(chunk)) {
       return false;
     }
-    wanted.put(chunk, new Wanted(ChangeReason.HAND_OVER, true, false, Set.of(), successors));
+    enqueue(chunk, new Wanted(ChangeReason.HAND_OVER, true, false, Set.of(), successors));
     beginQueued();
     return true;
   }
@@ -94,8 +100,8 @@ public final class ChangeRequests {
   }
 
   void requestFence(ChunkEntry entry) {
-    if (entry.pending().isEmpty() && fences.needsChange(entry)) {
-      wanted.putIfAbsent(entry.handle(), new Wanted(ChangeReason.FENCE, false, false, Set.of()));
+    if (entry.pending().isEmpty() && fences.needsChange(entry) && !isQueued(entry.handle())) {
+      enqueue(entry.handle(), new Wanted(ChangeReason.FENCE, false, false, Set.of()));
     }
   }
 
@@ -103,40 +109,72 @@ public final class ChangeRequests {
     return wanted.containsKey(chunk);
   }
 
-  void beginQueued() {
-    Map<ServerId, Integer> counts = changesPerServer();
-    for (ChunkHandle chunk : List.copyOf(wanted.keySet())) {
-      Wanted asked = wanted.get(chunk);
-      ChunkEntry entry = context.chunk(chunk);
-      if (asked == null || entry == null) {
-        wanted.remove(chunk);
-        continue;
-      }
-      if (proposals.isInFlight(chunk) || proposals.isPaused(chunk) || exceedsLimit(entry, counts)) {
-        continue;
-      }
-      wanted.remove(chunk);
-      boolean sealed = entry.seal().isPresent();
-      boolean superseded =
-          entry.pending().isPresent() && (!asked.seal || entry.pending().get().seal());
-      boolean reopens =
-          asked.reason == ChangeReason.REOPEN || asked.reason == ChangeReason.OVERWRITE;
-      if (superseded || sealed != reopens || !restored.reconcile(entry)) {
-        continue;
-      }
-      boolean revoke = asked.revoke && entry.lease().isPresent() && !entry.lease().get().revoked();
-      // After a restore, only a seal establishes the length of an open chunk.
-      boolean seal = asked.seal || (!sealed && restored.isRestored(entry));
-      long fence = driver.settings(entry).fenceFloor();
-      proposals.propose(
-          chunk,
-          new BeginChange(
-              chunk, entry.lastVersion() + 1, asked.reason, revoke, seal, Optional.empty()),
-          () -> {
-            fences.changeBegun(chunk, fence);
-            begun(chunk, asked);
-          });
+  private void enqueue(ChunkHandle chunk, Wanted asked) {
+    if (wanted.put(chunk, asked) == null) {
+      candidates.add(chunk);
     }
+  }
+
+  private void dequeue(ChunkHandle chunk) {
+    wanted.remove(chunk);
+    candidates.remove(chunk);
+  }
+
+  void beginQueued() {
+    if (wanted.isEmpty()) {
+      return;
+    }
+    slots.release(
+        chunk -> proposals.isInFlight(chunk) || driver.isActive(chunk), context.clock.nanos());
+    for (ChunkHandle chunk = slots.pollWaiting(); chunk != null; chunk = slots.pollWaiting()) {
+      candidates.add(chunk);
+      tryBegin(chunk);
+    }
+    List.copyOf(candidates).forEach(this::tryBegin);
+  }
+
+  private void tryBegin(ChunkHandle chunk) {
+    Wanted asked = wanted.get(chunk);
+    ChunkEntry entry = context.chunk(chunk);
+    if (asked == null || entry == null) {
+      dequeue(chunk);
+      return;
+    }
+    if (proposals.isInFlight(chunk) || proposals.isPaused(chunk)) {
+      return;
+    }
+    boolean sealed = entry.seal().isPresent();
+    boolean superseded =
+        entry.pending().isPresent() && (!asked.seal || entry.pending().get().seal());
+    boolean reopens = asked.reason == ChangeReason.REOPEN || asked.reason == ChangeReason.OVERWRITE;
+    if (superseded || sealed != reopens) {
+      dequeue(chunk);
+    } else if (slots.tryAcquire(chunk, reachableMembers(entry), context.clock.nanos())) {
+      dequeue(chunk);
+      begin(entry, asked);
+    } else {
+      candidates.remove(chunk);
+    }
+  }
+
+  private void begin(ChunkEntry entry, Wanted asked) {
+    if (!restored.reconcile(entry)) {
+      return;
+    }
+    ChunkHandle chunk = entry.handle();
+    boolean sealed = entry.seal().isPresent();
+    boolean revoke = asked.revoke && entry.lease().isPresent() && !entry.lease().get().revoked();
+    // After a restore, only a seal establishes the length of an open chunk.
+    boolean seal = asked.seal || (!sealed && restored.isRestored(entry));
+    long fence = driver.settings(entry).fenceFloor();
+    proposals.propose(
+        chunk,
+        new BeginChange(
+            chunk, entry.lastVersion() + 1, asked.reason, revoke, seal, Optional.empty()),
+        () -> {
+          fences.changeBegun(chunk, fence);
+          begun(chunk, asked);
+        });
   }
 
   private void begun(ChunkHandle chunk, Wanted asked) {
@@ -153,26 +191,11 @@ public final class ChangeRequests {
     }
   }
 
-  /** Changes in progress per server. Those that wait for replicas take no slot. */
-  private Map<ServerId, Integer> changesPerServer() {
-    if (wanted.isEmpty() || driver.count() < ControlSettings.MOVES_PER_SERVER) {
-      return Map.of();
-    }
-    Map<ServerId, Integer> counts = new HashMap<>();
-    for (ChunkHandle chunk : driver.chunks()) {
-      ChunkEntry entry = context.chunk(chunk);
-      if (entry != null && !driver.waitsForReplicas(entry)) {
-        entry.active().members().forEach(member -> counts.merge(member.server(), 1, Integer::sum));
-      }
-    }
-    return counts;
-  }
-
-  private boolean exceedsLimit(ChunkEntry entry, Map<ServerId, Integer> counts) {
-    int own = driver.moving(entry.handle()).isPresent() && !driver.waitsForReplicas(entry) ? 1 : 0;
+  /** A failed server does no work, so it does not limit the changes that replace it. */
+  private List<ServerId> reachableMembers(ChunkEntry entry) {
     return entry.active().members().stream()
-        .anyMatch(
-            member ->
-                counts.getOrDefault(member.server(), 0) - own >= ControlSettings.MOVES_PER_SERVER);
+        .map(Member::server)
+        .filter(server -> !context.suspect(server))
+        .toList();
   }
 }

@@ -37,7 +37,7 @@ public record ControlSettings(
   public static final long CLIENT_TTL_NANOS = 60_000_000_000L;
 
   /** The maximum number of concurrent reconfigurations per server. */
-  public static final int MOVES_PER_SERVER = 16;
+  public static final int MOVES_PER_SERVER = 64;
 
   /** The minimum number of members of an active configuration, for this replication factor. */
   public static int minReplicas(int goal) {
