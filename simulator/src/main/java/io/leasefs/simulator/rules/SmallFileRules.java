@@ -8,8 +8,6 @@ import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.simulator.runtime.EventLoop;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -98,19 +96,10 @@ public final class SmallFileRules implements Network {
       T target,
       String name,
       BiFunction<Object, CompletableFuture<?>, CompletableFuture<?>> watcher) {
-    return api.cast(
-        Proxy.newProxyInstance(
-            api.getClassLoader(),
-            new Class<?>[] {api},
-            (self, method, arguments) -> {
-              try {
-                Object result = method.invoke(target, arguments);
-                return method.getName().equals(name)
-                    ? watcher.apply(arguments[1], (CompletableFuture<?>) result)
-                    : result;
-              } catch (InvocationTargetException e) {
-                throw e.getTargetException();
-              }
-            }));
+    return Calls.watch(
+        api,
+        target,
+        name,
+        (arguments, result) -> watcher.apply(arguments[1], (CompletableFuture<?>) result));
   }
 }

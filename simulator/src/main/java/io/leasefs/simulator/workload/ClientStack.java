@@ -26,6 +26,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.simulator.rules.FloorRules;
 import io.leasefs.simulator.rules.SmallFileRules;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SimulatedProcess;
@@ -44,6 +45,10 @@ public final class ClientStack {
   final SimulatedProcess process;
   final Swarm swarm;
   final ClientEdges edges;
+
+  /** For a workload that breaks the rules for clients on purpose. */
+  final Network uncheckedNetwork;
+
   public final MasterRouter router;
   final ClientSession session;
   final OpenFiles openFiles;
@@ -64,7 +69,10 @@ public final class ClientStack {
     this.swarm = swarm;
     EventLoop loop = process.host().loop();
     Random random = loop.random();
-    edges = new ClientEdges(clock, process, process, new SmallFileRules(loop, network));
+    uncheckedNetwork = network;
+    edges =
+        new ClientEdges(
+            clock, process, process, new SmallFileRules(loop, new FloorRules(loop).watch(network)));
     ClientId id = new ClientId(random.nextLong(), random.nextLong());
     router =
         new MasterRouter(
