@@ -176,8 +176,8 @@ public final class Delegations {
   }
 
   /** Sends all delayed changes. Fails, once, if one in or below this directory has been lost. */
-  public void syncDirectory(FileId id) {
-    Waits.change(client.syncDirectory(id));
+  public void syncDirectory(FileId id, FilePath lastPath) {
+    Waits.change(client.syncDirectory(id, lastPath));
   }
 
   /**

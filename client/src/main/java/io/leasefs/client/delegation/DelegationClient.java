@@ -292,7 +292,7 @@ public final class DelegationClient {
   }
 
   /** Sends all changes. Fails, once, if a delayed change in or below this directory was lost. */
-  public CompletableFuture<Void> syncDirectory(FileId id) {
+  public CompletableFuture<Void> syncDirectory(FileId id, FilePath path) {
     return monitor
         .call(
             () -> {
@@ -305,7 +305,7 @@ public final class DelegationClient {
               }
               return content.allSent();
             })
-        .thenRun(() -> monitor.run(() -> holder.lateErrors.report(id)));
+        .thenRun(() -> monitor.run(() -> holder.lateErrors.report(id, path)));
   }
 
   /** Like {@link RangeSession#set}, for a name that stands for this file. One call at a time. */

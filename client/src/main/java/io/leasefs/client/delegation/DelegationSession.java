@@ -282,19 +282,22 @@ final class DelegationSession {
 
   /** The trees show changes that the cluster lacks, so nothing in them can be used or sent. */
   private void lost(List<Journal.Entry> entries, LeaseFsException cause) {
+    List<Subject> subjects = new ArrayList<>();
     List<FileId> affected = new ArrayList<>();
     List<FileId> written = new ArrayList<>();
     for (Journal.Entry entry : entries) {
+      subjects.add(entry.subject());
       affected.addAll(entry.affected());
       entry.written().ifPresent(written::add);
     }
     List<Node> dirty = contents.dirtyFiles();
     for (Node file : dirty) {
+      subjects.add(Subject.of(file));
       affected.addAll(TreeChanges.withAncestors(file));
       written.add(file.id);
       contents.discard(file);
     }
-    holder.lost(entries.size() + dirty.size(), affected, written, cause);
+    holder.lost(subjects, affected, written, cause);
     trees.rootsWithin(FilePath.ROOT).forEach(this::giveUp);
     end();
   }

@@ -244,7 +244,8 @@ final class FileContents {
   private long add(Node file, Draft draft) {
     file.sequence =
         journal.add(
-            new Journal.Entry(draft, TreeChanges.withAncestors(file), Optional.of(file.id)));
+            new Journal.Entry(
+                draft, Subject.of(file), TreeChanges.withAncestors(file), Optional.of(file.id)));
     return file.sequence;
   }
 

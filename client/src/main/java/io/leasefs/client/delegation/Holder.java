@@ -67,14 +67,23 @@ final class Holder {
   }
 
   /** Reports changes that programs have seen and the cluster may not have. */
-  void lost(int changes, List<FileId> affected, List<FileId> written, LeaseFsException cause) {
+  void lost(
+      List<Subject> changes, List<FileId> affected, List<FileId> written, LeaseFsException cause) {
     lastLoss = cause;
     if (settings.writeBack()) {
       affected.forEach(inode -> lateErrors.add(inode, cause));
+      changes.stream()
+          .map(Subject::delegation)
+          .distinct()
+          .forEach(root -> lateErrors.addAbove(root, cause));
     }
+    LeaseFsException described =
+        changes.isEmpty()
+            ? cause
+            : cause.saying(cause.getMessage() + "; the first change was to " + changes.get(0));
     monitor.later(
         () -> {
-          lossListeners.forEach(listener -> listener.accept(cause, changes));
+          lossListeners.forEach(listener -> listener.accept(described, changes.size()));
           written.stream().distinct().forEach(file -> openFiles.lost(file, cause));
         });
   }

@@ -36,7 +36,7 @@ final class Journal {
    * @param affected the inodes whose sync must fail if it is lost
    * @param written the file whose creation or content it carries, if any
    */
-  record Entry(Draft draft, List<FileId> affected, Optional<FileId> written) {}
+  record Entry(Draft draft, Subject subject, List<FileId> affected, Optional<FileId> written) {}
 
   private final Monitor monitor;
   private final Function<List<Draft>, CompletableFuture<Void>> sender;

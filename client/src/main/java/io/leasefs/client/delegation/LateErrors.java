@@ -3,6 +3,7 @@ package io.leasefs.client.delegation;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -22,10 +23,24 @@ final class LateErrors {
 
   private final Map<FileId, Loss> errors = new LinkedHashMap<>();
 
+  /** The directories above the delegations, which the holder knows only by path. */
+  private final Map<FilePath, Loss> ancestors = new LinkedHashMap<>();
+
   void add(FileId inode, LeaseFsException cause) {
-    errors.put(inode, new Loss(cause, false));
-    if (errors.size() > MAX_INODES) {
-      errors.remove(errors.keySet().iterator().next());
+    put(errors, inode, cause);
+  }
+
+  void addAbove(FilePath delegation, LeaseFsException cause) {
+    for (FilePath below = delegation; !below.isRoot(); below = below.parent()) {
+      put(ancestors, below.parent(), cause);
+    }
+  }
+
+  private static <K> void put(Map<K, Loss> losses, K key, LeaseFsException cause) {
+    losses.remove(key); // The newest loss is the last to be forgotten.
+    losses.put(key, new Loss(cause, false));
+    if (losses.size() > MAX_INODES) {
+      losses.remove(losses.keySet().iterator().next());
     }
   }
 
@@ -38,6 +53,15 @@ final class LateErrors {
     Loss loss = errors.remove(inode);
     if (loss != null) {
       throw loss.toException();
+    }
+  }
+
+  /** Throws the error of a directory or of a delegation below it, once. */
+  void report(FileId directory, FilePath path) {
+    Loss below = ancestors.remove(path);
+    report(directory);
+    if (below != null) {
+      throw below.toException();
     }
   }
 

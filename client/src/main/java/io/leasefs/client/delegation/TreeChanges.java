@@ -369,7 +369,9 @@ final class TreeChanges {
   private void add(Node node, Delegating.Step step, List<FileId> others) {
     List<FileId> affected = withAncestors(node);
     affected.addAll(others);
-    node.sequence = journal.add(new Journal.Entry(new Draft(step), affected, Optional.empty()));
+    node.sequence =
+        journal.add(
+            new Journal.Entry(new Draft(step), Subject.of(node), affected, Optional.empty()));
   }
 
   static List<FileId> withAncestors(Node node) {

@@ -5,6 +5,7 @@ import io.leasefs.client.Delegations;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
@@ -261,7 +262,9 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
 
   @Override
   public void syncDirectory(long inode) {
-    delegations.syncDirectory(inodes.get(inode).id);
+    Inode directory = inodes.get(inode);
+    // Every loss is below the mount point, even if its directory has been renamed.
+    delegations.syncDirectory(directory.id, inode == ROOT ? FilePath.ROOT : directory.path);
   }
 
   @Override

@@ -214,7 +214,7 @@ final class DelegatingClient {
   }
 
   CompletableFuture<?> sync(FileStatus directory) {
-    return ifDelegating(client -> client.syncDirectory(directory.id()));
+    return ifDelegating(client -> client.syncDirectory(directory.id(), directory.path()));
   }
 
   CompletableFuture<Optional<LockRange>> setLock(

@@ -60,7 +60,7 @@ public final class DelegationHolderMain {
   }
 
   private String sync(String directory) {
-    delegations.syncDirectory(parent(directory).id());
+    delegations.syncDirectory(parent(directory).id(), parent(directory).path());
     return "OK";
   }
 
