@@ -67,6 +67,8 @@ class ErasureScenariosTest {
     long parity = 2L * (length(5) + length(2));
     assertThat(status().erasure()).isEqualTo(new Erasure.Totals(2, 0, 0, length, parity, 0));
     assertThat(script.chunks()).hasSize(10).allMatch(chunk -> chunk.active().members().size() == 1);
+    assertThat(await(router.askAdmin("chunk", 0, admin -> admin.chunk(chunk(0).handle()))).scheme())
+        .contains(SCHEME);
     assertThat(status().stale()).isZero();
 
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -117,7 +119,8 @@ class ErasureScenariosTest {
     kill(holder(0), holder(1), holder(2));
     assertThatThrownBy(() -> read(path(0))).hasMessageContaining("no replica can be reached");
     assertThat(fsck().getFirst().severity()).isEqualTo(AdminApi.Severity.UNAVAILABLE);
-    assertThat(fsck().getFirst().what()).contains("stripe has lost too many members");
+    assertThat(fsck().getFirst().what())
+        .containsPattern("stripe has lost too many members \\(on \\w+, \\w+, \\w+\\)");
     script.restart(holder(2));
     readAll();
   }

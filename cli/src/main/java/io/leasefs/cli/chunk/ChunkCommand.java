@@ -52,44 +52,60 @@ final class ChunkCommand extends CommandGroup {
   static Map<String, Object> json(ChunkStatus status) {
     ChunkLayout layout = status.layout();
     return Json.object(
-        "chunk", layout.handle().toString(),
-        "file", status.file().toString(),
-        "path", status.path().map(FilePath::text).orElse(null),
-        "index", layout.index(),
-        "fileOffset", layout.fileOffset(),
-        "version", layout.configuration().version(),
-        "lastVersion", status.lastVersion(),
-        "goal", status.goal(),
-        "primary", layout.configuration().primary().map(Object::toString).orElse(null),
-        "members", layout.configuration().members().stream().map(m -> m.server().name()).toList(),
-        "sealed", layout.seal().isPresent(),
-        "lengthBytes", layout.seal().map(ChunkSeal::lengthBytes).orElse(null),
-        "checksum", layout.seal().map(s -> String.format("%08x", s.checksum())).orElse(null),
-        "lease", status.lease().map(LeaseCommand::json).orElse(null),
+        "chunk",
+        layout.handle().toString(),
+        "file",
+        status.file().toString(),
+        "path",
+        status.path().map(FilePath::text).orElse(null),
+        "index",
+        layout.index(),
+        "fileOffset",
+        layout.fileOffset(),
+        "version",
+        layout.configuration().version(),
+        "lastVersion",
+        status.lastVersion(),
+        "goal",
+        status.goal(),
+        "scheme",
+        status.scheme().map(Object::toString).orElse(null),
+        "primary",
+        layout.configuration().primary().map(Object::toString).orElse(null),
+        "members",
+        layout.configuration().members().stream().map(m -> m.server().name()).toList(),
+        "sealed",
+        layout.seal().isPresent(),
+        "lengthBytes",
+        layout.seal().map(ChunkSeal::lengthBytes).orElse(null),
+        "checksum",
+        layout.seal().map(s -> String.format("%08x", s.checksum())).orElse(null),
+        "lease",
+        status.lease().map(LeaseCommand::json).orElse(null),
         "pending",
-            status
-                .pending()
-                .map(
-                    p ->
-                        Json.object(
-                            "version", p.version(),
-                            "step", p.step(),
-                            "reason", p.reason(),
-                            "seed", p.seed().map(Object::toString).orElse(null),
-                            "forNanos", p.forNanos()))
-                .orElse(null),
+        status
+            .pending()
+            .map(
+                p ->
+                    Json.object(
+                        "version", p.version(),
+                        "step", p.step(),
+                        "reason", p.reason(),
+                        "seed", p.seed().map(Object::toString).orElse(null),
+                        "forNanos", p.forNanos()))
+            .orElse(null),
         "replicas",
-            status.replicas().stream()
-                .map(
-                    r ->
-                        Json.object(
-                            "node", r.server().name(),
-                            "replica", r.replica().toString(),
-                            "member", r.member(),
-                            "state", r.state().name().toLowerCase(Locale.ROOT),
-                            "version", r.version(),
-                            "lengthBytes", r.lengthBytes()))
-                .toList());
+        status.replicas().stream()
+            .map(
+                r ->
+                    Json.object(
+                        "node", r.server().name(),
+                        "replica", r.replica().toString(),
+                        "member", r.member(),
+                        "state", r.state().name().toLowerCase(Locale.ROOT),
+                        "version", r.version(),
+                        "lengthBytes", r.lengthBytes()))
+            .toList());
   }
 
   @Command(
@@ -130,8 +146,9 @@ final class ChunkCommand extends CommandGroup {
             primary,
             status.lease().map(LeaseStatus::grantorLeftNanos).map(Quantities::duration).orElse("-"),
             status.layout().configuration().members().stream()
-                .map(m -> m.server().name() + (m.server().name().equals(primary) ? "*" : ""))
-                .collect(Collectors.joining(" ")));
+                    .map(m -> m.server().name() + (m.server().name().equals(primary) ? "*" : ""))
+                    .collect(Collectors.joining(" "))
+                + status.scheme().map(scheme -> " (" + scheme + ")").orElse(""));
       }
       listing.finish();
       return ExitCode.DONE;
@@ -149,7 +166,8 @@ final class ChunkCommand extends CommandGroup {
           status.goal(),
           status.pending(),
           status.lease(),
-          status.replicas());
+          status.replicas(),
+          status.scheme());
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.leasefs.cli.chunk;
 
+import com.google.common.collect.Multiset;
+import com.google.common.collect.TreeMultiset;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
@@ -14,6 +16,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import java.util.List;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -65,13 +68,24 @@ final class WhyCommand extends BaseCommand {
                   ? "nothing is blocked at this path, which has no chunks; 'leasefs fsck' checks the files in a directory"
                   : "nothing is blocked: "
                       + Quantities.count(handles.size(), "chunk", "chunks")
-                      + " can be read and written, and replication is complete");
+                      + " can be read and written, and replication is complete"
+                      + describeCoding(handles));
     }
     if (!out().isJson() && chunk.startsWith("/")) {
       holders.stream().filter(holder -> !blocks(holder)).forEach(this::describe);
       describeLocks(FilePath.parse(chunk));
     }
     return ExitCode.DONE;
+  }
+
+  private String describeCoding(List<ChunkHandle> handles) {
+    Multiset<String> schemes = TreeMultiset.create();
+    for (ChunkHandle handle : handles) {
+      await(client().admin().chunk(handle)).scheme().map(Object::toString).ifPresent(schemes::add);
+    }
+    return schemes.entrySet().stream()
+        .map(one -> "; " + one.getCount() + " erasure coded with " + one.getElement())
+        .collect(Collectors.joining());
   }
 
   /** A lookup would wait for this holder, or recall a directory, which has no chunks. */

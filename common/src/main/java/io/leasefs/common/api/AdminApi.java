@@ -8,6 +8,7 @@ import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ErasurePolicy;
+import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
@@ -270,7 +271,21 @@ public interface AdminApi {
       int goal,
       Optional<PendingChange> pending,
       Optional<LeaseStatus> lease,
-      List<KnownReplica> replicas) {}
+      List<KnownReplica> replicas,
+      Optional<ErasureScheme> scheme) {
+    /** The status of a chunk that is in no stripe. */
+    public ChunkStatus(
+        ChunkLayout layout,
+        FileId file,
+        Optional<FilePath> path,
+        long lastVersion,
+        int goal,
+        Optional<PendingChange> pending,
+        Optional<LeaseStatus> lease,
+        List<KnownReplica> replicas) {
+      this(layout, file, path, lastVersion, goal, pending, lease, replicas, Optional.empty());
+    }
+  }
 
   /** A reconfiguration in progress. */
   record PendingChange(

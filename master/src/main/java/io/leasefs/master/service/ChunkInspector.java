@@ -14,6 +14,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.lease.Reconfiguration;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Describes one chunk to an operator: its replicas, its lease, and what it is waiting for. */
 final class ChunkInspector {
@@ -58,7 +60,8 @@ final class ChunkInspector {
         view.stripes().keeper(entry).map(FileEntry::replication).orElse(0),
         entry.pending().map(pending -> pending(leader, entry, pending)),
         lease(leader.context(), chunk),
-        replicas(leader.context(), entry));
+        replicas(leader.context(), entry),
+        view.stripes().of(chunk).map(Stripe::scheme));
   }
 
   static List<Wait> why(LeaderState leader, ChunkHandle chunk) {
@@ -96,8 +99,24 @@ final class ChunkInspector {
   static String whyNotReconstructed(LeaderContext context, ChunkEntry entry) {
     return context
         .stripe(entry.handle())
-        .map(stripe -> "; its " + stripe.scheme() + " stripe has lost too many members")
+        .map(
+            stripe ->
+                "; its "
+                    + stripe.scheme()
+                    + " stripe has lost too many members ("
+                    + serversOfMissingMembers(context, entry)
+                    + ")")
         .orElse("");
+  }
+
+  private static String serversOfMissingMembers(LeaderContext context, ChunkEntry entry) {
+    return new ReplicaFacts(context)
+        .missingFromStripe(entry.handle()).stream()
+            .flatMap(chunk -> chunk.active().members().stream())
+            .map(member -> member.server().name())
+            .distinct()
+            .sorted()
+            .collect(Collectors.joining(", ", "on ", ""));
   }
 
   static boolean isInTrash(StateView view, ChunkEntry entry) {

@@ -383,6 +383,7 @@ public final class MasterCodec {
             .setGoal(value.goal())
             .addAllReplicas(each(value.replicas(), MasterCodec::toProto));
     value.path().ifPresent(path -> builder.setPath(path.text()));
+    value.scheme().ifPresent(scheme -> builder.setScheme(ErasureCodec.toProto(scheme)));
     value.pending().ifPresent(pending -> builder.setPending(toProto(pending)));
     value.lease().ifPresent(lease -> builder.setLease(toProto(lease)));
     return builder.build();
@@ -397,7 +398,10 @@ public final class MasterCodec {
         value.getGoal(),
         value.hasPending() ? Optional.of(toModel(value.getPending())) : Optional.empty(),
         value.hasLease() ? Optional.of(toModel(value.getLease())) : Optional.empty(),
-        each(value.getReplicasList(), MasterCodec::toModel));
+        each(value.getReplicasList(), MasterCodec::toModel),
+        value.hasScheme()
+            ? Optional.of(ErasureCodec.toModel(value.getScheme()))
+            : Optional.empty());
   }
 
   public static PendingChangeProto toProto(AdminApi.PendingChange value) {
