@@ -36,7 +36,7 @@ final class MiniS3 implements AutoCloseable {
             "s3Admin",
             gateway.adminAddress().toString()),
         String.format(
-            "to use S3, paste this into another terminal:%n"
+            "to use S3, paste this into another terminal (older AWS tools also need --endpoint-url):%n"
                 + "  export AWS_ENDPOINT_URL=%s AWS_DEFAULT_REGION=us-east-1 AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY='%s'",
             gateway.endpoint(), key.id(), key.secret().replace("'", "'\\''")));
   }
