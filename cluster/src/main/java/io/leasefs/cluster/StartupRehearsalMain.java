@@ -73,6 +73,7 @@ public final class StartupRehearsalMain {
       commands.run("wait", "--for", "nodes=" + CHUNK_SERVERS, "--timeout", "20s");
       commands.move();
       commands.handOver();
+      RehearsalLoad.run(address);
       System.out.println(address);
       System.out.flush();
       while (System.in.read() >= 0) {

@@ -128,9 +128,14 @@ public final class MiniCommand extends BaseCommand {
     masterFlags.addAll(List.of("--replication", Integer.toString(replication), "--allow-faults"));
     masterFlags.addAll(List.of("--console-access", "write"));
     List<String> chunkServerFlags = List.of("--allow-faults");
-    return data == null
-        ? MiniConfig.inNewFolder("leasefs-mini-", keep, nodes, masterFlags, chunkServerFlags)
-        : MiniConfig.in(data.toAbsolutePath(), nodes, masterFlags, chunkServerFlags);
+    MiniConfig config =
+        data == null
+            ? MiniConfig.inNewFolder("leasefs-mini-", keep, nodes, masterFlags, chunkServerFlags)
+            : MiniConfig.in(data.toAbsolutePath(), nodes, masterFlags, chunkServerFlags);
+    // Huge pages spare new servers most of their page faults. Only Linux has the flag.
+    return "Linux".equals(System.getProperty("os.name"))
+        ? config.withJvmFlags("-XX:+UseTransparentHugePages")
+        : config;
   }
 
   private void announce(MiniCluster cluster, String context, long tookNanos) {

@@ -1,0 +1,110 @@
+package io.leasefs.cluster;
+
+import io.leasefs.client.CacheOptions;
+import io.leasefs.client.Delegations;
+import io.leasefs.client.FileHandle;
+import io.leasefs.client.FileReader;
+import io.leasefs.client.FileWriter;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.common.model.FileStatus;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Repeats the most common requests until the JVM has profiled their code. Servers that start from
+ * the resulting cache compile that code before their first requests have made it hot.
+ */
+final class RehearsalLoad {
+  private static final int ROUNDS = 40;
+  private static final int FILES_PER_ROUND = 10;
+  private static final int WRITES_PER_ROUND = 50;
+  private static final int PAGE = 4 << 10;
+
+  /** On a slow machine or disk, fewer rounds are run. */
+  private static final Duration LIMIT = Duration.ofSeconds(12);
+
+  private final LeaseFs files;
+  private final LeaseFs mount;
+  private final Delegations delegations;
+  private final byte[] page = "data".repeat(PAGE / 4).getBytes(StandardCharsets.UTF_8);
+
+  private RehearsalLoad(LeaseFs files, LeaseFs mount) {
+    this.files = files;
+    this.mount = mount;
+    this.delegations = mount.useDelegations("rehearsal", false);
+  }
+
+  static void run(String master) {
+    LeaseFsConfig config = LeaseFsConfig.of(master);
+    try (LeaseFs files = LeaseFs.connect(config);
+        LeaseFs mount = LeaseFs.connect(config.withCache(new CacheOptions("rehearsal", 1_000)))) {
+      RehearsalLoad load = new RehearsalLoad(files, mount);
+      long end = System.nanoTime() + LIMIT.toNanos();
+      for (int round = 0; round < ROUNDS && System.nanoTime() - end < 0; round++) {
+        String directory = "/load/" + round;
+        load.changeMetadata(directory);
+        load.append(directory + "/log");
+        load.overwrite(directory + "/log");
+        load.useDelegation(directory + "/delegated");
+      }
+      files.delete("/load", true, true);
+    }
+  }
+
+  private void changeMetadata(String directory) {
+    for (int i = 0; i < FILES_PER_ROUND; i++) {
+      String path = directory + "/" + i;
+      files.mkdirs(path);
+      try (FileWriter writer = files.create(path + "/new")) {
+        writer.write(page);
+      }
+      files.rename(path + "/new", path + "/file", false);
+      files.stat(path + "/file");
+      files.list(directory, "", FILES_PER_ROUND);
+      try (FileReader reader = files.open(path + "/file")) {
+        reader.readFully(0, ByteBuffer.allocate(PAGE));
+      }
+      files.delete(path + "/file", false, i % 2 == 0);
+    }
+  }
+
+  private void append(String path) {
+    try (FileWriter writer = files.create(path)) {
+      for (int i = 0; i < WRITES_PER_ROUND; i++) {
+        writer.write(page);
+        if (i % 10 == 0) {
+          writer.sync();
+        } else {
+          writer.flush();
+        }
+      }
+    }
+  }
+
+  private void overwrite(String path) {
+    try (FileHandle handle = mount.handles().open(mount.stat(path))) {
+      for (long i = 0; i < WRITES_PER_ROUND; i += 2) {
+        handle.write(i * PAGE, ByteBuffer.wrap(page));
+        if (i % 10 == 0) {
+          handle.sync();
+        }
+      }
+    }
+  }
+
+  private void useDelegation(String path) {
+    FileStatus directory = mount.mkdirs(path);
+    for (int i = 0; i < FILES_PER_ROUND; i++) {
+      Optional<FileHandle> created = delegations.createFile(directory, "f" + i, 0644, "", "");
+      if (created.isPresent()) {
+        try (FileHandle handle = created.get()) {
+          handle.write(0, ByteBuffer.wrap(page));
+        }
+        delegations.remove(directory, "f" + i);
+      }
+    }
+  }
+}
