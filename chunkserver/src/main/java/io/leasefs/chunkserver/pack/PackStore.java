@@ -25,13 +25,21 @@ import org.jspecify.annotations.Nullable;
 public final class PackStore {
   private static final int GROUP_BYTES = 1 << 20;
 
+  /** Up to this size, a write to the page cache costs less than waking another thread. */
+  private static final int SMALL_APPEND_BYTES = 64 << 10;
+
   private record Append(
-      List<PackRecord> records, boolean force, CompletableFuture<List<PackEntry>> done) {}
+      List<PackRecord> records, boolean force, CompletableFuture<List<PackEntry>> done) {
+    long bytes() {
+      return records.stream().mapToLong(PackRecord::bytes).sum();
+    }
+  }
 
   private final SealedIndex index = new SealedIndex();
   private final PackSet packs;
   private final PackCompactor compactor;
   private final Executor executor;
+  private final Executor smallAppends;
   private final LongSupplier clock;
 
   // Guarded by this.
@@ -49,13 +57,19 @@ public final class PackStore {
    *
    * @param files opens an existing file on demand, within the server's limit on open files
    * @param executor runs the writer, which blocks on the disk
+   * @param smallAppends starts the writer for a small append without an fsync, which rarely blocks
    */
   public PackStore(
-      Disk disk, Function<String, DiskFile> files, Executor executor, LongSupplier clock)
+      Disk disk,
+      Function<String, DiskFile> files,
+      Executor executor,
+      Executor smallAppends,
+      LongSupplier clock)
       throws IOException {
     this.packs = new PackSet(disk, files);
     this.compactor = new PackCompactor(disk, packs, index);
     this.executor = executor;
+    this.smallAppends = smallAppends;
     this.clock = clock;
     packs.load(index);
   }
@@ -109,7 +123,8 @@ public final class PackStore {
    */
   public CompletableFuture<List<PackEntry>> append(List<PackRecord> records, boolean force) {
     Append append = new Append(records, force, new CompletableFuture<>());
-    if (!submit(() -> appends.add(append))) {
+    boolean small = !force && append.bytes() <= SMALL_APPEND_BYTES;
+    if (!submit(small ? smallAppends : executor, () -> appends.add(append))) {
       append.done().completeExceptionally(new IOException("the server is stopping"));
     }
     return append.done();
@@ -127,7 +142,7 @@ public final class PackStore {
 
   /** Deletes a record that is not in the index in memory. */
   public void discard(PackEntry entry) {
-    var _ = submit(() -> deletions.add(entry));
+    var _ = submit(executor, () -> deletions.add(entry));
   }
 
   /** Deletes a replica and returns its entry. A crash before the next flush may bring it back. */
@@ -143,6 +158,7 @@ public final class PackStore {
   public void maintain() {
     var _ =
         submit(
+            executor,
             () -> {
               flushDue = true;
               compactionDue = true;
@@ -170,7 +186,7 @@ public final class PackStore {
   }
 
   /** Queues work and wakes the writer; returns false once the store is closed. */
-  private boolean submit(Runnable enqueue) {
+  private boolean submit(Executor starter, Runnable enqueue) {
     synchronized (this) {
       if (closed) {
         return false;
@@ -182,7 +198,7 @@ public final class PackStore {
       running = true;
       runningSince = clock.getAsLong();
     }
-    executor.execute(this::run);
+    starter.execute(this::run);
     return true;
   }
 
@@ -227,7 +243,7 @@ public final class PackStore {
     List<Append> group = new ArrayList<>();
     for (long bytes = 0; bytes < GROUP_BYTES && !appends.isEmpty(); ) {
       group.add(appends.remove());
-      bytes += group.getLast().records().stream().mapToLong(PackRecord::bytes).sum();
+      bytes += group.getLast().bytes();
     }
     return group;
   }

@@ -76,7 +76,8 @@ public final class ChunkStore {
    * @param bootId the kernel's boot id, which changes with a power cut
    * @param openFiles the maximum number of open files
    * @param parallelForces the maximum number of concurrent fsyncs
-   * @param queues runs the action queues, which may block but mostly write to the page cache
+   * @param queues runs the action queues and small appends to packs, which may block but mostly
+   *     write to the page cache
    */
   public record Dependencies(
       Disk disk,
@@ -113,7 +114,9 @@ public final class ChunkStore {
     this.record = new DiskRecord(with.disk(), with.bootId(), with.random());
     this.health = new DiskHealth(with.disk(), diskId());
     this.files = new ReplicaFiles(with, openFiles, record);
-    this.packs = new PackStore(with.disk(), openFiles::lazy, with.executor(), with.clock()::nanos);
+    this.packs =
+        new PackStore(
+            with.disk(), openFiles::lazy, with.executor(), with.queues(), with.clock()::nanos);
     this.flusher =
         new Flusher(openFiles, packs, this::chunks, with.executor(), with.clock().nanos());
   }

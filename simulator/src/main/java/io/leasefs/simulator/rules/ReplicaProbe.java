@@ -53,7 +53,8 @@ public final class ReplicaProbe {
   static List<ChunkHandle> inPacks(SimulatedDisk disk) {
     SimulatedDisk fork = disk.fork(0);
     try {
-      PackStore packs = new PackStore(fork, name -> open(fork, name), Runnable::run, () -> 0);
+      PackStore packs =
+          new PackStore(fork, name -> open(fork, name), Runnable::run, Runnable::run, () -> 0);
       return packs.after(0, Integer.MAX_VALUE).stream().map(PackEntry::handle).toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
