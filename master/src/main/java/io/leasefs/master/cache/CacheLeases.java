@@ -178,18 +178,19 @@ public final class CacheLeases implements ProposalGate {
     var _ =
         appended.whenComplete(
             (committed, failure) -> {
+              if (failure == null) {
+                // A queued task would make the reply wait for the control thread.
+                context.backgroundDirectly(() -> pending.remove(writes));
+                result.complete(committed);
+                return;
+              }
               // An operation with an unknown outcome may still be applied, and the term is about
               // to end.
-              if (failure == null
-                  || (failure instanceof LeaseFsException known
-                      && known.code() != ErrorCode.OUTCOME_UNKNOWN)) {
+              if (failure instanceof LeaseFsException known
+                  && known.code() != ErrorCode.OUTCOME_UNKNOWN) {
                 context.background(() -> pending.remove(writes));
               }
-              if (failure == null) {
-                result.complete(committed);
-              } else {
-                result.completeExceptionally(failure);
-              }
+              result.completeExceptionally(failure);
             });
   }
 

@@ -67,6 +67,12 @@ public final class ControlQueue {
     threads.queued().execute(this::runNext);
   }
 
+  /** Like {@link #background}, for a caller that holds no lock and may run the task itself. */
+  public void backgroundDirectly(Runnable task) {
+    normal.add(task);
+    threads.direct().execute(this::runNext);
+  }
+
   /**
    * Runs a request unless its reply has been cancelled. The reply fails with BUSY if the queue is
    * full or the request expires in it. The caller may run the task itself.

@@ -277,12 +277,20 @@ public final class LeaderContext implements Reconfiguration.Servers {
 
   /** Runs a short task behind heartbeats and queued requests, if the term lasts. */
   public void background(Runnable task) {
-    queue.background(
-        () -> {
-          if (serving) {
-            task.run();
-          }
-        });
+    queue.background(inThisTerm(task));
+  }
+
+  /** As above, for a caller that holds no lock and may run the task itself. */
+  public void backgroundDirectly(Runnable task) {
+    queue.backgroundDirectly(inThisTerm(task));
+  }
+
+  private Runnable inThisTerm(Runnable task) {
+    return () -> {
+      if (serving) {
+        task.run();
+      }
+    };
   }
 
   /** Continues a request in the background, unless it was cancelled; fails it if the term ends. */
