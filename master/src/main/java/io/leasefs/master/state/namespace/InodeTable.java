@@ -11,6 +11,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,10 +23,23 @@ final class InodeTable {
   private static final int MAX_SHARED_ATTRIBUTES = 4096;
   private static final Page EMPTY = new Page(0, new Inode[0]);
 
-  private final NavigableMap<Long, Page> pages = new TreeMap<>();
+  private final NavigableMap<Long, Slot> pages = new TreeMap<>();
   private final Map<InodeAttributes, InodeAttributes> sharedAttributes = new HashMap<>();
   private final List<Capture> captures = new ArrayList<>();
   private long size;
+
+  /** The slot of the last access, because ids come in runs. Readers may race to replace it. */
+  private @Nullable Slot recent;
+
+  /** Holds the current page of one range of ids. */
+  private static final class Slot {
+    final long index;
+    Page page = EMPTY;
+
+    Slot(long index) {
+      this.index = index;
+    }
+  }
 
   /** A bit for each id that exists, and those inodes in order. */
   private static final class Page {
@@ -71,7 +85,7 @@ final class InodeTable {
     Inode[] inodes = Arrays.copyOf(page.inodes, page.inodes.length + 1);
     System.arraycopy(page.inodes, at, inodes, at + 1, page.inodes.length - at);
     inodes[at] = inode;
-    pages.put(inode.id >> PAGE_BITS, new Page(page.present | bit(inode.id), inodes));
+    store(inode.id, new Page(page.present | bit(inode.id), inodes));
     size++;
   }
 
@@ -85,8 +99,9 @@ final class InodeTable {
     System.arraycopy(page.inodes, at + 1, inodes, at, inodes.length - at);
     if (inodes.length == 0) {
       pages.remove(id >> PAGE_BITS);
+      recent = null;
     } else {
-      pages.put(id >> PAGE_BITS, new Page(page.present & ~bit(id), inodes));
+      store(id, new Page(page.present & ~bit(id), inodes));
     }
     size--;
   }
@@ -117,7 +132,9 @@ final class InodeTable {
     snapshot.onClose(() -> captures.remove(capture));
     snapshot.add(sink -> sink.number(size));
     snapshot.addEach(
-        new ArrayList<>(pages.values()),
+        pages.values().stream()
+            .map(slot -> slot.page)
+            .collect(Collectors.toCollection(ArrayList::new)),
         (sink, page) -> {
           for (Inode inode : page.inodes) {
             writer.accept(
@@ -128,7 +145,25 @@ final class InodeTable {
   }
 
   private Page pageOf(long id) {
-    return pages.getOrDefault(id >> PAGE_BITS, EMPTY);
+    Slot slot = slotOf(id);
+    return slot == null ? EMPTY : slot.page;
+  }
+
+  private void store(long id, Page page) {
+    Slot slot = slotOf(id);
+    if (slot == null) {
+      slot = pages.computeIfAbsent(id >> PAGE_BITS, Slot::new);
+    }
+    slot.page = page;
+  }
+
+  private @Nullable Slot slotOf(long id) {
+    Slot slot = recent;
+    if (slot == null || slot.index != id >> PAGE_BITS) {
+      slot = pages.get(id >> PAGE_BITS);
+      recent = slot;
+    }
+    return slot;
   }
 
   private static long bit(long id) {

@@ -1,6 +1,7 @@
 package io.leasefs.master.state.namespace;
 
-import java.util.Objects;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -8,18 +9,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * Returns one instance for equal values while a checkpoint is read.
  *
- * <p>The heap may be nearly full by the end, so a value costs about 9 bytes here, where a hash map
+ * <p>The heap may be nearly full by the end, so a value costs about 13 bytes here, where a hash map
  * would take more than most values do. The table grows one small part at a time. Each slot has 16
  * bits of its value's hash, because visiting the values to probe or grow would miss the CPU's
- * cache.
+ * cache. Slots hold positions in a list, because the garbage collector has to track every reference
+ * that is stored at a random place in an old array.
  */
 final class ValuePool<T> {
   private static final int PARTS = 1024;
   private static final int MIN_SLOTS = 4;
+  private static final int BLOCK = 1024;
 
   /** A hash table with linear probing, at most four fifths full. */
   private static final class Part {
-    @Nullable Object[] values = {};
+    int[] positions = {};
 
     /** Zero in a free slot. */
     char[] tags = {};
@@ -35,10 +38,10 @@ final class ValuePool<T> {
     }
 
     void enlarge() {
-      @Nullable Object[] oldValues = values;
+      int[] oldPositions = positions;
       char[] oldTags = tags;
-      values = new Object[MIN_SLOTS + oldTags.length * 3 / 2];
-      tags = new char[values.length];
+      positions = new int[MIN_SLOTS + oldTags.length * 3 / 2];
+      tags = new char[positions.length];
       for (int from = 0; from < oldTags.length; from++) {
         if (oldTags[from] != 0) {
           int at = start(oldTags[from]);
@@ -46,7 +49,7 @@ final class ValuePool<T> {
             at = next(at);
           }
           tags[at] = oldTags[from];
-          values[at] = oldValues[from];
+          positions[at] = oldPositions[from];
         }
       }
     }
@@ -55,6 +58,8 @@ final class ValuePool<T> {
   private final ToLongFunction<T> hash;
   private final BiPredicate<T, T> equality;
   private final @Nullable Part[] parts = new Part[PARTS];
+  private final List<List<T>> blocks = new ArrayList<>();
+  private int size;
 
   /** All 64 bits of the hash must be well mixed. */
   ValuePool(ToLongFunction<T> hash, BiPredicate<T, T> equality) {
@@ -76,7 +81,7 @@ final class ValuePool<T> {
       }
     }
     part.tags[at] = tag;
-    part.values[at] = value;
+    part.positions[at] = append(value);
     part.size++;
     return value;
   }
@@ -90,8 +95,16 @@ final class ValuePool<T> {
     return part;
   }
 
-  @SuppressWarnings("unchecked") // Only share() stores values.
+  private int append(T value) {
+    if (size % BLOCK == 0) {
+      blocks.add(new ArrayList<>(BLOCK));
+    }
+    blocks.getLast().add(value);
+    return size++;
+  }
+
   private T get(Part part, int at) {
-    return (T) Objects.requireNonNull(part.values[at]);
+    int position = part.positions[at];
+    return blocks.get(position / BLOCK).get(position % BLOCK);
   }
 }
