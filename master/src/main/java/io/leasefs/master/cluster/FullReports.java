@@ -7,6 +7,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -124,7 +125,9 @@ public final class FullReports {
     removeUnlisted(server, known, part);
     report.cursor = part.through();
     report.limit = Math.min(MAX_PAGE, 4 * report.limit);
-    return page.replicas().stream().filter(each -> part.covers(each.spec().handle())).toList();
+    List<ReplicaReport> listed = new ArrayList<>(page.replicas());
+    listed.removeIf(each -> !part.covers(each.spec().handle()));
+    return listed;
   }
 
   /** Handles the unpaged full report of an older server: removes the replicas that it omits. */
@@ -136,6 +139,9 @@ public final class FullReports {
   }
 
   private void removeUnlisted(ServerId server, List<ChunkHandle> known, ReportPage page) {
+    if (known.isEmpty()) {
+      return;
+    }
     long[] listed =
         page.replicas().stream().mapToLong(each -> each.spec().handle().value()).sorted().toArray();
     for (ChunkHandle chunk : known) {

@@ -93,6 +93,13 @@ final class PackedLongMap {
       readKey();
     }
 
+    /** Returns the value and moves to the next entry. */
+    byte[] take() {
+      byte[] value = in.readBytes();
+      readKey();
+      return value;
+    }
+
     private void readKey() {
       previousKey = key;
       start = in.position();
@@ -108,6 +115,12 @@ final class PackedLongMap {
         out.copy(leaf, in.position(), leaf.length);
       }
     }
+  }
+
+  /** Computes the values of {@link #update}. It must not use the map. */
+  interface Updater {
+    /** Returns the new value of the key at this index. Null stands for an absent key. */
+    byte @Nullable [] apply(int index, byte @Nullable [] old);
   }
 
   private final int leafBytes;
@@ -132,25 +145,37 @@ final class PackedLongMap {
   }
 
   byte @Nullable [] get(long key) {
+    if (size == 0) {
+      return null;
+    }
     Node node = nodeOf(key);
     Cursor at = seek(node.leaves[node.indexOf(key)], key);
     return at.atEntry() && at.key == key ? at.in.readBytes() : null;
   }
 
-  /** Adds a key with an empty value, for use as a set. */
-  void add(long key) {
-    put(key, EMPTY);
+  /** Adds keys with an empty value, for use as a set. */
+  void add(long... keys) {
+    update(keys, (_, _) -> EMPTY);
   }
 
   void put(long key, byte[] value) {
-    replace(key, value);
+    update(new long[] {key}, (_, _) -> value);
+  }
+
+  /** Replaces the values of the keys, in order. Ascending keys of one leaf share one copy of it. */
+  void update(long[] keys, Updater updater) {
+    for (int next = 0; next < keys.length; ) {
+      next = updateLeaf(keys, next, updater);
+    }
   }
 
   /** Returns whether the key was present. */
   boolean remove(long key) {
-    int before = size;
-    replace(key, null);
-    return size < before;
+    if (get(key) == null) {
+      return false;
+    }
+    update(new long[] {key}, (_, _) -> null);
+    return true;
   }
 
   /** The lowest keys above {@code after}, ascending. */
@@ -206,32 +231,61 @@ final class PackedLongMap {
     return at;
   }
 
-  private void replace(long key, byte @Nullable [] value) {
-    Node node = nodeOf(key);
-    int index = node.indexOf(key);
-    Cursor at = seek(node.leaves[index], key);
-    boolean present = at.atEntry() && at.key == key;
-    if (!present && value == null) {
-      return;
+  /** The highest key that belongs to a leaf. */
+  private long lastKeyOf(Node node, int index) {
+    if (index + 1 < node.lowerBounds.length) {
+      return node.lowerBounds[index + 1] - 1;
     }
+    Long next = nodes.higherKey(node.lowerBounds[0]);
+    return next == null ? Long.MAX_VALUE : next - 1;
+  }
+
+  /** Updates keys while they ascend within one leaf and it has room. Returns the next index. */
+  private int updateLeaf(long[] keys, int first, Updater updater) {
+    Node node = nodeOf(keys[first]);
+    int index = node.indexOf(keys[first]);
+    long lastKey = lastKeyOf(node, index);
+    Cursor at = seek(node.leaves[index], keys[first]);
     out.copy(at.leaf, 0, at.start);
     long base = at.previousKey;
-    if (value != null) {
-      out.write(key - base);
-      out.writeBytes(value);
-      base = key;
-      size++;
-    }
-    if (present) {
-      at.next();
-      size--;
-    }
+    int next = first;
+    do {
+      long key = keys[next];
+      while (at.atEntry() && at.key < key) {
+        base = write(base, at.key, at.take());
+      }
+      byte[] old = at.atEntry() && at.key == key ? at.take() : null;
+      byte[] value = updater.apply(next++, old);
+      if (old != null) {
+        size--;
+      }
+      if (value != null) {
+        base = write(base, key, value);
+        size++;
+      }
+    } while (next < keys.length
+        && keys[next] > keys[next - 1]
+        && keys[next] <= lastKey
+        && out.position() + at.leaf.length - at.start <= leafBytes);
     at.copyRest(out, base);
-    node.leaves[index] = out.take();
-    recentLeaf = node.leaves[index]; // The entries before the key are unchanged.
-    if (node.leaves[index].length > leafBytes) {
+    recentLeaf = out.take(); // The entries before the first key are unchanged.
+    replaceLeaf(node, index, recentLeaf);
+    return next;
+  }
+
+  /** Appends an entry after the one with the key {@code base}, and returns its key. */
+  private long write(long base, long key, byte[] value) {
+    out.write(key - base);
+    out.writeBytes(value);
+    return key;
+  }
+
+  private void replaceLeaf(Node node, int index, byte[] leaf) {
+    boolean shrunk = leaf.length < node.leaves[index].length;
+    node.leaves[index] = leaf;
+    if (leaf.length > leafBytes) {
       split(node, index);
-    } else if (value == null) {
+    } else if (shrunk) {
       mergeWithNext(node, index);
       mergeWithNext(node, index - 1);
       if (node.leaves.length == 1 && node.leaves[0].length == 0 && node.lowerBounds[0] != 0) {

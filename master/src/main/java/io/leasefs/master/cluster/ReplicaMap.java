@@ -63,27 +63,51 @@ public final class ReplicaMap {
     listener = listener.andThen(added);
   }
 
-  /** Records a new or changed replica and returns the server's previous report of that chunk. */
-  public Optional<ReplicaReport> put(ServerId server, ReplicaReport report) {
-    Inventory inventory = byServer.computeIfAbsent(server, Inventory::new);
-    ChunkHandle chunk = report.spec().handle();
-    List<PackedReplica> replicas = replicas(chunk.value());
-    int index = indexOf(replicas, inventory);
-    Optional<ReplicaReport> previous =
-        index < 0 ? Optional.empty() : Optional.of(unpack(chunk, replicas.remove(index)));
-    if (previous.isEmpty()) {
-      inventory.chunks.add(chunk.value());
-    } else if (previous.get().equals(report)) {
-      return previous;
+  /**
+   * Records new or changed replicas, fastest in the order of their handles.
+   *
+   * @return for each report, the server's previous report of that chunk
+   */
+  public List<Optional<ReplicaReport>> put(ServerId server, List<ReplicaReport> reports) {
+    if (reports.isEmpty()) {
+      return List.of();
     }
+    Inventory inventory = byServer.computeIfAbsent(server, Inventory::new);
+    long[] handles = new long[reports.size()];
+    Arrays.setAll(handles, i -> reports.get(i).spec().handle().value());
+    List<Optional<ReplicaReport>> previous = new ArrayList<>(handles.length);
+    inventory.chunks.add(handles);
+    byChunk.update(
+        handles,
+        (i, joined) -> {
+          List<PackedReplica> replicas = PackedReplica.split(joined);
+          previous.add(replace(replicas, inventory, reports.get(i)));
+          return PackedReplica.join(replicas);
+        });
+    for (int i = 0; i < handles.length; i++) {
+      if (!reports.get(i).equals(previous.get(i).orElse(null))) {
+        changed(inventory, reports.get(i));
+      }
+    }
+    return previous;
+  }
+
+  private Optional<ReplicaReport> replace(
+      List<PackedReplica> replicas, Inventory inventory, ReplicaReport report) {
+    int index = indexOf(replicas, inventory);
     replicas.add(PackedReplica.of(location(inventory, report.disk()), report));
-    byChunk.put(chunk.value(), PackedReplica.join(replicas));
+    return index < 0
+        ? Optional.empty()
+        : Optional.of(unpack(report.spec().handle(), replicas.remove(index)));
+  }
+
+  private void changed(Inventory inventory, ReplicaReport report) {
+    ChunkHandle chunk = report.spec().handle();
     long started = startedVersion(inventory, chunk, report.replica());
     if (started > 0 && started <= report.accepted()) {
       inventory.started.remove(chunk.value());
     }
-    listener.accept(server, chunk);
-    return previous;
+    listener.accept(inventory.server, chunk);
   }
 
   /** Records that a replica has durably started a version. */

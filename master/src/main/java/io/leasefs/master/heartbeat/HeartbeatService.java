@@ -267,8 +267,8 @@ public final class HeartbeatService {
     }
     for (ReplicaReport report : reported) {
       changes.driver().repaired(id, report);
-      changes.seals().reported(id, report);
     }
+    changes.seals().reported(id, reported);
   }
 
   /** Starts a barrier for the requests that have arrived, unless one is in flight. */

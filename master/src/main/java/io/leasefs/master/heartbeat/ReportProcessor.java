@@ -35,17 +35,16 @@ final class ReportProcessor {
   /** Returns the reports that were applied. */
   List<ReplicaReport> apply(Request request) {
     ServerId server = request.server();
-    request.replicas().forEach(report -> record(server, report));
+    record(server, request.replicas());
     request.replicasGone().forEach(chunk -> context.replicas.remove(server, chunk));
     List<ReplicaReport> applied = new ArrayList<>(request.replicas());
     if (isPaged(request)) {
       // The page is newer than the changes that travel with it.
       Optional<ReportPage> page = request.page().filter(any -> isOfThisTerm(request));
-      for (ReplicaReport report :
-          fullReports.heartbeat(server, request.session(), request.inventoryEpoch(), page)) {
-        record(server, report);
-        applied.add(report);
-      }
+      List<ReplicaReport> listed =
+          fullReports.heartbeat(server, request.session(), request.inventoryEpoch(), page);
+      record(server, listed);
+      applied.addAll(listed);
       context.servers.reportedInFull(server, fullReports.isComplete(server));
     } else if (request.fullReport() && isOfThisTerm(request)) {
       fullReports.unpaged(server, request.replicas());
@@ -69,12 +68,17 @@ final class ReportProcessor {
         || request.session().value() > context.startOrdinal;
   }
 
-  private void record(ServerId server, ReplicaReport report) {
+  private void record(ServerId server, List<ReplicaReport> reports) {
+    List<Optional<ReplicaReport>> previous = context.replicas.put(server, reports);
+    for (int i = 0; i < reports.size(); i++) {
+      recordCorruption(server, previous.get(i), reports.get(i));
+    }
+  }
+
+  private void recordCorruption(
+      ServerId server, Optional<ReplicaReport> previous, ReplicaReport report) {
     Optional<ReplicaReport> damagedBefore =
-        context
-            .replicas
-            .put(server, report)
-            .filter(before -> before.state() == ReplicaState.DAMAGED);
+        previous.filter(before -> before.state() == ReplicaState.DAMAGED);
     if (report.state() == ReplicaState.DAMAGED) {
       if (damagedBefore.isEmpty()) {
         event(EventKind.REPLICA_DAMAGED, server, report);

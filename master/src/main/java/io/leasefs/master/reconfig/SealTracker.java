@@ -12,6 +12,7 @@ import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.Outbox;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -27,8 +28,26 @@ public final class SealTracker {
     this.proposals = proposals;
   }
 
-  /** Handles a report, which may show a committed seal or a member that missed a commit. */
-  public void reported(ServerId server, ReplicaReport report) {
+  /** Handles reports, which may show a committed seal or a member that missed a commit. */
+  public void reported(ServerId server, List<ReplicaReport> reports) {
+    List<ReplicaReport> unsettled = new ArrayList<>(reports);
+    var _ =
+        context.read(
+            view ->
+                unsettled.removeIf(
+                    report ->
+                        endsInCommittedSeal(report) && !view.isUnsealed(report.spec().handle())));
+    unsettled.forEach(report -> reported(server, report));
+  }
+
+  /** Such a replica has nothing left to commit in its version. */
+  private static boolean endsInCommittedSeal(ReplicaReport report) {
+    return report.committedSerial() == report.lastSerial()
+        && report.seal().isPresent()
+        && report.seal().get().serial() == report.lastSerial();
+  }
+
+  private void reported(ServerId server, ReplicaReport report) {
     ChunkEntry entry = context.chunk(report.spec().handle());
     if (entry == null
         || report.accepted() < entry.active().version()

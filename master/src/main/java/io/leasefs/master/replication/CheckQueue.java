@@ -2,7 +2,6 @@ package io.leasefs.master.replication;
 
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ChunkSet;
 import io.leasefs.master.term.LeaderContext;
 import java.util.ArrayList;
@@ -146,8 +145,8 @@ final class CheckQueue {
 
   /** Returns where to continue, or null at the end. */
   private @Nullable ChunkHandle addPage(ChunkHandle after, int limit) {
-    List<ChunkEntry> page = context.read(view -> view.chunksAfter(after, limit));
-    page.forEach(entry -> due.add(entry.handle()));
-    return page.size() < limit ? null : page.getLast().handle();
+    List<ChunkHandle> page = context.read(view -> view.handlesAfter(after, limit));
+    page.forEach(due::add);
+    return page.size() < limit ? null : page.getLast();
   }
 }

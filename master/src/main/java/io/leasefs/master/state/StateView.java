@@ -197,6 +197,11 @@ public abstract sealed class StateView permits MetadataState {
     return List.copyOf(chunks.leasesOf(session));
   }
 
+  /** Whether the chunk exists and has no logged seal. */
+  public boolean isUnsealed(ChunkHandle chunk) {
+    return chunks.unsealed().contains(chunk);
+  }
+
   /** All chunks without a logged seal. */
   public List<ChunkHandle> unsealedChunks() {
     return List.copyOf(chunks.unsealed());
@@ -255,6 +260,11 @@ public abstract sealed class StateView permits MetadataState {
   /** At most {@code limit} chunks above {@code after}, for scans. */
   public List<ChunkEntry> chunksAfter(ChunkHandle after, int limit) {
     return chunks.after(after, limit);
+  }
+
+  /** The handles of {@link #chunksAfter}, which cost much less. */
+  public List<ChunkHandle> handlesAfter(ChunkHandle after, int limit) {
+    return chunks.handlesAfter(after, limit);
   }
 
   public long chunkCount() {

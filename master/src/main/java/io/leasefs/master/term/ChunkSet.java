@@ -7,32 +7,49 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A sorted set of chunk handles, stored as a sparse bitmap. Handles are allocated in sequence, so a
- * set of millions takes a few bytes for each.
+ * set of millions takes a few bytes for each. Not thread-safe, even for reading.
  */
 public final class ChunkSet {
-  /** Bit {@code handle % 64} of word {@code handle / 64}; no word is zero. */
-  private final TreeMap<Long, Long> words = new TreeMap<>();
+  /** Has the bit {@code handle % 64} of each handle for which {@code handle / 64} is its index. */
+  private static final class Word {
+    final long index;
+    long bits;
+
+    Word(long index) {
+      this.index = index;
+    }
+  }
+
+  /** By index; no word is zero. */
+  private final TreeMap<Long, Word> words = new TreeMap<>();
+
+  /** The word of the last access, which is in the map unless it is zero. Handles come in runs. */
+  private Word recent = new Word(0);
 
   private long size;
 
   public void add(ChunkHandle chunk) {
-    long word = word(chunk);
-    if ((word & bit(chunk)) == 0) {
-      words.put(chunk.value() >> 6, word | bit(chunk));
-      size++;
+    add(chunk.value() >> 6, bit(chunk));
+  }
+
+  private void add(long index, long bits) {
+    Word word = word(index);
+    if (word.bits == 0) {
+      words.put(index, word);
     }
+    size += Long.bitCount(bits & ~word.bits);
+    word.bits |= bits;
   }
 
   /** Returns whether the chunk was in the set. */
   public boolean remove(ChunkHandle chunk) {
-    long word = word(chunk);
-    if ((word & bit(chunk)) == 0) {
+    Word word = word(chunk.value() >> 6);
+    if ((word.bits & bit(chunk)) == 0) {
       return false;
     }
-    if (word == bit(chunk)) {
-      words.remove(chunk.value() >> 6);
-    } else {
-      words.put(chunk.value() >> 6, word & ~bit(chunk));
+    word.bits &= ~bit(chunk);
+    if (word.bits == 0) {
+      words.remove(word.index);
     }
     size--;
     return true;
@@ -48,32 +65,27 @@ public final class ChunkSet {
   }
 
   public void addAll(ChunkSet other) {
-    other.words.forEach(
-        (index, added) -> {
-          long word = words.getOrDefault(index, 0L);
-          size += Long.bitCount(added & ~word);
-          words.put(index, word | added);
-        });
+    other.words.values().forEach(added -> add(added.index, added.bits));
   }
 
   public boolean contains(ChunkHandle chunk) {
-    return (word(chunk) & bit(chunk)) != 0;
+    return (word(chunk.value() >> 6).bits & bit(chunk)) != 0;
   }
 
   /** The lowest handle above the given one, or null. */
   public @Nullable ChunkHandle higher(ChunkHandle chunk) {
-    long rest = word(chunk) & (-2L << (chunk.value() & 63));
+    long rest = word(chunk.value() >> 6).bits & (-2L << (chunk.value() & 63));
     if (rest != 0) {
       return lowest(chunk.value() >> 6, rest);
     }
-    Map.Entry<Long, Long> next = words.higherEntry(chunk.value() >> 6);
-    return next == null ? null : lowest(next.getKey(), next.getValue());
+    Map.Entry<Long, Word> next = words.higherEntry(chunk.value() >> 6);
+    return next == null ? null : lowest(next.getKey(), next.getValue().bits);
   }
 
   /** The lowest handle; the set must not be empty. */
   public ChunkHandle first() {
-    Map.Entry<Long, Long> first = words.firstEntry();
-    return lowest(first.getKey(), first.getValue());
+    Word first = words.firstEntry().getValue();
+    return lowest(first.index, first.bits);
   }
 
   public ChunkHandle removeFirst() {
@@ -92,11 +104,15 @@ public final class ChunkSet {
 
   /** Approximate heap use. */
   public long heapBytes() {
-    return 88L * words.size();
+    return 96L * words.size();
   }
 
-  private long word(ChunkHandle chunk) {
-    return size == 0 ? 0 : words.getOrDefault(chunk.value() >> 6, 0L);
+  private Word word(long index) {
+    if (recent.index != index) {
+      Word found = words.get(index);
+      recent = found != null ? found : new Word(index);
+    }
+    return recent;
   }
 
   private static long bit(ChunkHandle chunk) {

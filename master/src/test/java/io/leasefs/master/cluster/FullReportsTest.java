@@ -47,7 +47,7 @@ class FullReportsTest {
   private void page(long epoch, ChunkHandle after, ChunkHandle through, ReplicaReport... listed) {
     reports
         .heartbeat(A, SESSION, epoch, Optional.of(new ReportPage(after, through, List.of(listed))))
-        .forEach(each -> map.put(A, each));
+        .forEach(each -> map.put(A, List.of(each)));
   }
 
   private int[] asked() {
@@ -81,7 +81,7 @@ class FullReportsTest {
   @Test
   void replicasOfALostDiskAreRemovedInBoundedSteps() {
     page(1, ReportPage.START, ReportPage.END);
-    IntStream.rangeClosed(1, 20_000).forEach(handle -> map.put(A, sealed(handle)));
+    IntStream.rangeClosed(1, 20_000).forEach(handle -> map.put(A, List.of(sealed(handle))));
     beat(A, 2);
     while (!reports.isComplete(A)) {
       int before = map.countAt(A);

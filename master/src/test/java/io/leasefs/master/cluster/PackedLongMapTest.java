@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class PackedLongMapTest {
@@ -56,5 +57,32 @@ class PackedLongMapTest {
     }
     model.keySet().forEach(map::remove);
     assertThat(map.heapBytes()).isEqualTo(new PackedLongMap(48).heapBytes());
+  }
+
+  @Test
+  void updatesRunsOfKeysAcrossLeavesAndNodes() {
+    Random random = new Random(1);
+    PackedLongMap map = new PackedLongMap(32);
+    TreeMap<Long, byte[]> model = new TreeMap<>();
+    for (int step = 0; step < 900; step++) {
+      long[] keys =
+          LongStream.iterate(random.nextInt(9000), key -> Math.abs(key + random.nextInt(-1, 9)))
+              .limit(random.nextInt(300))
+              .toArray();
+      int keptPercent = step / 300 == 1 ? 0 : 90;
+      map.update(
+          keys,
+          (index, old) -> {
+            assertThat(old).isEqualTo(model.get(keys[index]));
+            byte[] value = new byte[random.nextInt(8)];
+            random.nextBytes(value);
+            return model.compute(
+                keys[index], (_, _) -> random.nextInt(100) < keptPercent ? value : null);
+          });
+      assertThat(map.size()).isEqualTo(model.size());
+    }
+    assertThat(map.keysAfter(-1, Integer.MAX_VALUE))
+        .isEqualTo(model.keySet().stream().mapToLong(key -> key).toArray());
+    model.forEach((key, value) -> assertThat(map.get(key)).isEqualTo(value));
   }
 }

@@ -16,6 +16,7 @@ import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +81,8 @@ class ReplicaMapTest {
                   random.nextBoolean(),
                   random.nextBoolean());
       ServerId server = new ServerId("s" + random.nextInt(5));
-      assertThat(map.put(server, report).orElse(null)).isEqualTo(model.put(server, report));
+      assertThat(map.put(server, List.of(report)).getFirst().orElse(null))
+          .isEqualTo(model.put(server, report));
       assertThat(map.of(CHUNK)).isEqualTo(model);
     }
   }
@@ -90,7 +92,7 @@ class ReplicaMapTest {
     int chunks = 30_000;
     for (int i = 1; i <= chunks; i++) {
       for (int replica = 0; replica < 3; replica++) {
-        map.put(new ServerId("s" + (i + replica) % 100), sealed(Ordinal.of(1, 5L * i)));
+        map.put(new ServerId("s" + (i + replica) % 100), List.of(sealed(Ordinal.of(1, 5L * i))));
       }
     }
     assertThat(map.heapBytes() / chunks).isLessThan(50);
@@ -99,16 +101,16 @@ class ReplicaMapTest {
   @Test
   void forgottenServerIsHiddenAtOnceAndItsNewReportsSurviveTheSweep() {
     for (int handle = 1; handle <= 5000; handle++) {
-      map.put(A, sealed(handle));
+      map.put(A, List.of(sealed(handle)));
     }
-    map.put(B, sealed(7));
+    map.put(B, List.of(sealed(7)));
     Set<ChunkHandle> changed = new HashSet<>();
     map.listen((server, chunk) -> changed.add(chunk));
     map.forget(A);
     assertThat(map.of(CHUNK)).containsOnlyKeys(B);
     assertThat(changed).isEmpty();
 
-    map.put(A, sealed(7));
+    map.put(A, List.of(sealed(7)));
     while (!background.isEmpty()) {
       background.remove().run();
     }
@@ -122,10 +124,25 @@ class ReplicaMapTest {
   void versionStartOutlivesAnOlderReportOfTheSameReplica() {
     Member member = new Member(A, DISK, new ReplicaId(7));
     map.started(A, CHUNK, member.replica(), 4);
-    map.put(A, sealed(7));
+    map.put(A, List.of(sealed(7)));
     assertThat(map.accepted(CHUNK, member)).isEqualTo(4);
     assertThat(map.accepted(CHUNK, new Member(A, DISK, new ReplicaId(8)))).isZero();
     map.remove(A, CHUNK);
     assertThat(map.accepted(CHUNK, member)).isZero();
+  }
+
+  @Test
+  void pageAnnouncesOnlyChangedReplicasAndOnlyOnceTheyCanBeFound() {
+    map.put(A, List.of(sealed(7)));
+    map.put(B, List.of(sealed(9)));
+    List<ReplicaReport> announced = new ArrayList<>();
+    map.listen((server, chunk) -> announced.add(map.find(chunk, server).orElseThrow()));
+
+    assertThat(map.put(A, List.of(sealed(7), sealed(9), sealed(3), sealed(3))))
+        .containsExactly(
+            Optional.of(sealed(7)), Optional.empty(), Optional.empty(), Optional.of(sealed(3)));
+    assertThat(announced).containsExactly(sealed(9), sealed(3));
+    assertThat(map.of(new ChunkHandle(9))).containsOnlyKeys(A, B);
+    assertThat(map.countAt(A)).isEqualTo(3);
   }
 }

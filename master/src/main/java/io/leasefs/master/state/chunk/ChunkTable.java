@@ -1,5 +1,6 @@
 package io.leasefs.master.state.chunk;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
@@ -14,7 +15,6 @@ import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
@@ -398,15 +398,13 @@ public final class ChunkTable {
   }
 
   public List<ChunkEntry> after(ChunkHandle handle, int limit) {
-    List<ChunkEntry> found = packed.after(handle.value(), limit);
-    int left = limit;
-    for (ChunkEntry entry : active.tailMap(handle, false).values()) {
-      if (left-- <= 0) {
-        break;
-      }
-      found.add(entry);
-    }
-    found.sort(Comparator.comparing(ChunkEntry::handle));
+    return handlesAfter(handle, limit).stream().map(this::get).toList();
+  }
+
+  public List<ChunkHandle> handlesAfter(ChunkHandle handle, int limit) {
+    List<ChunkHandle> found = packed.handlesAfter(handle.value(), limit);
+    Iterables.limit(active.tailMap(handle, false).keySet(), limit).forEach(found::add);
+    Collections.sort(found);
     return found.size() > limit ? found.subList(0, limit) : found;
   }
 

@@ -69,14 +69,10 @@ final class PackedChunks {
     return record == null ? null : ChunkTable.usage(record.number(), record.number());
   }
 
-  List<ChunkEntry> after(long handle, int limit) {
-    List<ChunkEntry> found = new ArrayList<>();
+  List<ChunkHandle> handlesAfter(long handle, int limit) {
+    List<ChunkHandle> found = new ArrayList<>();
     records.scan(
-        handle,
-        record -> {
-          ChunkEntry cached = cached(record.key());
-          return found.size() < limit && found.add(cached == null ? decode(record) : cached);
-        });
+        handle, record -> found.size() < limit && found.add(new ChunkHandle(record.key())));
     return found;
   }
 

@@ -29,7 +29,12 @@ public final class VarintBuffer {
     position += length;
   }
 
+  /** Most numbers take one byte, and this path is short enough to be inlined. */
   public long read() {
+    return bytes[position] >= 0 ? bytes[position++] : readLong();
+  }
+
+  private long readLong() {
     long value = 0;
     for (int shift = 0; ; shift += 7) {
       byte next = bytes[position++];
@@ -53,6 +58,14 @@ public final class VarintBuffer {
   }
 
   public void write(long value) {
+    if (value >>> 7 == 0 && position < bytes.length) {
+      bytes[position++] = (byte) value;
+    } else {
+      writeLong(value);
+    }
+  }
+
+  private void writeLong(long value) {
     reserve(10);
     long rest = value;
     while ((rest & ~0x7fL) != 0) {
