@@ -34,9 +34,9 @@ public final class DataMessages {
       envelope.write(payload -> connection.send(PacketType.MESSAGE, header, payload));
       return bytes;
     }
-    byte[] header = ((MessageLite) message).toByteArray();
-    connection.send(PacketType.MESSAGE, header);
-    return header.length;
+    MessageLite whole = (MessageLite) message;
+    connection.sendMessage(whole);
+    return whole.getSerializedSize();
   }
 
   /** Parses a received message. The payload is released if that fails. */

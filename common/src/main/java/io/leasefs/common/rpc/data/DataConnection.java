@@ -1,9 +1,12 @@
 package io.leasefs.common.rpc.data;
 
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.MessageLite;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.rpc.data.DataFormat.PacketType;
 import io.leasefs.common.rpc.tls.TlsChannel;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
 import java.net.StandardSocketOptions;
@@ -31,6 +34,8 @@ public final class DataConnection {
 
   /** Packets are gathered up to the size of a TLS record. */
   private static final int GATHER_BYTES = 16 << 10;
+
+  private static final int MESSAGE_PIECE_BYTES = 64 << 10;
 
   private static final int TLS_BYTES = 6 * TlsChannel.RECORD_BYTES;
   private static final int PLAIN_MEMORY_BYTES = PacketReader.BUFFER_BYTES + GATHER_BYTES;
@@ -148,20 +153,54 @@ public final class DataConnection {
   }
 
   /** Adds a packet to those that {@link #flush} sends. The payload may be reused at once. */
-  public synchronized void send(PacketType type, byte[] header, ByteBuffer payload) {
+  public void send(PacketType type, byte[] header, ByteBuffer payload) {
+    addPacket(type, header.length, out -> out.write(header), payload);
+  }
+
+  /** Adds a message without a payload. It is serialized in pieces, because it may be large. */
+  public void sendMessage(MessageLite message) {
+    int bytes = message.getSerializedSize();
+    Header header =
+        out -> {
+          CodedOutputStream coded =
+              CodedOutputStream.newInstance(out, Math.min(bytes, MESSAGE_PIECE_BYTES));
+          message.writeTo(coded);
+          coded.flush();
+        };
+    addPacket(PacketType.MESSAGE, bytes, header, EMPTY);
+  }
+
+  private interface Header {
+    void writeTo(OutputStream out) throws IOException;
+  }
+
+  private final class HeaderOutput extends OutputStream {
+    @Override
+    public void write(int value) throws IOException {
+      write(new byte[] {(byte) value});
+    }
+
+    @Override
+    public void write(byte[] bytes, int from, int length) throws IOException {
+      append(ByteBuffer.wrap(bytes, from, length));
+    }
+  }
+
+  private synchronized void addPacket(
+      PacketType type, int headerBytes, Header header, ByteBuffer payload) {
     if (!sendable) {
       return;
     }
     ticksSinceSend = 0;
     try {
-      if (payload.remaining() > DataFormat.MAX_PACKET_BYTES - header.length) {
+      if (payload.remaining() > DataFormat.MAX_PACKET_BYTES - headerBytes) {
         throw new ProtocolException("a message exceeds " + DataFormat.MAX_PACKET_BYTES + " bytes");
       }
       if (gathered.remaining() < DataFormat.PREFIX_BYTES) {
         write(EMPTY);
       }
-      gathered.putInt(type.code << 24 | header.length).putInt(payload.remaining());
-      append(ByteBuffer.wrap(header));
+      gathered.putInt(type.code << 24 | headerBytes).putInt(payload.remaining());
+      header.writeTo(new HeaderOutput());
       append(payload.duplicate());
     } catch (IOException e) {
       close(e);
