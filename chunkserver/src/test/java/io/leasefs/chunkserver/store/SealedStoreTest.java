@@ -109,6 +109,18 @@ class SealedStoreTest {
   }
 
   @Test
+  void onlyLargeOrSyncedBatchesNeedADiskThread() throws IOException {
+    fixture.blockingTasks = 0;
+    put(chunks(1, 2, 4096), false);
+    assertThat(fixture.blockingTasks).isZero();
+    put(chunks(3, 4, 4096), true);
+    assertThat(fixture.blockingTasks).isEqualTo(1);
+    put(chunks(5, 40, 4096), false);
+    assertThat(fixture.blockingTasks).isEqualTo(2);
+    assertHolds(store, chunks(1, 40, 4096));
+  }
+
+  @Test
   void concurrentBatchesShareOneWriteAndOneFsync() throws IOException {
     List<String> operations = recordOperations();
     var _ = store.storeWhole(chunks(1, 50, 100), true);

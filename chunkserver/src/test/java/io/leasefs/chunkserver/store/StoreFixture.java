@@ -23,6 +23,10 @@ public final class StoreFixture {
   final List<ReplicaEvent> events = new ArrayList<>();
   String bootId = "boot-1";
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+
+  /** The number of tasks given to the threads that may wait for the disk. */
+  int blockingTasks;
+
   private final PriorityQueue<Timer> timers =
       new PriorityQueue<>(
           (a, b) ->
@@ -72,7 +76,10 @@ public final class StoreFixture {
         new ChunkStore.Dependencies(
             through,
             new ServerId("cs1"),
-            tasks::add,
+            task -> {
+              blockingTasks++;
+              tasks.add(task);
+            },
             scan -> scan.forEach(Runnable::run),
             scheduler,
             clock,
