@@ -41,7 +41,8 @@ class PackedChunksTest {
       }
       assertThat(chunks.find(handle)).isEqualTo(model.get(handle));
       long from = handle();
-      assertThat(chunks.after(from, 5))
+      assertThat(
+              chunks.handlesAfter(from, 5).stream().map(next -> chunks.find(next.value())).toList())
           .isEqualTo(model.tailMap(from, false).values().stream().limit(5).toList());
     }
   }
