@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class PackStore {
   private static final int GROUP_BYTES = 1 << 20;
 
-  /** Up to this size, a write to the page cache costs less than waking another thread. */
+  /** An append of up to this size that needs no fsync does not wake a disk thread. */
   private static final int SMALL_APPEND_BYTES = 64 << 10;
 
   private record Append(

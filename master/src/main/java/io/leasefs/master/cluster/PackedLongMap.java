@@ -117,7 +117,7 @@ final class PackedLongMap {
     }
   }
 
-  /** Computes the values of {@link #update}. It must not use the map. */
+  /** Computes the values of {@link #update}. It must neither use the map nor throw. */
   interface Updater {
     /** Returns the new value of the key at this index. Null stands for an absent key. */
     byte @Nullable [] apply(int index, byte @Nullable [] old);

@@ -29,7 +29,7 @@ public final class VarintBuffer {
     position += length;
   }
 
-  /** Most numbers take one byte, and this path is short enough to be inlined. */
+  /** Most numbers take one byte, and skip the loop. */
   public long read() {
     return bytes[position] >= 0 ? bytes[position++] : readLong();
   }
