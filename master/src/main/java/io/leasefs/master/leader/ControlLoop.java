@@ -294,7 +294,11 @@ public final class ControlLoop {
 
   private LeaderState newLeaderState() {
     LeaderContext context =
-        new LeaderContext(environment, leadership, queue, () -> leader.resync());
+        new LeaderContext(
+            environment,
+            leadership,
+            queue,
+            (operation, result) -> leader.committedLate(operation, result));
     return new LeaderState(environment, context, streams, this::replaceLeaderState);
   }
 

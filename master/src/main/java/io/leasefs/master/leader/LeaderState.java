@@ -1,6 +1,7 @@
 package io.leasefs.master.leader;
 
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cache.CacheLeases;
 import io.leasefs.master.gc.ClientCollector;
 import io.leasefs.master.gc.OrphanCollector;
@@ -11,6 +12,8 @@ import io.leasefs.master.gc.TrashCollector;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.heartbeat.HeartbeatStreams;
 import io.leasefs.master.lock.LockManager;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.ChunkOpener;
 import io.leasefs.master.reconfig.FileEdits;
@@ -112,13 +115,21 @@ public final class LeaderState {
     copies.close();
   }
 
-  /** Rereads the log's state after a proposal of an earlier term has committed late. */
-  void resync() {
-    if (context.serving()) {
-      context.syncServers();
-      changes.syncAll();
-      replication.recheckAll();
+  /** Takes over the effects of a proposal of an earlier term, which may be logged in this one. */
+  void committedLate(Operation operation, OperationResult result) {
+    if (!context.serving()) {
+      return;
     }
+    if (result instanceof OperationResult.Applied(OperationResult.Registered(SessionId session))) {
+      if (operation instanceof Operation.RegisterServer registration) {
+        registrar.adopt(registration, session);
+      } else if (operation instanceof Operation.OpenLockSession) {
+        locks.adopt(session);
+      }
+    }
+    context.syncServers();
+    changes.syncAll();
+    replication.recheckAll();
   }
 
   /** Time-critical work: lease expiry, failover, retransmission. */

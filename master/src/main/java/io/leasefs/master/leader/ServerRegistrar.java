@@ -8,6 +8,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.Operation.FoundCluster;
 import io.leasefs.master.log.Operation.RegisterServer;
 import io.leasefs.master.log.OperationResult;
@@ -118,7 +119,7 @@ final class ServerRegistrar {
     List<ChunkHandle> held =
         older.isPresent() ? context.read(view -> view.leasesOf(older.get())) : List.of();
     LeaseTerms terms = context.settings.terms();
-    context.propose(
+    RegisterServer operation =
         new RegisterServer(
             request.server(),
             request.endpoints(),
@@ -129,7 +130,9 @@ final class ServerRegistrar {
             request.bootId(),
             terms.ttlNanos(),
             request.disks(),
-            context.clock.wallMillis()),
+            context.clock.wallMillis());
+    context.propose(
+        operation,
         answer,
         (committed, failure) -> {
           if (committed == null) {
@@ -141,7 +144,7 @@ final class ServerRegistrar {
             return;
           }
           SessionId session = ((Registered) committed.result().valueOrThrow()).session();
-          registered(request, session, older, held);
+          registered(operation, session, older, held);
           answer.complete(
               new Registration.Response(
                   cluster,
@@ -159,8 +162,22 @@ final class ServerRegistrar {
         });
   }
 
+  /** Starts timing a session that was proposed in an earlier term. Its server may never retry. */
+  void adopt(RegisterServer operation, SessionId session) {
+    if (context.read(view -> view.session(session)).isEmpty()) {
+      return;
+    }
+    Optional<SessionId> older = context.session(operation.server());
+    List<ChunkHandle> held =
+        older.stream()
+            .flatMap(id -> context.leases.leasesOf(id).stream())
+            .map(LeaseTable.Lease::chunk)
+            .toList();
+    registered(operation, session, older, held);
+  }
+
   private void registered(
-      Registration.Request request,
+      RegisterServer request,
       SessionId session,
       Optional<SessionId> older,
       List<ChunkHandle> held) {

@@ -52,6 +52,10 @@ final class LockExpiry {
     schedule(id, timing);
   }
 
+  boolean knows(SessionId id) {
+    return leases.knows(id);
+  }
+
   void remove(SessionId id) {
     leases.ended(id);
     sessions.remove(id);

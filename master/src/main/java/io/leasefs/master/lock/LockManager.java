@@ -65,6 +65,14 @@ public final class LockManager {
     }
   }
 
+  /** Starts timing a session that was proposed in an earlier term, unless it is timed already. */
+  public void adopt(SessionId id) {
+    if (!expiry.knows(id)) {
+      read(locks -> locks.session(id))
+          .ifPresent(session -> expiry.add(id, session.ttlNanos(), 0, context.clock.nanos()));
+    }
+  }
+
   /** Sends all waiting clients to the next leader. */
   public void close() {
     LeaseFsException failure = context.notServing();

@@ -20,6 +20,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.log.OperationLog.Role;
+import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
@@ -63,7 +64,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
   private final Environment environment;
   private final OperationLog log;
   private final ControlQueue queue;
-  private final Runnable onLateCommit;
+  private final BiConsumer<Operation, OperationResult> onLateCommit;
   private final List<Consumer<ChunkHandle>> chunkListeners = new ArrayList<>();
   private final Map<ServerId, Integer> leaseCounts = new HashMap<>();
   private boolean serving;
@@ -73,7 +74,10 @@ public final class LeaderContext implements Reconfiguration.Servers {
    * @param onLateCommit runs when a proposal commits after this context was closed
    */
   public LeaderContext(
-      Environment environment, Leadership leadership, ControlQueue queue, Runnable onLateCommit) {
+      Environment environment,
+      Leadership leadership,
+      ControlQueue queue,
+      BiConsumer<Operation, OperationResult> onLateCommit) {
     this.environment = environment;
     this.settings = environment.settings();
     this.clock = environment.clock();
@@ -241,8 +245,8 @@ public final class LeaderContext implements Reconfiguration.Servers {
             return;
           }
           caller.completeExceptionally(failure != null ? failure : outcomeUnknown());
-          if (failure == null) {
-            onLateCommit.run();
+          if (committed != null) {
+            onLateCommit.accept(operation, committed.result());
           }
         });
   }
