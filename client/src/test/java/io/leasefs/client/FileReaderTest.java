@@ -54,6 +54,9 @@ class FileReaderTest {
     /** It has not heard yet that the second chunk is sealed. */
     boolean isBehind;
 
+    /** How many more layouts omit cs3 from the first chunk. */
+    int layoutsWithoutThird;
+
     @Override
     public CompletableFuture<Greeting> greet(ClientId client) {
       return CompletableFuture.completedFuture(
@@ -74,6 +77,17 @@ class FileReaderTest {
               open ? 2 : 0,
               List.of(1, 2, 3),
               open ? Optional.empty() : Optional.of(new ChunkSeal(4, content.length - CHUNK, 0)));
+      if (layoutsWithoutThird-- > 0) {
+        first =
+            new ChunkLayout(
+                first.spec(),
+                0,
+                0,
+                first.configuration(),
+                first.locations().subList(0, 2),
+                first.seal(),
+                0);
+      }
       return new FileLayout(Layouts.FILE, status(), List.of(first, second), true);
     }
 
@@ -251,6 +265,18 @@ class FileReaderTest {
           .isEqualTo(ErrorCode.CORRUPT);
       // The block before the bad one is good and can be had.
       assertThat(reader.read(0, ByteBuffer.allocate(Frame.PIECE))).isEqualTo(Frame.PIECE);
+    }
+  }
+
+  @Test
+  void readWaitsForAnIntactReplicaThatTheMasterCannotReach() {
+    holders[0].failure = Optional.of(ErrorCode.CORRUPT);
+    holders[1].failure = Optional.of(ErrorCode.CORRUPT);
+    master.layoutsWithoutThird = 4;
+    try (FileReader reader = open()) {
+      ByteBuffer target = ByteBuffer.allocate(1000);
+      assertThat(reader.read(0, target)).isEqualTo(1000);
+      assertThat(target.array()).isEqualTo(Arrays.copyOf(content, 1000));
     }
   }
 

@@ -62,8 +62,11 @@ final class ReadQueue {
     if (!replica.healthy() && !(contentOnly && replica.readable())) {
       if (replica.readable()) {
         refuse(ticket, ErrorCode.UNREACHABLE, "this replica has corrupt blocks that await repair");
-      } else {
+      } else if (replica.hasFailedPermanently()) {
         refuse(ticket, ErrorCode.CORRUPT, "this replica is corrupt");
+      } else {
+        refuse(
+            ticket, ErrorCode.UNREACHABLE, "this replica is unavailable until its disk has space");
       }
     } else if (request.seal().isPresent()) {
       readSealed(ticket, request.seal().get());

@@ -198,6 +198,11 @@ final class Replica {
     waitingForSpace = true;
   }
 
+  /** Whether the replica is unusable for good, and not only until its disk has space. */
+  boolean hasFailedPermanently() {
+    return unreadable && !waitingForSpace;
+  }
+
   /** Fails the replica after a disk error. No disk action is retried. */
   void fail(String reason) {
     disk.fail();
@@ -350,7 +355,7 @@ final class Replica {
         log.committedLength(),
         seal == null ? Optional.empty() : seal.seal(),
         isRepairable(),
-        unreadable && !waitingForSpace);
+        hasFailedPermanently());
   }
 
   /**

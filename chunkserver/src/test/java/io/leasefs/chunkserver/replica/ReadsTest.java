@@ -186,6 +186,14 @@ class ReadsTest {
   }
 
   @Test
+  void replicaOnAFullDiskIsUnavailableAndNotCorrupt() {
+    b.step(new ReplicaEvent.DiskFailed("No space left on device", true));
+    for (ReadMode mode : ReadMode.values()) {
+      assertThat(refusal(b, read(b, mode))).contains(ErrorCode.UNREACHABLE);
+    }
+  }
+
+  @Test
   void copyWhoseDiskHasFailedServesNothing() {
     b.step(new ReplicaEvent.DamageFound("block 0 does not match"));
     b.step(new ReplicaEvent.DiskFailed("cannot write"));

@@ -205,11 +205,25 @@ public final class ChunkReads {
         return new LeaseFsException(
             ErrorCode.UNREACHABLE, "chunk " + chunk.handle() + ": no replica can be reached now");
       }
+      if (damage.isPresent() && hasUnreachableMember()) {
+        note(
+            new LeaseFsException(
+                ErrorCode.UNREACHABLE,
+                damage.get().getMessage() + ", and another replica cannot be reached now"));
+      }
       LeaseFsException told = worst.get();
       return damage.isEmpty() || someSilent || told.code() == ErrorCode.CORRUPT
           ? told
           : new LeaseFsException(
               told.code(), String.valueOf(told.getMessage()), told.hint(), damage.get());
+    }
+
+    /** Whether the layout omits a replica, which may be intact. */
+    private boolean hasUnreachableMember() {
+      return !chunk.locations().stream()
+          .map(Location::member)
+          .toList()
+          .containsAll(chunk.configuration().members());
     }
 
     /**
