@@ -55,15 +55,21 @@ public final class Checks implements MessageObserver {
    * @param minReplicas the minimum number of replicas for an acknowledgement
    * @param clocksInBound whether clock drift is bounded, so that leases are exclusive; otherwise
    *     writes must be safe without that
+   * @param mayCorrupt whether a fault may corrupt a replica
    */
-  public Checks(EventLoop loop, LeaseTerms terms, int minReplicas, boolean clocksInBound) {
+  public Checks(
+      EventLoop loop,
+      LeaseTerms terms,
+      int minReplicas,
+      boolean clocksInBound,
+      boolean mayCorrupt) {
     this.loop = loop;
     this.replies = new ReplyRules(loop, cluster);
     observers.add(replies);
     observers.add(new StripeRules(loop, cluster));
     this.seeds = new SeedRules(loop);
     this.sessions = new SessionRules(loop, terms, clocksInBound);
-    this.reads = new ReadRules(loop, clocksInBound);
+    this.reads = new ReadRules(loop, clocksInBound, mayCorrupt);
     this.seals = new SealRules(loop);
     this.forces = new ForceRules(loop);
     this.failedForces = new FailedForces(loop);
@@ -262,6 +268,11 @@ public final class Checks implements MessageObserver {
     ReadRequest request = read.request();
     List<Member> chain = cluster.chains.get(new Version(request.chunk(), request.version()));
     reads.served(read, chain, end, this::holdsSince);
+  }
+
+  @Override
+  public void refused(ReadRules.ReadArrival read, Throwable failure) {
+    reads.refused(read, failure);
   }
 
   private boolean holdsSince(ServerId primary, ReadRules.ReadArrival read) {

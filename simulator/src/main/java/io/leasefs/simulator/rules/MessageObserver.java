@@ -74,4 +74,7 @@ public interface MessageObserver {
 
   /** Called when a read has been served. */
   void served(ReadRules.ReadArrival read, ReadEnd end);
+
+  /** Called when a chunkserver has failed a read. */
+  void refused(ReadRules.ReadArrival read, Throwable failure);
 }

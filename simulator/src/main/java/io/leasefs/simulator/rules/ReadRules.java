@@ -1,10 +1,12 @@
 package io.leasefs.simulator.rules;
 
 import io.leasefs.chunkserver.replica.ReplicaCore;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -89,6 +91,7 @@ public final class ReadRules {
 
   private final EventLoop loop;
   private final boolean clocksInBound;
+  private final boolean mayCorrupt;
   private final Map<ChunkHandle, Acknowledged> acknowledged = new HashMap<>();
   private final Map<ReplicaVersion, Queries> queriesByReplica = new HashMap<>();
 
@@ -100,8 +103,9 @@ public final class ReadRules {
    */
   private final Map<Version, Long> heldUntil = new HashMap<>();
 
-  ReadRules(EventLoop loop, boolean clocksInBound) {
+  ReadRules(EventLoop loop, boolean clocksInBound, boolean mayCorrupt) {
     this.loop = loop;
+    this.mayCorrupt = mayCorrupt;
     this.clocksInBound = clocksInBound;
   }
 
@@ -232,6 +236,13 @@ public final class ReadRules {
       asksAll(read, chain);
     } else if (!end.sealed()) {
       asksThePrimary(read, chain, end, holds);
+    }
+  }
+
+  /** Checks a failed read of any chunk. A client reports CORRUPT to its user as lost data. */
+  void refused(ReadArrival read, Throwable failure) {
+    if (!mayCorrupt && Futures.failureOf(failure).code() == ErrorCode.CORRUPT) {
+      loop.violated("I26", read + " finds corruption that no fault has caused: " + failure);
     }
   }
 

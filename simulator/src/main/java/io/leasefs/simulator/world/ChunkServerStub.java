@@ -273,8 +273,13 @@ final class ChunkServerStub implements ChunkApi {
         .read(request, sink)
         .whenComplete(
             (end, failure) -> {
-              if (failure == null && !isEnding.getAsBoolean()) {
+              if (isEnding.getAsBoolean()) {
+                return;
+              }
+              if (failure == null) {
                 watch.served(read, end);
+              } else {
+                watch.refused(read, failure);
               }
             });
   }

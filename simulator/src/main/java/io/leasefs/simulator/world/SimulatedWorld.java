@@ -55,7 +55,13 @@ public final class SimulatedWorld {
     this.swarm = swarm;
     this.network = new SimulatedNetwork(loop, swarm.wireNanos());
     this.terms = swarm.terms();
-    this.checks = new Checks(loop, terms, Math.min(2, swarm.replication()), swarm.clocksInBound());
+    this.checks =
+        new Checks(
+            loop,
+            terms,
+            Math.min(2, swarm.replication()),
+            swarm.clocksInBound(),
+            swarm.mayCorruptReplicas());
     this.machines = new Machines(loop, swarm, network);
     EventRecorder events = new EventRecorder(loop, checks);
     this.masters = new SimulatedMasters(loop, swarm, network, checks, machines, events);
