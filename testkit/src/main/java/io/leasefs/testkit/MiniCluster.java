@@ -210,6 +210,7 @@ public final class MiniCluster implements AutoCloseable {
     String cache = System.getProperty(SERVICE_CACHE);
     if (cache != null) {
       command.add("-XX:AOTCache=" + cache);
+      command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:Tier2ProfileDelayFactor=10"));
     }
     command.addAll(config.jvmFlags());
     command.add("-cp");
