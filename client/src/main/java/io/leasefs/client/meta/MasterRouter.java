@@ -46,8 +46,12 @@ public final class MasterRouter {
    */
   private static final long LATE_NANOS = 1_500_000_000L;
 
-  /** With several masters, pauses stop growing after this many failures: elections are short. */
-  private static final int ELECTION_BACK_OFFS = 4;
+  /**
+   * Pauses stop growing after this many failures if there are several masters, because elections
+   * are short. The same holds after an attempt that timed out, which has already waited longer than
+   * any pause.
+   */
+  private static final int SHORT_BACK_OFFS = 4;
 
   private static final int MAX_SPARE_IDS = 1024;
 
@@ -332,6 +336,7 @@ public final class MasterRouter {
     private final CompletableFuture<T> result = new CompletableFuture<>();
     private final long begun = edges.clock().nanos();
     private final long deadline;
+    private long attemptBegun;
     private int failures;
     private int refusals;
     private int tlsFailures;
@@ -377,7 +382,8 @@ public final class MasterRouter {
         return;
       }
       ServerAddress asked = target;
-      long left = deadline - edges.clock().nanos();
+      attemptBegun = edges.clock().nanos();
+      long left = deadline - attemptBegun;
       CompletableFuture<T> answer;
       try {
         answer = attempt.apply(asked);
@@ -462,10 +468,9 @@ public final class MasterRouter {
       if (elsewhere) {
         turn(asked, failure);
       }
+      boolean retriesSoon = masters.size() > 1 || now - attemptBegun >= LATE_NANOS;
       int backOffs =
-          !elsewhere
-              ? refusals
-              : masters.size() > 1 ? Math.min(failures, ELECTION_BACK_OFFS) : failures;
+          !elsewhere ? refusals : retriesSoon ? Math.min(failures, SHORT_BACK_OFFS) : failures;
       long pause =
           (elsewhere && followingHint) || isWithinARound(failure)
               ? 0

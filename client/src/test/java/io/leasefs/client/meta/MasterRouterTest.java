@@ -122,6 +122,30 @@ class MasterRouterTest {
   }
 
   @Test
+  void anAttemptThatTimesOutAfterAnOutageIsRepeatedSoon() {
+    MasterRouter single =
+        new MasterRouter(
+            List.of(new ServerAddress("m1", 9000)),
+            new ClientId(1, 2),
+            new ClientEdges(time, time, () -> 0, network),
+            RetryPolicy.DEFAULT,
+            30 * SECOND);
+    first.failures.addAll(Collections.nCopies(8, failure(ErrorCode.UNREACHABLE)));
+    CompletableFuture<FileStatus> answer =
+        single.ask("stat /file", master -> master.stat(Layouts.PATH));
+    assertThat(time.runUntil(first.failures::isEmpty, 5 * SECOND)).isTrue();
+    first.silent = true;
+    time.pass(SECOND - 1);
+    assertThat(asked).as("quick failures lead to the longest pause").hasSize(8);
+    assertThat(time.runUntil(() -> asked.size() == 9, SECOND)).isTrue();
+
+    first.silent = false;
+    time.pass(5 * SECOND + SECOND / 5);
+
+    assertThat(answer).isCompleted();
+  }
+
+  @Test
   void theHintedLeaderIsAskedAtOnceAndFirstFromThenOn() {
     first.failures.add(new LeaseFsException(ErrorCode.NOT_LEADER, "not I", "m2:9000"));
     assertThat(stat()).isCompleted();
