@@ -47,6 +47,7 @@ import io.leasefs.simulator.workload.SimulatedClient;
 import io.leasefs.simulator.workload.SnapshotAudit;
 import io.leasefs.simulator.workload.SnapshotRules;
 import io.leasefs.simulator.workload.SnapshotWorkload;
+import io.leasefs.simulator.workload.StreamWorkload;
 import io.leasefs.simulator.workload.Workload;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
@@ -121,6 +122,7 @@ public final class Simulation {
   private static final long ATTRIBUTES = 0x7861747472730000L;
   private static final long DELEGATIONS = 0x64656c6567617465L;
   private static final long LINKS = 0x6c696e6b73000000L;
+  private static final long STREAMS = 0x73747265616d7300L;
   private static final long ERASURE = 0x6572617375726500L;
   private static final long RANGE_LOCKS = 0x72616e6765730000L;
 
@@ -696,6 +698,9 @@ public final class Simulation {
     }
     if (runs(Workload.LINKS) && position < 2) {
       client.run(new LinkWorkload(world, client.stack(), delegations, streamOf(LINKS)));
+    }
+    if (runs(Workload.STREAMS) && position == 0) {
+      client.run(new StreamWorkload(world, client.stack(), streamOf(STREAMS)));
     }
     if (codesChunks() && position == 0) {
       client.run(new ErasureWorkload(client.stack(), streamOf(ERASURE)));

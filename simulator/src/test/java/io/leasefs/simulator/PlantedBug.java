@@ -64,7 +64,8 @@ record PlantedBug(
           Workload.ERASURE,
           Workload.OPEN_FILES,
           Workload.DELEGATIONS,
-          Workload.LINKS);
+          Workload.LINKS,
+          Workload.STREAMS);
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
 

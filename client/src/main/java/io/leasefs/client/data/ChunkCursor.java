@@ -18,6 +18,9 @@ final class ChunkCursor<T> {
   private static final long FIRST_WAIT_NANOS = 50_000_000L;
   private static final long MAX_WAIT_NANOS = 1_000_000_000L;
 
+  /** A spare is requested when the room left is at most this many times the bytes in flight. */
+  private static final int SPARE_LEAD = 3;
+
   private final WriteWindow<T> window;
   private final List<WriteAction<T>> actions;
 
@@ -55,6 +58,9 @@ final class ChunkCursor<T> {
   /** The latest refusal for lack of space or servers; reported if a write times out. */
   @Nullable LeaseFsException resourceFailure;
 
+  @Nullable SpareChunk<T> spare;
+  private boolean spareAsked;
+
   ChunkCursor(WriteWindow<T> window, List<WriteAction<T>> actions) {
     this.window = window;
     this.actions = actions;
@@ -62,6 +68,8 @@ final class ChunkCursor<T> {
 
   /** Moves to a chunk that holds none of the writes in the window. */
   void enter(ChunkLayout layout, Optional<LeaseGrant> newGrant) {
+    leave();
+    spareAsked = false;
     resourceFailure = null;
     chunk = layout;
     seal = layout.seal();
@@ -86,6 +94,47 @@ final class ChunkCursor<T> {
     } else if (target == null) {
       layoutWanted = true;
     }
+  }
+
+  /**
+   * Moves to the spare, which is now in the file. The writes that were sent ahead become
+   * outstanding.
+   */
+  void enterSpare(SpareChunk<T> attached, ChunkLayout layout) {
+    spare = null;
+    boolean unchanged = layout.configuration().equals(attached.layout.configuration());
+    enter(layout, unchanged ? attached.grant : Optional.empty());
+    boolean resend = attached.failed || !unchanged || seal.isPresent() || target == null;
+    for (PendingWrite<T> write : attached.unfinished(window)) {
+      write.outstanding = true;
+      write.unknown = true;
+      write.toSend = resend;
+      write.underWay = resend ? 0 : 1;
+      sentCumulative += write.length();
+      write.cumulative = sentCumulative;
+    }
+  }
+
+  /** Leaves the chunk, from which no answer is awaited. */
+  void leave() {
+    dropSpare();
+    if (chunk != null) {
+      actions.add(new WriteAction.Forget<>(chunk.handle()));
+    }
+    chunk = null;
+    seal = Optional.empty();
+    target = null;
+  }
+
+  void dropSpare() {
+    if (spare != null) {
+      actions.add(new WriteAction.Forget<>(spare.layout.handle()));
+      spare = null;
+    }
+  }
+
+  boolean hasClaimedSpare() {
+    return spare != null && spare.isClaimed();
   }
 
   ChunkLayout layout() {
@@ -126,6 +175,11 @@ final class ChunkCursor<T> {
     write.cumulative = sentCumulative;
     if (write.sealsHere || write.kind == MutationKind.SEAL || end > capacity) {
       window.boundary = write.sequence;
+    } else if (!spareAsked
+        && write.isWithinStream()
+        && capacity - end <= SPARE_LEAD * window.inFlightBytes) {
+      spareAsked = true;
+      actions.add(new WriteAction.AllocateSpare<>(layout().handle()));
     }
   }
 

@@ -261,6 +261,12 @@ final class FileWrites implements ChunkWrites.Listener {
       fetchLayout(fetch);
     } else if (action instanceof WriteAction.AddChunk<?> add) {
       addChunk(add);
+    } else if (action instanceof WriteAction.AllocateSpare<?> allocate) {
+      allocateSpare(allocate.predecessor());
+    } else if (action instanceof WriteAction.AttachSpare<?> attach) {
+      attachSpare(attach);
+    } else if (action instanceof WriteAction.Forget<?> forget) {
+      streams.forget(forget.chunk(), this);
     } else if (action instanceof WriteAction.ReportSilent<?> report) {
       reportSilent(report);
     } else if (action instanceof WriteAction.Reopen<?>) {
@@ -283,7 +289,6 @@ final class FileWrites implements ChunkWrites.Listener {
   }
 
   private void addChunk(WriteAction.AddChunk<?> action) {
-    Optional<ChunkHandle> left = core.chunkNow();
     Futures.onDone(
         confirmed(
             router.change(
@@ -292,12 +297,34 @@ final class FileWrites implements ChunkWrites.Listener {
                     master.addChunk(
                         id, file(), action.afterIndex(), action.seal(), action.neededBytes()))),
         added ->
-            mailbox.execute(
-                () -> {
-                  left.ifPresent(chunk -> streams.forget(chunk, this));
-                  carryOut(core.chunkAdded(added.layout(), added.birth(), now()));
-                }),
+            mailbox.execute(() -> carryOut(core.chunkAdded(added.layout(), added.birth(), now()))),
         failure -> mailbox.execute(() -> carryOut(core.addFailed(failure, now()))));
+  }
+
+  /** A failure needs no handling, because the core uses AddChunk if it has no spare. */
+  private void allocateSpare(ChunkHandle predecessor) {
+    Futures.onDone(
+        confirmed(
+            router.change(
+                path() + ": spare chunk",
+                (master, id) -> master.allocateSpare(id, file(), predecessor))),
+        spare ->
+            mailbox.execute(
+                () ->
+                    carryOut(
+                        core.spareAllocated(predecessor, spare.layout(), spare.birth(), now()))),
+        failure -> {});
+  }
+
+  private void attachSpare(WriteAction.AttachSpare<?> action) {
+    Futures.onDone(
+        confirmed(
+            router.change(
+                path() + ": next chunk",
+                (master, id) ->
+                    master.attachSpare(id, file(), action.spare(), action.predecessorSeal()))),
+        layout -> mailbox.execute(() -> carryOut(core.attachAnswered(layout, now()))),
+        failure -> mailbox.execute(() -> carryOut(core.attachFailed(failure, now()))));
   }
 
   private void reportSilent(WriteAction.ReportSilent<?> action) {

@@ -55,6 +55,11 @@ final class PendingWrite<T> {
     return payload.remaining();
   }
 
+  /** Whether this is a part of a stream that does not ask for a seal. */
+  boolean isWithinStream() {
+    return stream != null && !endsChunk;
+  }
+
   /** Records that the current chunk definitely does not hold this write. */
   void displace() {
     outstanding = false;

@@ -31,6 +31,15 @@ public sealed interface WriteAction<T> {
   record AddChunk<T>(int afterIndex, Optional<ChunkSeal> seal, int neededBytes)
       implements WriteAction<T> {}
 
+  /** Request a spare chunk, then call {@code spareAllocated} if there is one. */
+  record AllocateSpare<T>(ChunkHandle predecessor) implements WriteAction<T> {}
+
+  /** Have the spare added to the file, then call {@code attachAnswered} or {@code attachFailed}. */
+  record AttachSpare<T>(ChunkHandle spare, ChunkSeal predecessorSeal) implements WriteAction<T> {}
+
+  /** No more answers from this chunk are needed. */
+  record Forget<T>(ChunkHandle chunk) implements WriteAction<T> {}
+
   /** Report an unresponsive primary to the master. No answer is needed. */
   record ReportSilent<T>(ChunkHandle chunk, long version, boolean connectionReset)
       implements WriteAction<T> {}

@@ -135,6 +135,10 @@ public final class WriteCore<T> {
 
   /** A frame was answered. */
   public List<WriteAction<T>> answered(NamedAnswer named, long now) {
+    if (cursor.spare != null && cursor.spare.layout.handle().equals(named.chunk())) {
+      cursor.spare.answered(named);
+      return List.of();
+    }
     PendingWrite<T> write = window.numbered.get(named.sequence());
     boolean awaited =
         write != null
@@ -157,6 +161,9 @@ public final class WriteCore<T> {
    * crash.
    */
   public List<WriteAction<T>> broken(ServerAddress server, boolean reset, long now) {
+    if (cursor.spare != null && cursor.spare.primary.equals(server)) {
+      cursor.spare.failed = true;
+    }
     if (!server.equals(cursor.target)) {
       return List.of();
     }
@@ -175,7 +182,9 @@ public final class WriteCore<T> {
   /** {@link WriteAction.FetchLayout} succeeded. */
   public List<WriteAction<T>> layoutArrived(ChunkLayout layout, long now) {
     cursor.layoutAsked = false;
-    if (cursor.chunk == null || !layout.handle().equals(cursor.chunk.handle())) {
+    if (cursor.chunk == null
+        || !layout.handle().equals(cursor.chunk.handle())
+        || cursor.hasClaimedSpare()) {
       return finish(now);
     }
     long before = cursor.chunk.configuration().version();
@@ -234,6 +243,9 @@ public final class WriteCore<T> {
   /** {@link WriteAction.FetchLayout} failed. */
   public List<WriteAction<T>> layoutFailed(LeaseFsException failure, long now) {
     cursor.layoutAsked = false;
+    if (cursor.hasClaimedSpare()) {
+      return finish(now);
+    }
     cursor.layoutWanted = true;
     if (failure.code() != ErrorCode.NOT_FOUND) {
       masterFailed(failure, now);
@@ -255,9 +267,7 @@ public final class WriteCore<T> {
         write.displace();
       }
     }
-    cursor.chunk = null;
-    cursor.seal = Optional.empty();
-    cursor.target = null;
+    cursor.leave();
   }
 
   /** {@link WriteAction.AddChunk} succeeded. */
@@ -291,6 +301,63 @@ public final class WriteCore<T> {
     return finish(now);
   }
 
+  /** {@link WriteAction.AllocateSpare} succeeded. */
+  public List<WriteAction<T>> spareAllocated(
+      ChunkHandle predecessor, ChunkLayout layout, Optional<LeaseGrant> grant, long now) {
+    if (cursor.spare == null
+        && !sender.addAsked
+        && !sender.sessionLost
+        && chunkNow().equals(Optional.of(predecessor))) {
+      cursor.spare =
+          layout
+              .primary()
+              .map(primary -> new SpareChunk<T>(layout, grant, primary.address()))
+              .orElse(null);
+    }
+    return finish(now);
+  }
+
+  /**
+   * {@link WriteAction.AttachSpare} succeeded. Without a layout, the spare will never be in the
+   * file.
+   */
+  public List<WriteAction<T>> attachAnswered(Optional<ChunkLayout> layout, long now) {
+    sender.addAsked = false;
+    timers.failures = 0;
+    timers.heardAt = now;
+    SpareChunk<T> spare = cursor.spare;
+    if (spare != null && layout.isPresent()) {
+      cursor.enterSpare(spare, layout.get());
+      for (PendingWrite<T> write : spare.unfinished(window)) {
+        spare.answerTo(write).ifPresent(applied -> answers.handle(write, applied, now));
+      }
+    } else if (spare != null) {
+      spare.sent.forEach(PendingWrite::displace);
+      cursor.dropSpare();
+    }
+    return finish(now);
+  }
+
+  /**
+   * {@link WriteAction.AttachSpare} failed, so the writes that were sent ahead may be in the file.
+   */
+  public List<WriteAction<T>> attachFailed(LeaseFsException failure, long now) {
+    sender.addAsked = false;
+    ErrorCode.Reaction reaction = failure.code().reaction();
+    SpareChunk<T> spare = cursor.spare;
+    if (reaction == ErrorCode.Reaction.RETRY || reaction == ErrorCode.Reaction.BACK_OFF) {
+      timers.pause(now);
+    } else if (spare != null) {
+      LeaseFsException doubt =
+          reaction == ErrorCode.Reaction.TELL && leavesDoubt(failure.code())
+              ? failure
+              : WriteSender.outcomeUnknown(String.valueOf(failure.getMessage()));
+      spare.unfinished(window).forEach(write -> window.fail(write, doubt));
+      cursor.dropSpare();
+    }
+    return finish(now);
+  }
+
   /** The master reported that a session of this process has ended. */
   public List<WriteAction<T>> sessionEnded(SessionId ended, long now) {
     sender.sessionLost |= ended.equals(sender.session);
@@ -316,8 +383,7 @@ public final class WriteCore<T> {
     }
     sender.session = newSession;
     window.nextSequence = firstSequence;
-    cursor.chunk = null;
-    cursor.seal = Optional.empty();
+    cursor.leave();
     last.ifPresent(layout -> cursor.enter(layout, newGrant));
     return finish(now);
   }
@@ -332,6 +398,7 @@ public final class WriteCore<T> {
   /** The file was closed; unfinished writes fail. */
   public List<WriteAction<T>> abandoned(LeaseFsException why, long now) {
     window.failAll(why);
+    cursor.dropSpare();
     return finish(now);
   }
 

@@ -8,6 +8,7 @@ import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.SessionId;
@@ -85,6 +86,7 @@ final class WriteSender<T> {
       fillWindow();
       sendUnsent(now, false);
     }
+    sendAhead(now);
     cursor.askLayout();
   }
 
@@ -113,6 +115,14 @@ final class WriteSender<T> {
     if (addAsked) {
       return;
     }
+    SpareChunk<T> spare = cursor.spare;
+    if (spare != null && by.isPresent() && shouldAttach(spare)) {
+      addAsked = true;
+      spare.claim();
+      actions.add(new WriteAction.AttachSpare<>(spare.layout.handle(), by.get()));
+      return;
+    }
+    cursor.dropSpare();
     if (sessionLost) {
       reopenAsked = true;
       actions.add(new WriteAction.Reopen<>());
@@ -120,6 +130,43 @@ final class WriteSender<T> {
       addAsked = true;
       neededBytes = Math.max(1, Objects.requireNonNull(window.firstWaiting()).length());
       actions.add(new WriteAction.AddChunk<>(after, by, neededBytes));
+    }
+  }
+
+  /** An unanswered request is repeated while a write depends on its outcome. */
+  private boolean shouldAttach(SpareChunk<T> spare) {
+    return spare.isClaimed()
+        ? !spare.unfinished(window).isEmpty()
+        : !sessionLost && !spare.failed && spare.holdsPrefixOf(window.after(0));
+  }
+
+  /**
+   * Sends the writes that follow the end of the current chunk to its spare, within the same window.
+   */
+  private void sendAhead(long now) {
+    SpareChunk<T> spare = cursor.spare;
+    if (spare == null || sessionLost) {
+      return;
+    }
+    PendingWrite<T> last = window.numbered.get(window.boundary);
+    if (!spare.isClaimed() && (last == null || !last.outstanding || !last.sealsHere)) {
+      return;
+    }
+    fillWindow();
+    List<PendingWrite<T>> next = window.after(spare.isClaimed() ? 0 : window.boundary);
+    if (!spare.holdsPrefixOf(next)) {
+      return;
+    }
+    for (PendingWrite<T> write : next.subList(spare.sent.size(), next.size())) {
+      if (write.outstanding || !spare.accepts(write)) {
+        return;
+      }
+      write.sentAt = now;
+      actions.add(
+          new WriteAction.Send<>(
+              spare.primary,
+              frame(write, spare.layout, spare.lastSequence(), /* seals= */ false, spare.grant)));
+      spare.add(write);
     }
   }
 
@@ -147,26 +194,17 @@ final class WriteSender<T> {
             write.sendings <= 1));
   }
 
+  /** Whether a queued write fits in the window. */
+  private boolean hasRoom() {
+    return !window.queue.isEmpty()
+        && window.nextSequence < window.floor() + Frame.WINDOW
+        && (window.numbered.isEmpty()
+            || window.inFlightBytes + window.queue.getFirst().length() <= limits.inFlightBytes());
+  }
+
   private void fillWindow() {
-    while (!window.queue.isEmpty() && window.boundary == 0) {
-      PendingWrite<T> next = window.queue.peekFirst();
-      long floor =
-          window.numbered.isEmpty()
-              ? window.nextSequence
-              : window.numbered.keySet().iterator().next();
-      boolean fits =
-          window.nextSequence < floor + Frame.WINDOW
-              && (window.numbered.isEmpty()
-                  || window.inFlightBytes + next.length() <= limits.inFlightBytes());
-      if (!fits) {
-        return;
-      }
-      window.queue.removeFirst();
-      next.sequence = window.nextSequence++;
-      next.toSend = true;
-      window.numbered.put(next.sequence, next);
-      window.inFlightBytes += next.length();
-      cursor.place(next, window.queue.peekFirst());
+    while (hasRoom()) {
+      window.numberNext();
     }
   }
 
@@ -199,31 +237,37 @@ final class WriteSender<T> {
   }
 
   private void send(ServerAddress to, PendingWrite<T> write, long after) {
-    ChunkLayout in = cursor.layout();
     write.toSend = false;
     write.outstanding = true;
     write.unknown = true;
     write.underWay++;
     write.sendings++;
-    long floor = window.numbered.keySet().iterator().next();
     actions.add(
         new WriteAction.Send<>(
-            to,
-            new Frame(
-                file,
-                in.handle(),
-                in.configuration().version(),
-                token,
-                session,
-                write.sequence,
-                floor,
-                after,
-                write.kind,
-                0,
-                write.sealsHere,
-                write.checksums,
-                write.payload,
-                cursor.initialGrant)));
+            to, frame(write, cursor.layout(), after, write.sealsHere, cursor.initialGrant)));
+  }
+
+  private Frame frame(
+      PendingWrite<T> write,
+      ChunkLayout in,
+      long after,
+      boolean seals,
+      Optional<LeaseGrant> grant) {
+    return new Frame(
+        file,
+        in.handle(),
+        in.configuration().version(),
+        token,
+        session,
+        write.sequence,
+        window.floor(),
+        after,
+        write.kind,
+        0,
+        seals,
+        write.checksums,
+        write.payload,
+        grant);
   }
 
   void wantLayout(long now) {
@@ -288,10 +332,14 @@ final class WriteSender<T> {
           reason.code(), message + ": " + reason.getMessage(), reason.hint());
     }
     return write.unknown
-        ? new LeaseFsException(
-            ErrorCode.OUTCOME_UNKNOWN,
-            message,
-            "it may or may not be in the file: read its end before writing it again")
+        ? outcomeUnknown(message)
         : new LeaseFsException(ErrorCode.TIMED_OUT, message);
+  }
+
+  static LeaseFsException outcomeUnknown(String message) {
+    return new LeaseFsException(
+        ErrorCode.OUTCOME_UNKNOWN,
+        message,
+        "it may or may not be in the file: read its end before writing it again");
   }
 }

@@ -40,6 +40,23 @@ final class WriteWindow<T> {
     return null;
   }
 
+  long floor() {
+    return numbered.isEmpty() ? nextSequence : numbered.keySet().iterator().next();
+  }
+
+  /** Moves the first queued write into the window. */
+  void numberNext() {
+    PendingWrite<T> next = queue.removeFirst();
+    next.sequence = nextSequence++;
+    next.toSend = true;
+    numbered.put(next.sequence, next);
+    inFlightBytes += next.length();
+  }
+
+  List<PendingWrite<T>> after(long sequence) {
+    return numbered.values().stream().filter(write -> write.sequence > sequence).toList();
+  }
+
   boolean hasUnknownOutcome() {
     return numbered.values().stream().anyMatch(write -> write.unknown);
   }

@@ -58,7 +58,7 @@ class WriteCoreTest {
         completed.add(done);
       } else if (action instanceof WriteAction.Failed<String> fail) {
         failed.add(fail);
-      } else {
+      } else if (!(action instanceof WriteAction.Forget)) {
         asked.add(action);
       }
     }

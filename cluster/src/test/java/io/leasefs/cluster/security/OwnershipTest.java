@@ -35,6 +35,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
@@ -136,6 +137,11 @@ class OwnershipTest {
     withRequestId("RecoverLease", id -> master.recoverLease(id, path(writable)));
     withRequestId("AddChunk", id -> master.addChunk(id, file(writable), -1, Optional.empty()));
     withRequestId("Truncate", id -> master.truncate(id, file(writable), 0));
+    withRequestId(
+        "AllocateSpare", id -> master.allocateSpare(id, file(writable), new ChunkHandle(1)));
+    withRequestId(
+        "AttachSpare",
+        id -> master.attachSpare(id, file(writable), new ChunkHandle(1), new ChunkSeal(1, 1, 0)));
     withRequestId("MakeHole", id -> master.makeHole(id, file(writable), HoleChange.MARK));
     withRequestId("Close", id -> close(id, file(writable), 0));
     withRequestId("Concat", id -> master.concat(id, path(writable), List.of(PATH)));
@@ -208,6 +214,18 @@ class OwnershipTest {
         "open file",
         UNKNOWN_SESSION,
         () -> master.addChunk(next(OTHER_ID), file(writable), -1, Optional.empty()));
+    add(
+        "AllocateSpare",
+        "open file",
+        UNKNOWN_SESSION,
+        () -> master.allocateSpare(next(OTHER_ID), file(writable), new ChunkHandle(1)));
+    add(
+        "AttachSpare",
+        "open file",
+        UNKNOWN_SESSION,
+        () ->
+            master.attachSpare(
+                next(OTHER_ID), file(writable), new ChunkHandle(1), new ChunkSeal(1, 1, 0)));
     add(
         "Truncate",
         "open file",

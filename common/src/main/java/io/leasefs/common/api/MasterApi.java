@@ -166,6 +166,24 @@ public interface MasterApi extends LockApi, SnapshotApi {
     return addChunk(id, file, afterIndex, seal);
   }
 
+  /**
+   * Allocates a chunk and its lease, to follow the file's last chunk. It is in no file until {@link
+   * #attachSpare}, and its layout has no file offset.
+   */
+  default CompletableFuture<AddedChunk> allocateSpare(
+      RequestId id, FileId file, ChunkHandle predecessor) {
+    return unsupported("spare chunks");
+  }
+
+  /**
+   * Logs the predecessor's seal, and adds the spare to the file with what has been written to it.
+   * Idempotent. The result is empty if the spare has never been in the file, and never will be.
+   */
+  default CompletableFuture<Optional<ChunkLayout>> attachSpare(
+      RequestId id, FileId file, ChunkHandle spare, ChunkSeal predecessorSeal) {
+    return unsupported("spare chunks");
+  }
+
   /** A chunk and, if this request created it, the lease grant to send with its first frame. */
   record AddedChunk(ChunkLayout layout, Optional<LeaseGrant> birth) {}
 

@@ -395,7 +395,7 @@ public final class HeartbeatService {
   private List<LeaseGrant> grants(Answer answer) {
     List<LeaseGrant> grants = new ArrayList<>();
     for (LeaseTable.Lease lease : answer.grants()) {
-      ChunkEntry entry = context.read(view -> view.chunk(lease.chunk())).orElse(null);
+      ChunkEntry entry = context.read(view -> view.chunkOrSpare(lease.chunk())).orElse(null);
       if (entry != null
           && entry.lease().isPresent()
           && entry.lease().get().version() == lease.version()

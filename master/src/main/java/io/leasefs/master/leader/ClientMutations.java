@@ -252,6 +252,8 @@ final class ClientMutations {
             .filter(chunks -> chunks.size() >= added.index())
             .ifPresent(chunks -> changes.sync(chunks.get(added.index() - 1)));
       }
+    } else if (operation instanceof Operation.AttachSpare refused) {
+      changes.sync(refused.spare());
     } else if (value instanceof OperationResult.Touched touched) {
       context
           .read(view -> view.file(touched.file()))

@@ -159,6 +159,7 @@ public final class LeaderState {
       replication.recheckAll();
     }
     closer.closeChunks();
+    changes.leases().revokeUnusedSpares();
     edits.tick();
     copies.tick();
     trash.tick();

@@ -24,6 +24,8 @@ final class FileOperationCodec {
           to.setReopenForWrite(toProto(o)).build();
       case Operation.OpenForWrite o -> to.setOpenForWrite(toProto(o)).build();
       case Operation.AddChunk o -> to.setAddChunk(toProto(o)).build();
+      case Operation.AllocateSpare o -> to.setAllocateSpare(toProto(o)).build();
+      case Operation.AttachSpare o -> to.setAttachSpare(toProto(o)).build();
       case Operation.CloseFile o -> to.setCloseFile(toProto(o)).build();
       case Operation.MakeHole o -> to.setMakeHole(toProto(o)).build();
       case Operation.Truncate o -> to.setTruncate(toProto(o)).build();
@@ -108,6 +110,44 @@ final class FileOperationCodec {
         each(from.getPlacementsList(), SharedFieldsCodec::toModel),
         from.getWallMillis(),
         from.getNeededBytes());
+  }
+
+  private static OperationProto.AllocateSpare toProto(Operation.AllocateSpare o) {
+    return OperationProto.AllocateSpare.newBuilder()
+        .setCall(SharedFieldsCodec.toProto(o.call()))
+        .setFile(o.file().value())
+        .setPredecessor(o.predecessor().value())
+        .addAllPlacements(each(o.placements(), SharedFieldsCodec::toProto))
+        .build();
+  }
+
+  static Operation toModel(OperationProto.AllocateSpare from) {
+    return new Operation.AllocateSpare(
+        SharedFieldsCodec.toModel(from.getCall()),
+        new FileId(from.getFile()),
+        new ChunkHandle(from.getPredecessor()),
+        each(from.getPlacementsList(), SharedFieldsCodec::toModel));
+  }
+
+  private static OperationProto.AttachSpare toProto(Operation.AttachSpare o) {
+    return OperationProto.AttachSpare.newBuilder()
+        .setCall(SharedFieldsCodec.toProto(o.call()))
+        .setFile(o.file().value())
+        .setSpare(o.spare().value())
+        .setPredecessorSeal(ProtoCodec.toProto(o.predecessorSeal()))
+        .setUsable(o.usable())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.AttachSpare from) {
+    return new Operation.AttachSpare(
+        SharedFieldsCodec.toModel(from.getCall()),
+        new FileId(from.getFile()),
+        new ChunkHandle(from.getSpare()),
+        ProtoCodec.toModel(from.getPredecessorSeal()),
+        from.getUsable(),
+        from.getWallMillis());
   }
 
   private static OperationProto.CloseFile toProto(Operation.CloseFile o) {

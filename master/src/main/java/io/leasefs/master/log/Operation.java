@@ -302,6 +302,30 @@ public sealed interface Operation {
     }
   }
 
+  /** Creates a spare chunk and its lease, for a file whose last chunk is {@code predecessor}. */
+  record AllocateSpare(
+      ClientCall call, FileId file, ChunkHandle predecessor, List<Placement> placements)
+      implements FileOperation {
+    public AllocateSpare {
+      placements = List.copyOf(placements);
+    }
+  }
+
+  /**
+   * Adds a spare to its file as {@link AddChunk} adds a new chunk. If that is not possible, its
+   * lease is revoked and the result is {@code Done}.
+   *
+   * @param usable false if the leader knows of a reason not to add it
+   */
+  record AttachSpare(
+      ClientCall call,
+      FileId file,
+      ChunkHandle spare,
+      ChunkSeal predecessorSeal,
+      boolean usable,
+      long wallMillis)
+      implements FileOperation {}
+
   /**
    * Ends an opening. A committed seal of the last chunk is logged with it, idempotently. A seal of
    * an earlier chunk is ignored, because it was logged when the next chunk was added. Before format

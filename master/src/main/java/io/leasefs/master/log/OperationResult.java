@@ -85,7 +85,7 @@ public sealed interface OperationResult {
       Optional<FileStatus> created)
       implements Value {}
 
-  /** The result of AddChunk: the next chunk. {@code born} is true if this entry created it. */
+  /** A file's next chunk, or a spare for it. {@code born} is true if this entry created it. */
   record Added(ChunkHandle chunk, int index, boolean born) implements Value {}
 
   /**

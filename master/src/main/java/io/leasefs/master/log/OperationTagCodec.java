@@ -104,6 +104,8 @@ final class OperationTagCodec {
       case OPEN_FOR_WRITE -> FileOperationCodec.toModel(from.getOpenForWrite());
       case REOPEN_FOR_WRITE -> FileOperationCodec.toModel(from.getReopenForWrite());
       case ADD_CHUNK -> FileOperationCodec.toModel(from.getAddChunk());
+      case ALLOCATE_SPARE -> FileOperationCodec.toModel(from.getAllocateSpare());
+      case ATTACH_SPARE -> FileOperationCodec.toModel(from.getAttachSpare());
       case CLOSE_FILE -> FileOperationCodec.toModel(from.getCloseFile());
       case RESERVE_CHUNKS -> FileOperationCodec.toModel(from.getReserveChunks());
       case WRITE_FILES -> FileOperationCodec.toModel(from.getWriteFiles());

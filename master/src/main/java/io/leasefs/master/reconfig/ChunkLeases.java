@@ -13,8 +13,10 @@ import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.log.Operation.EndLeases;
 import io.leasefs.master.log.Operation.ExpireRevocation;
 import io.leasefs.master.log.Operation.LeaseId;
+import io.leasefs.master.log.Operation.RevokeLease;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Lease;
+import io.leasefs.master.state.session.Spare;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.Outbox;
 import java.util.ArrayList;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +44,9 @@ public final class ChunkLeases {
 
   /** Leases whose end is being logged. */
   private final Set<ChunkHandle> ending = new HashSet<>();
+
+  /** The known leases that are on spare chunks. They cause no events and no failover. */
+  private final Set<ChunkHandle> spares = new TreeSet<>();
 
   private final LeaderContext context;
   private final ChunkProposals proposals;
@@ -64,8 +70,45 @@ public final class ChunkLeases {
     this.sync = sync;
   }
 
+  void syncSpare(Spare spare, boolean byPredecessor) {
+    spares.add(spare.chunk().handle());
+    mirror(spare.chunk(), byPredecessor);
+  }
+
+  /** Revokes the leases of the spares that can no longer be added to their files. */
+  public void revokeUnusedSpares() {
+    for (ChunkHandle chunk : List.copyOf(spares)) {
+      sync.accept(chunk);
+      context
+          .read(view -> view.spare(chunk).filter(spare -> !view.isAwaited(spare)))
+          .map(Spare::lease)
+          .filter(lease -> !lease.revoked())
+          .ifPresent(
+              lease ->
+                  proposals.propose(
+                      chunk,
+                      new RevokeLease(new LeaseId(chunk, lease.version(), lease.session())),
+                      () -> {}));
+    }
+  }
+
   /** Grants, revokes or drops the chunk's lease, as the log says. */
   void syncLease(ChunkEntry entry, boolean byPredecessor) {
+    if (spares.remove(entry.handle())) {
+      entry
+          .lease()
+          .ifPresent(
+              lease ->
+                  event(
+                      EventKind.LEASE_GRANTED,
+                      entry.handle(),
+                      lease,
+                      Map.of("token", Long.toString(lease.token()), "spare", "true")));
+    }
+    mirror(entry, byPredecessor);
+  }
+
+  private void mirror(ChunkEntry entry, boolean byPredecessor) {
     ChunkHandle chunk = entry.handle();
     Lease before = known.get(chunk);
     Lease now = entry.lease().orElse(null);
@@ -94,13 +137,15 @@ public final class ChunkLeases {
       context.leases.granted(lease);
       boolean granted = before == null || before.version() != now.version();
       if (granted && !byPredecessor) {
-        context.event(
-            EventKind.LEASE_GRANTED,
-            Optional.of(now.server()),
-            Optional.of(chunk),
-            now.version(),
-            Map.of("token", Long.toString(now.token())));
+        event(EventKind.LEASE_GRANTED, chunk, now, Map.of("token", Long.toString(now.token())));
       }
+    }
+  }
+
+  private void event(EventKind kind, ChunkHandle chunk, Lease lease, Map<String, String> details) {
+    if (!spares.contains(chunk)) {
+      context.event(
+          kind, Optional.of(lease.server()), Optional.of(chunk), lease.version(), details);
     }
   }
 
@@ -140,13 +185,14 @@ public final class ChunkLeases {
     SessionId session = known.session().get();
     List<LeaseId> ended = new ArrayList<>();
     for (LeaseName name : names) {
-      ChunkEntry entry = context.chunk(name.chunk());
-      boolean logged =
-          entry != null
-              && entry.lease().isPresent()
-              && entry.lease().get().session().equals(session)
-              && entry.lease().get().version() == name.version();
-      if (!logged) {
+      Lease logged =
+          context
+              .read(view -> view.chunkOrSpare(name.chunk()))
+              .flatMap(ChunkEntry::lease)
+              .orElse(null);
+      if (logged == null
+          || !logged.session().equals(session)
+          || logged.version() != name.version()) {
         context.leases.gone(session, name);
         continue;
       }
@@ -155,11 +201,10 @@ public final class ChunkLeases {
       }
       context.leases.givenBack(session, name);
       ended.add(new LeaseId(name.chunk(), name.version(), session));
-      context.event(
+      event(
           revoked ? EventKind.LEASE_REVOKED : EventKind.LEASE_RELEASED,
-          Optional.of(server),
-          Optional.of(name.chunk()),
-          name.version(),
+          name.chunk(),
+          logged,
           Map.of());
     }
     endLeases(server, ended);
@@ -224,7 +269,9 @@ public final class ChunkLeases {
     long next = Long.MAX_VALUE;
     for (Map.Entry<ChunkHandle, Lease> one : known.entrySet()) {
       Lease lease = one.getValue();
-      if (lease.revoked() || !context.leases.knows(lease.session())) {
+      if (lease.revoked()
+          || spares.contains(one.getKey())
+          || !context.leases.knows(lease.session())) {
         continue;
       }
       long begin =
@@ -263,13 +310,7 @@ public final class ChunkLeases {
           one.getKey(),
           new ExpireRevocation(
               context.role().term(), new LeaseId(one.getKey(), lease.version(), lease.session())),
-          () ->
-              context.event(
-                  EventKind.LEASE_EXPIRED,
-                  Optional.of(lease.server()),
-                  Optional.of(one.getKey()),
-                  lease.version(),
-                  Map.of()));
+          () -> event(EventKind.LEASE_EXPIRED, one.getKey(), lease, Map.of()));
     }
     return next;
   }
@@ -285,6 +326,7 @@ public final class ChunkLeases {
   }
 
   void forget(ChunkHandle chunk) {
+    spares.remove(chunk);
     dropLease(known.remove(chunk), chunk, true);
   }
 }

@@ -3,11 +3,14 @@ package io.leasefs.master.reconfig;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.session.Spare;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.Outbox;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -42,6 +45,9 @@ public final class Reconfigurator {
 
   /** Adopts the leases and pending changes of earlier terms. */
   public void start() {
+    for (ChunkHandle chunk : context.read(StateView::spares)) {
+      context.read(view -> view.spare(chunk)).ifPresent(spare -> leases.syncSpare(spare, true));
+    }
     Set<ChunkHandle> chunks = new TreeSet<>();
     context.read(
         view -> {
@@ -67,6 +73,7 @@ public final class Reconfigurator {
   public void syncAll() {
     Set<ChunkHandle> chunks = new TreeSet<>(leases.chunks());
     chunks.addAll(driver.chunks());
+    chunks.addAll(context.read(StateView::spares));
     context.read(
         view -> {
           chunks.addAll(view.leases());
@@ -79,6 +86,12 @@ public final class Reconfigurator {
   /** Called after a log entry has changed the chunk. */
   public void sync(ChunkHandle chunk) {
     if (chunk.isHole()) {
+      return;
+    }
+    // Read first, because a spare may become a chunk at any moment.
+    Optional<Spare> spare = context.read(view -> view.spare(chunk));
+    if (spare.isPresent()) {
+      leases.syncSpare(spare.get(), false);
       return;
     }
     ChunkEntry entry = context.chunk(chunk);

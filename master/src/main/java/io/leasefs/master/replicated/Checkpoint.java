@@ -21,7 +21,7 @@ import java.util.zip.CRC32C;
 /** Writes and reads checkpoints; the format is in this package's description. */
 public final class Checkpoint {
   /** The format that is written, and the newest that is read. */
-  public static final int FORMAT = 9;
+  public static final int FORMAT = 10;
 
   private static final byte[] MAGIC = "LEASEFSC".getBytes(StandardCharsets.US_ASCII);
   private static final int BLOCK = 1 << 16;

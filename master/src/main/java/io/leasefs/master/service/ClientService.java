@@ -67,6 +67,7 @@ public final class ClientService implements MasterApi {
   private final ChangeService changes;
   private final Ownership ownership;
   private final OpenFileService openFiles;
+  private final SpareService spares;
   private final LayoutService chunks;
   private final LongSupplier wallMillis;
   private final Requests requests;
@@ -102,6 +103,7 @@ public final class ClientService implements MasterApi {
     this.snapshots = new SnapshotService(loop, requests);
     this.openFiles =
         new OpenFileService(loop, settings, state, wallMillis, layouts, edits, ownership, requests);
+    this.spares = new SpareService(loop, wallMillis, layouts);
     this.chunks = new LayoutService(loop, state, layouts, signer, requests);
     this.wallMillis = wallMillis;
   }
@@ -183,6 +185,18 @@ public final class ClientService implements MasterApi {
     return neededBytes < 0
         ? Requests.invalid("negative length: " + neededBytes)
         : openFiles.addChunk(id, file, afterIndex, seal, neededBytes);
+  }
+
+  @Override
+  public CompletableFuture<AddedChunk> allocateSpare(
+      RequestId id, FileId file, ChunkHandle predecessor) {
+    return spares.allocate(id, file, predecessor);
+  }
+
+  @Override
+  public CompletableFuture<Optional<ChunkLayout>> attachSpare(
+      RequestId id, FileId file, ChunkHandle spare, ChunkSeal predecessorSeal) {
+    return spares.attach(id, file, spare, predecessorSeal);
   }
 
   @Override

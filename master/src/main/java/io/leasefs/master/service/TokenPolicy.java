@@ -13,6 +13,7 @@ import io.leasefs.master.log.OperationResult.Reserved;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.session.Spare;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -40,7 +41,15 @@ record TokenPolicy(StateView view, Identity caller) {
       require(owns(reserved.session()), request);
       return new Range(new ChunkHandle(reserved.firstChunk()), reserved.count());
     }
-    ChunkEntry entry = view.chunk(request.chunk()).orElseThrow(() -> noSuchChunk(request.chunk()));
+    ChunkEntry entry =
+        view.spare(request.chunk())
+            .filter(
+                spare ->
+                    request.access() == ChunkTokens.Access.WRITE
+                        && spare.writer().value() == request.session())
+            .map(Spare::chunk)
+            .or(() -> view.chunk(request.chunk()))
+            .orElseThrow(() -> noSuchChunk(request.chunk()));
     // The owner may yet reopen the chunk, which a token of another file's writer must not reach.
     boolean ownerOnly = request.access() == ChunkTokens.Access.WRITE && !entry.sealedForEver();
     Stream<FileId> files =

@@ -28,6 +28,7 @@ import java.util.function.LongSupplier;
 final class ChangeApplier {
   final FileChanges files;
   final SmallFileChanges smallFiles;
+  final SpareChanges spares;
   final PathChanges paths;
 
   private final Namespace namespace;
@@ -40,11 +41,13 @@ final class ChangeApplier {
       ChunkTable chunks,
       FileChanges files,
       SmallFileChanges smallFiles,
+      SpareChanges spares,
       CacheSessionTable cacheSessions,
       LongSupplier newOrdinal) {
     this.namespace = namespace;
     this.files = files;
     this.smallFiles = smallFiles;
+    this.spares = spares;
     this.newOrdinal = newOrdinal;
     this.paths = new PathChanges(namespace, chunks);
     this.delegated = new DelegatedChanges(namespace, cacheSessions);

@@ -208,12 +208,19 @@ public final class ChangeRules {
               List.of(),
               may -> may.checkAccess(o.path(), FileMode.WRITE),
               (to, _) -> to.files.recoverLease(o));
-      // These two need no permission, because they fail unless the file is open in the session.
+      // These need no permission, because they fail unless the file is open in the session.
       case Operation.AddChunk o ->
           rule(
               List.of(new Touch.Extends(o.file())),
               _ -> {},
               (to, in) -> to.files.addChunk(o, in.session(), in.ordinal()));
+      case Operation.AllocateSpare o ->
+          rule(List.of(), _ -> {}, (to, in) -> to.spares.allocate(o, in.session(), in.ordinal()));
+      case Operation.AttachSpare o ->
+          rule(
+              List.of(new Touch.Extends(o.file())),
+              _ -> {},
+              (to, in) -> to.spares.attach(o, in.session()));
       case Operation.MakeHole o ->
           rule(
               List.of(new Touch.Writes(o.file())),

@@ -44,12 +44,14 @@ import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.state.session.SessionTable;
+import io.leasefs.master.state.session.Spare;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the operations on chunks: creation, reconfiguration, seals, leases and replicas
@@ -112,6 +114,17 @@ final class ChunkChanges {
   /** Creates a chunk at version 1 and grants its lease to the first placement. */
   ChunkHandle create(
       Inode.File file, long capacityBytes, List<Placement> placements, long ordinal) {
+    return append(file, newChunk(file, capacityBytes, placements, ordinal));
+  }
+
+  ChunkHandle append(Inode.File file, ChunkEntry chunk) {
+    chunks.put(chunk);
+    namespace.edit(file).addChunk(chunk.handle().value());
+    return chunk.handle();
+  }
+
+  static ChunkEntry newChunk(
+      Inode.File file, long capacityBytes, List<Placement> placements, long ordinal) {
     ChunkHandle handle = new ChunkHandle(ordinal);
     List<Member> members = new ArrayList<>();
     List<Participant> initial = new ArrayList<>();
@@ -122,21 +135,18 @@ final class ChunkChanges {
     }
     Placement first = placements.getFirst();
     ChunkSpec spec = new ChunkSpec(handle, new FileId(file.id), capacityBytes, file.durability());
-    chunks.put(
-        new ChunkEntry(
-            spec,
-            file.chunks.length,
-            1,
-            new Configuration(1, Optional.of(first.server()), members, 0),
-            initial,
-            Optional.empty(),
-            Optional.of(new Lease(first.session(), first.server(), 1, ordinal, false)),
-            ChunkContent.OPEN,
-            false,
-            List.of(),
-            OptionalLong.empty()));
-    namespace.edit(file).addChunk(handle.value());
-    return handle;
+    return new ChunkEntry(
+        spec,
+        file.chunks.length,
+        1,
+        new Configuration(1, Optional.of(first.server()), members, 0),
+        initial,
+        Optional.empty(),
+        Optional.of(new Lease(first.session(), first.server(), 1, ordinal, false)),
+        ChunkContent.OPEN,
+        false,
+        List.of(),
+        OptionalLong.empty());
   }
 
   // ---------------------------------------------------------------- begin, recover, activate
@@ -477,20 +487,37 @@ final class ChunkChanges {
   // ---------------------------------------------------------------- leases
 
   Value revoke(RevokeLease operation) {
-    ChunkEntry chunk = require(operation.lease().chunk());
+    ChunkEntry chunk = requireChunkOrSpare(operation.lease().chunk());
     if (!hasLease(chunk, operation.lease())) {
       throw stale(chunk, "no such lease: " + operation.lease());
     }
-    chunks.put(revoked(chunk));
+    revoke(chunk);
     return Done.DONE;
+  }
+
+  void revoke(ChunkEntry chunk) {
+    sessions
+        .spares()
+        .find(chunk.handle())
+        .ifPresentOrElse(
+            spare -> sessions.spares().put(spare.withChunk(revoked(chunk))),
+            () -> chunks.put(revoked(chunk)));
+  }
+
+  private void endLease(ChunkEntry chunk) {
+    sessions
+        .spares()
+        .find(chunk.handle())
+        .ifPresentOrElse(
+            sessions.spares()::discard, () -> chunks.put(chunk.withLease(Optional.empty())));
   }
 
   Value end(EndLeases operation, long entryTerm) {
     SessionChanges.checkTerm(operation.term(), entryTerm);
     for (LeaseId lease : operation.leases()) {
-      ChunkEntry chunk = chunks.find(lease.chunk());
+      ChunkEntry chunk = findChunkOrSpare(lease.chunk());
       if (chunk != null && hasLease(chunk, lease)) {
-        chunks.put(chunk.withLease(Optional.empty()));
+        endLease(chunk);
       }
     }
     return Done.DONE;
@@ -498,11 +525,11 @@ final class ChunkChanges {
 
   Value expire(ExpireRevocation operation, long entryTerm) {
     SessionChanges.checkTerm(operation.term(), entryTerm);
-    ChunkEntry chunk = require(operation.lease().chunk());
+    ChunkEntry chunk = requireChunkOrSpare(operation.lease().chunk());
     if (!hasLease(chunk, operation.lease()) || !chunk.lease().get().revoked()) {
       throw stale(chunk, "no such revocation: " + operation.lease());
     }
-    chunks.put(chunk.withLease(Optional.empty()));
+    endLease(chunk);
     return Done.DONE;
   }
 
@@ -636,6 +663,15 @@ final class ChunkChanges {
   }
 
   // ---------------------------------------------------------------- common
+
+  @Nullable ChunkEntry findChunkOrSpare(ChunkHandle handle) {
+    ChunkEntry chunk = chunks.find(handle);
+    return chunk != null ? chunk : sessions.spares().find(handle).map(Spare::chunk).orElse(null);
+  }
+
+  private ChunkEntry requireChunkOrSpare(ChunkHandle handle) {
+    return sessions.spares().find(handle).map(Spare::chunk).orElseGet(() -> require(handle));
+  }
 
   private ChunkEntry require(ChunkHandle handle) {
     ChunkEntry chunk = chunks.find(handle);

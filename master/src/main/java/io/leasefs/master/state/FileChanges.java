@@ -219,7 +219,7 @@ final class FileChanges {
   }
 
   /** Returns the capacity of the file's next chunk, or throws if its quotas have no room. */
-  private long checkedCapacity(Inode.File file, Optional<ChunkSeal> seal, int neededBytes) {
+  long checkedCapacity(Inode.File file, Optional<ChunkSeal> seal, int neededBytes) {
     Optional<ChunkHandle> last = lastChunk(file);
     long released = last.map(chunk -> releasedBySeal(chunk, seal)).orElse(0L);
     if (!namespace.hasCurrentRules()) {
@@ -251,8 +251,7 @@ final class FileChanges {
   }
 
   /** No chunk has a successor before its own length is logged. */
-  private void sealBeforeSuccessor(
-      Inode.File file, int index, Optional<ChunkSeal> seal, long wallMillis) {
+  void sealBeforeSuccessor(Inode.File file, int index, Optional<ChunkSeal> seal, long wallMillis) {
     ChunkEntry last = chunks.get(new ChunkHandle(file.chunks[index]));
     if (seal.isPresent()) {
       chunkChanges.checkSeal(last, seal.get());
@@ -372,7 +371,7 @@ final class FileChanges {
     }
   }
 
-  private Inode.File requireOpen(FileId id, SessionId session) {
+  Inode.File requireOpen(FileId id, SessionId session) {
     Inode.File file = namespace.requireFile(id);
     long token = -1;
     for (Opening opening : namespace.writers().openings(id)) {
@@ -396,7 +395,7 @@ final class FileChanges {
     }
   }
 
-  private static Optional<ChunkHandle> lastChunk(Inode.File file) {
+  static Optional<ChunkHandle> lastChunk(Inode.File file) {
     return file.chunks.length == 0
         ? Optional.empty()
         : Optional.of(new ChunkHandle(file.chunks[file.chunks.length - 1]));

@@ -106,7 +106,13 @@ public final class MetadataState extends StateView {
             this::reserveOrdinals);
     changes =
         new ChangeApplier(
-            namespace, chunks, fileChanges, smallFiles, cacheSessions, () -> reserveOrdinals(1));
+            namespace,
+            chunks,
+            fileChanges,
+            smallFiles,
+            new SpareChanges(namespace, chunks, sessions, chunkChanges, fileChanges),
+            cacheSessions,
+            () -> reserveOrdinals(1));
   }
 
   // ---------------------------------------------------------------- changing

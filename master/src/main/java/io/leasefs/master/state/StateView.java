@@ -35,6 +35,7 @@ import io.leasefs.master.state.session.Reservations;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.state.session.SessionTable;
+import io.leasefs.master.state.session.Spare;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
@@ -170,7 +171,27 @@ public abstract sealed class StateView permits MetadataState {
 
   /** Whether a replica of an unknown chunk at this server may still be committed. */
   public Reservations.Status reservation(ChunkHandle chunk, ServerId server) {
-    return sessions.reservations().status(chunk, server);
+    return spare(chunk).flatMap(one -> one.chunk().active().memberAt(server)).isPresent()
+        ? Reservations.Status.ACTIVE
+        : sessions.reservations().status(chunk, server);
+  }
+
+  public Optional<Spare> spare(ChunkHandle chunk) {
+    return sessions.spares().find(chunk);
+  }
+
+  public List<ChunkHandle> spares() {
+    return sessions.spares().handles();
+  }
+
+  /** The record that holds the lease on this handle, if there is one. */
+  public Optional<ChunkEntry> chunkOrSpare(ChunkHandle chunk) {
+    return Optional.ofNullable(chunkChanges.findChunkOrSpare(chunk));
+  }
+
+  /** Whether the spare's file still ends with its predecessor, and its writer may add to it. */
+  public boolean isAwaited(Spare spare) {
+    return SpareChanges.isAwaited(namespace, spare);
   }
 
   public Optional<OperationResult.Reserved> activeReservation(ChunkHandle chunk) {

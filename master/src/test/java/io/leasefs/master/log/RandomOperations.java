@@ -123,7 +123,7 @@ public final class RandomOperations {
               random.nextInt(20) == 0 ? 1 : 0,
               wall,
               wall % 8 == 0 ? Optional.of(new FileId(wall)) : Optional.empty());
-      case 9, 10 -> addChunk();
+      case 9, 10 -> wall % 4 == 0 ? spareOperation() : addChunk();
       case 11, 12 -> close();
       case 13, 14 ->
           new Operation.ChangePath(
@@ -637,6 +637,32 @@ public final class RandomOperations {
               close.writtenMillis());
       default -> new SmallFiles.Put(create, content, random.nextBoolean(), Optional.of(wall - 5));
     };
+  }
+
+  private Operation spareOperation() {
+    var spare =
+        state.spares().stream()
+            .flatMap(handle -> state.spare(handle).stream())
+            .filter(one -> !one.lease().revoked())
+            .reduce((_, newer) -> newer)
+            .filter(one -> state.isAwaited(one) || wall % 3 == 0);
+    Optional<FileEntry> file =
+        spare.flatMap(one -> state.file(one.chunk().spec().file())).or(this::someOpenFile);
+    Optional<ChunkEntry> last =
+        file.filter(f -> !f.chunks().isEmpty()).flatMap(f -> state.chunk(f.chunks().getLast()));
+    if (last.isEmpty()) {
+      return addChunk();
+    }
+    var call = callOfOpener(file.get());
+    return spare.isEmpty()
+        ? new Operation.AllocateSpare(call, file.get().file(), last.get().handle(), placements())
+        : new Operation.AttachSpare(
+            call,
+            file.get().file(),
+            spare.get().chunk().handle(),
+            someSeal(last.get()).orElse(new ChunkSeal(9, 9, 9)),
+            wall % 5 != 0,
+            wall);
   }
 
   private Operation addChunk() {

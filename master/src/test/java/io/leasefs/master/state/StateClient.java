@@ -233,7 +233,7 @@ final class StateClient {
     return written.results().stream().map(StateClient::code).toList();
   }
 
-  private OperationResult apply(Function<ClientCall, Operation> operation) {
+  OperationResult apply(Function<ClientCall, Operation> operation) {
     sequence++;
     RequestId id =
         new RequestId(

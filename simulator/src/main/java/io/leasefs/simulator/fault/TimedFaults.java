@@ -246,6 +246,9 @@ final class TimedFaults {
           activate.members().forEach(one -> servers.add(one.member().server()));
       case Operation.SealChunk seal -> addMembers(seal.chunk(), servers);
       case Operation.AddChunk add -> add.placements().forEach(place -> servers.add(place.server()));
+      case Operation.AllocateSpare spare ->
+          spare.placements().forEach(place -> servers.add(place.server()));
+      case Operation.AttachSpare attach -> addMembers(attach.spare(), servers);
       case Operation.OrderReplica order -> servers.add(order.place().server());
       case Operation.JoinReplica join -> servers.add(join.server());
       case Operation.RemoveReplica remove -> servers.add(remove.server());

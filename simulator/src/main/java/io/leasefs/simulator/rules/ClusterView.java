@@ -91,7 +91,7 @@ public final class ClusterView {
   boolean isPurged(ChunkHandle chunk) {
     return isNewest()
         && chunk.value() <= mostApplied
-        && newestLog().read(view -> view.chunk(chunk)).isEmpty();
+        && newestLog().read(view -> view.chunkOrSpare(chunk)).isEmpty();
   }
 
   /** A corrupt replica serves no requests and does not report whether it was sealed. */

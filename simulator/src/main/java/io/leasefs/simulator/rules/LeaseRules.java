@@ -2,6 +2,7 @@ package io.leasefs.simulator.rules;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ChunkHandle;
@@ -293,7 +294,7 @@ public final class LeaseRules {
         || cluster.hasSealed(holder, lease.chunk(), lease.version())) {
       return;
     }
-    Optional<ChunkEntry> entry = cluster.logged(lease.chunk());
+    Optional<ChunkEntry> entry = cluster.newestLog().read(view -> view.chunkOrSpare(lease.chunk()));
     Optional<ChunkEntry.Lease> known = entry.flatMap(ChunkEntry::lease);
     if (known.filter(right -> right.server().equals(holder)).isEmpty()
         && !(entry.isPresent()
@@ -369,10 +370,11 @@ public final class LeaseRules {
                   .flatMap(ServerEntry::session)
                   .ifPresent(
                       session -> {
-                        for (ChunkHandle chunk : view.leasesOf(session)) {
-                          view.chunk(chunk)
+                        for (ChunkHandle chunk :
+                            Iterables.concat(view.leasesOf(session), view.spares())) {
+                          view.chunkOrSpare(chunk)
                               .flatMap(ChunkEntry::lease)
-                              .filter(lease -> !lease.revoked())
+                              .filter(lease -> lease.session().equals(session) && !lease.revoked())
                               .ifPresent(lease -> given.add(chunk));
                         }
                       });

@@ -118,7 +118,11 @@ public final class ReplyRules implements Checks.LogObserver {
 
   /** A chunk outlives its file if a concat has moved it, or a snapshot or clone shares it. */
   private static boolean isFileRemoved(Applied change, StateView view) {
-    return change.operation() instanceof Operation.AddChunk add && view.file(add.file()).isEmpty();
+    return switch (change.operation()) {
+      case Operation.AddChunk add -> view.file(add.file()).isEmpty();
+      case Operation.AttachSpare attach -> view.file(attach.file()).isEmpty();
+      default -> false;
+    };
   }
 
   private static boolean isTakenOver(

@@ -39,7 +39,9 @@ public enum Workload {
   /** Hard links and exchanges, with and without delegations. */
   LINKS(4),
   /** Erasure coding of all workloads' files, if there are four servers or more. */
-  ERASURE(3);
+  ERASURE(3),
+  /** Streams that cross chunk boundaries while another client interferes. */
+  STREAMS(4);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

@@ -36,6 +36,9 @@ import io.leasefs.common.rpc.codec.SmallFilesCodec;
 import io.leasefs.common.rpc.codec.TokenCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.AddChunkRequest;
+import io.leasefs.proto.v1.AllocateSpareRequest;
+import io.leasefs.proto.v1.AttachSpareRequest;
+import io.leasefs.proto.v1.AttachSpareResponse;
 import io.leasefs.proto.v1.CacheChangePathRequest;
 import io.leasefs.proto.v1.CacheListRequest;
 import io.leasefs.proto.v1.CacheLookupRequest;
@@ -242,6 +245,63 @@ public interface MasterRpcs extends MasterApi {
             .setNeededBytes(neededBytes);
     seal.ifPresent(value -> request.setSeal(ProtoCodec.toProto(value)));
     return ADD_CHUNK.call(calls(), request.build());
+  }
+
+  Rpc<AllocateSpareRequest, AddedChunk> ALLOCATE_SPARE =
+      TABLE.add(
+          MasterServiceGrpc.getAllocateSpareMethod(),
+          Access.CLIENTS,
+          (master, request) ->
+              master.allocateSpare(
+                  ProtoCodec.toModel(request.getId()),
+                  new FileId(request.getFile()),
+                  new ChunkHandle(request.getPredecessor())),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<AddedChunk> allocateSpare(
+      RequestId id, FileId file, ChunkHandle predecessor) {
+    return ALLOCATE_SPARE.call(
+        calls(),
+        AllocateSpareRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFile(file.value())
+            .setPredecessor(predecessor.value())
+            .build());
+  }
+
+  Rpc<AttachSpareRequest, Optional<ChunkLayout>> ATTACH_SPARE =
+      TABLE.add(
+          MasterServiceGrpc.getAttachSpareMethod(),
+          Access.CLIENTS,
+          (master, request) ->
+              master.attachSpare(
+                  ProtoCodec.toModel(request.getId()),
+                  new FileId(request.getFile()),
+                  new ChunkHandle(request.getSpare()),
+                  ProtoCodec.toModel(request.getPredecessorSeal())),
+          layout -> {
+            AttachSpareResponse.Builder response = AttachSpareResponse.newBuilder();
+            layout.ifPresent(value -> response.setLayout(ProtoCodec.toProto(value)));
+            return response.build();
+          },
+          response ->
+              response.hasLayout()
+                  ? Optional.of(ProtoCodec.toModel(response.getLayout()))
+                  : Optional.empty());
+
+  @Override
+  default CompletableFuture<Optional<ChunkLayout>> attachSpare(
+      RequestId id, FileId file, ChunkHandle spare, ChunkSeal predecessorSeal) {
+    return ATTACH_SPARE.call(
+        calls(),
+        AttachSpareRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFile(file.value())
+            .setSpare(spare.value())
+            .setPredecessorSeal(ProtoCodec.toProto(predecessorSeal))
+            .build());
   }
 
   Rpc<CloseRequest, FileStatus> CLOSE =

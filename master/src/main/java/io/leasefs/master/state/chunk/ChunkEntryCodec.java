@@ -34,7 +34,7 @@ public final class ChunkEntryCodec {
 
   private ChunkEntryCodec() {}
 
-  static void write(StateSink sink, ChunkEntry entry) {
+  public static void write(StateSink sink, ChunkEntry entry) {
     sink.number(entry.handle().value());
     sink.number(entry.spec().file().value());
     sink.number(entry.spec().capacityBytes());
@@ -95,7 +95,7 @@ public final class ChunkEntryCodec {
     sink.number(entry.fixedLength().orElse(0));
   }
 
-  static ChunkEntry read(StateSource source) {
+  public static ChunkEntry read(StateSource source) {
     ChunkSpec spec =
         new ChunkSpec(
             new ChunkHandle(source.number()),

@@ -67,7 +67,16 @@ public final class Reservations {
     if (owned.isEmpty()) {
       bySession.remove(session);
     }
-    ended.put(firstChunk, Objects.requireNonNull(active.remove(firstChunk)));
+    addEnded(Objects.requireNonNull(active.remove(firstChunk)));
+  }
+
+  /** Whether the handle is in a reservation that is known to have ended. */
+  public boolean hasEnded(ChunkHandle chunk) {
+    return find(ended, chunk).isPresent();
+  }
+
+  void addEnded(Reserved reservation) {
+    ended.put(reservation.firstChunk(), reservation);
     if (ended.size() > MAX_ENDED) {
       ended.pollFirstEntry();
     }
@@ -144,9 +153,13 @@ public final class Reservations {
     sink.number(reservation.firstChunk());
     sink.number(reservation.firstFile());
     sink.number(reservation.count());
+    writePlacements(sink, reservation.placements());
+  }
+
+  static void writePlacements(StateSink sink, List<Placement> placements) {
     ChunkEntryCodec.writeList(
         sink,
-        reservation.placements(),
+        placements,
         place -> {
           sink.text(place.server().name());
           sink.text(place.disk().text());
@@ -167,13 +180,17 @@ public final class Reservations {
         source.number(),
         source.number(),
         (int) source.number(),
-        ChunkEntryCodec.readList(
-            source,
-            from ->
-                new Placement(
-                    new ServerId(from.text()),
-                    new DiskId(from.text()),
-                    from.number(),
-                    new SessionId(from.number()))));
+        readPlacements(source));
+  }
+
+  static List<Placement> readPlacements(StateSource source) {
+    return ChunkEntryCodec.readList(
+        source,
+        from ->
+            new Placement(
+                new ServerId(from.text()),
+                new DiskId(from.text()),
+                from.number(),
+                new SessionId(from.number())));
   }
 }

@@ -24,11 +24,16 @@ public final class SessionTable {
   private final NavigableMap<DiskId, LastRegistration> disks = new TreeMap<>();
 
   private final Reservations reservations = new Reservations();
+  private final SpareTable spares = new SpareTable(reservations);
 
   private record LastRegistration(long incarnation, long mark) {}
 
   public Reservations reservations() {
     return reservations;
+  }
+
+  public SpareTable spares() {
+    return spares;
   }
 
   public @Nullable ServerEntry server(ServerId server) {
@@ -62,6 +67,7 @@ public final class SessionTable {
   public void end(SessionId session) {
     sessions.remove(session);
     reservations.endSession(session);
+    spares.endSession(session);
   }
 
   /** Records that the disk was registered with this incarnation. */
@@ -121,6 +127,7 @@ public final class SessionTable {
           sink.number(last.mark);
         });
     reservations.write(sink);
+    spares.write(sink);
   }
 
   private static void write(StateSink sink, ServerAddress address) {
@@ -165,11 +172,13 @@ public final class SessionTable {
     if (source.format() >= 3) {
       table.reservations.readFrom(source);
     }
+    table.spares.readFrom(source);
     return table;
   }
 
   public void invariant() {
     check(sessions.keySet().containsAll(reservations.owners()), "reservation of an ended session");
+    check(sessions.keySet().containsAll(spares.holders()), "spare leased to an ended session");
     for (ServerEntry server : servers.values()) {
       if (server.session().isPresent()) {
         SessionEntry session = sessions.get(server.session().get());

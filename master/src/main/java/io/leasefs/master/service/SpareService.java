@@ -1,0 +1,99 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.MasterApi.AddedChunk;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.master.heartbeat.HeartbeatService;
+import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationResult.Added;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkReference;
+import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.term.LeaderContext;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+
+/** Serves the requests for spare chunks (protocol, section 5). Thread-safe and non-blocking. */
+record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) {
+  CompletableFuture<AddedChunk> allocate(RequestId id, FileId file, ChunkHandle predecessor) {
+    return loop.mutate(
+        id,
+        (leader, call) -> {
+          checkSupported(leader.context(), call);
+          FileEntry entry =
+              leader.context().read(view -> view.file(file)).orElseThrow(() -> Requests.gone(file));
+          return new Operation.AllocateSpare(
+              call,
+              file,
+              predecessor,
+              leader.placer().places(entry.replication(), entry.chunkBytes()));
+        },
+        (leader, value) ->
+            leader.context().read(view -> allocated(leader.context(), view, (Added) value)));
+  }
+
+  private AddedChunk allocated(LeaderContext context, StateView view, Added added) {
+    ChunkEntry chunk =
+        view.spare(added.chunk())
+            .orElseThrow(
+                () ->
+                    new LeaseFsException(
+                        ErrorCode.STALE_VERSION,
+                        "chunk " + added.chunk() + ": is no longer a spare"))
+            .chunk();
+    return new AddedChunk(
+        layouts.chunk(view, chunk, 0, loop.unreachable()),
+        Optional.of(HeartbeatService.grant(context, chunk)));
+  }
+
+  CompletableFuture<Optional<ChunkLayout>> attach(
+      RequestId id, FileId file, ChunkHandle spare, ChunkSeal predecessorSeal) {
+    return loop.mutate(
+        id,
+        (leader, call) -> {
+          checkSupported(leader.context(), call);
+          boolean usable =
+              !leader.edits().isTruncating(file) && hasHealthyMembers(leader.context(), spare);
+          return new Operation.AttachSpare(
+              call, file, spare, predecessorSeal, usable, wallMillis.getAsLong());
+        },
+        (leader, value) ->
+            value instanceof Added added
+                ? Optional.of(leader.context().read(view -> attached(view, file, added)))
+                : Optional.empty());
+  }
+
+  private static boolean hasHealthyMembers(LeaderContext context, ChunkHandle spare) {
+    return context.read(view -> view.spare(spare)).stream()
+        .flatMap(found -> found.placements().stream())
+        .noneMatch(place -> context.suspect(place.server()) || context.draining(place.server()));
+  }
+
+  private ChunkLayout attached(StateView view, FileId file, Added added) {
+    ChunkEntry chunk =
+        view.chunk(added.chunk())
+            .orElseThrow(
+                () ->
+                    new LeaseFsException(
+                        ErrorCode.NOT_FOUND,
+                        "file " + file + ": was truncated or deleted during the write"));
+    return layouts.at(view, chunk, new ChunkReference(file, added.index()), loop.unreachable());
+  }
+
+  private static void checkSupported(LeaderContext context, Operation.ClientCall call) {
+    if (!call.upgradesRules() && !context.read(StateView::hasCurrentRules)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "not every master is known to support spare chunks",
+          "upgrade and start all masters");
+    }
+  }
+}
