@@ -4,6 +4,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Where a process listens: {@code cs1:9810}, {@code 127.0.0.1:0}, {@code [::1]:9810}. Host names
@@ -38,6 +39,19 @@ public record ServerAddress(String host, int port) {
         ErrorCode.INVALID_ARGUMENT,
         "not an address: '" + text + "'",
         "write it as HOST:PORT, such as 127.0.0.1:9800 or [::1]:9800");
+  }
+
+  // Written out for speed, as in ServerId.
+  @Override
+  public final boolean equals(@Nullable Object other) {
+    return other instanceof ServerAddress address
+        && port == address.port
+        && host.equals(address.host);
+  }
+
+  @Override
+  public final int hashCode() {
+    return 31 * host.hashCode() + port;
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.leasefs.common.model;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import org.jspecify.annotations.Nullable;
 
 /** The operator-assigned name of a chunkserver or master, such as {@code cs1}. */
 public record ServerId(String name) implements Comparable<ServerId> {
@@ -25,6 +26,17 @@ public record ServerId(String name) implements Comparable<ServerId> {
       }
     }
     return !name.isEmpty() && name.length() <= 64;
+  }
+
+  // The generated methods use method handles, which are slow under the servers' inlining limits.
+  @Override
+  public final boolean equals(@Nullable Object other) {
+    return other instanceof ServerId id && name.equals(id.name);
+  }
+
+  @Override
+  public final int hashCode() {
+    return name.hashCode();
   }
 
   @Override
