@@ -173,7 +173,9 @@ final class DedupTable {
     SessionRow row = rows.get(mutation.session().value());
     if (row != null && mutation.floor() > row.committedFloor) {
       row.committedFloor = mutation.floor();
-      row.results.headMap(mutation.floor()).clear();
+      while (!row.results.isEmpty() && row.results.firstKey() < mutation.floor()) {
+        row.results.pollFirstEntry();
+      }
     }
   }
 
