@@ -90,9 +90,10 @@ final class InodeCodec {
     List<Inode> early = new ArrayList<>();
     LongStream.Builder earlyParents = LongStream.builder();
     Inode.Directory parent = null;
+    InodeTable.Loader loader = inodes.new Loader();
     for (long left = source.number(); left > 0; left--) {
       Inode inode = read(source, values, inodes);
-      inodes.add(inode);
+      loader.add(inode);
       if (inode instanceof Inode.Link link) {
         tree.links.add(link);
       }
@@ -106,6 +107,7 @@ final class InodeCodec {
         adopt(parent, inode);
       }
     }
+    loader.finishPage();
     Iterator<Inode> children = early.iterator();
     earlyParents.build().forEachOrdered(key -> adopt(directory(inodes, key), children.next()));
   }

@@ -89,6 +89,38 @@ final class InodeTable {
     size++;
   }
 
+  /**
+   * Fills an empty table in the order of ids, without copying a page for each inode. Lookups work
+   * meanwhile.
+   */
+  final class Loader {
+    private final Inode[] buffer = new Inode[1 << PAGE_BITS];
+    private long present;
+    private long lastId = -1;
+
+    void add(Inode inode) {
+      if (inode.id <= lastId) {
+        throw new IllegalStateException("inode " + inode.id + " after inode " + lastId);
+      }
+      if ((inode.id >> PAGE_BITS) != (lastId >> PAGE_BITS)) {
+        finishPage();
+      }
+      buffer[Long.bitCount(present)] = inode;
+      present |= bit(inode.id);
+      lastId = inode.id;
+      store(lastId, new Page(present, buffer));
+      size++;
+    }
+
+    /** Call it after the last inode. */
+    void finishPage() {
+      if (present != 0) {
+        store(lastId, new Page(present, Arrays.copyOf(buffer, Long.bitCount(present))));
+        present = 0;
+      }
+    }
+  }
+
   void remove(long id) {
     Page page = pageOf(id);
     if (!page.has(id)) {
