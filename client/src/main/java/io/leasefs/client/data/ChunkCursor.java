@@ -112,6 +112,7 @@ final class ChunkCursor<T> {
       write.underWay = resend ? 0 : 1;
       sentCumulative += write.length();
       write.cumulative = sentCumulative;
+      askSpareNearEnd(sentCumulative);
     }
   }
 
@@ -175,9 +176,14 @@ final class ChunkCursor<T> {
     write.cumulative = sentCumulative;
     if (write.sealsHere || write.kind == MutationKind.SEAL || end > capacity) {
       window.boundary = write.sequence;
-    } else if (!spareAsked
-        && write.isWithinStream()
-        && capacity - end <= SPARE_LEAD * window.inFlightBytes) {
+    } else if (write.isWithinStream()) {
+      askSpareNearEnd(end);
+    }
+  }
+
+  private void askSpareNearEnd(long filledBytes) {
+    long room = layout().spec().capacityBytes() - filledBytes;
+    if (!spareAsked && room <= SPARE_LEAD * window.inFlightBytes) {
       spareAsked = true;
       actions.add(new WriteAction.AllocateSpare<>(layout().handle()));
     }

@@ -153,6 +153,7 @@ class SpareChunkTest {
 
   private void attach(ChunkLayout layout) {
     take(core.attachAnswered(Optional.of(layout), 0));
+    assertThat(actions.remove(0)).isEqualTo("AllocateSpare");
   }
 
   private void fillFirstChunk() {
