@@ -23,7 +23,7 @@ class OperationCodecTest {
   @Test
   void everyOperationComesBackUnchanged() {
     Set<String> seen = new TreeSet<>();
-    for (int seed = 100; seed < 106; seed++) {
+    for (int seed = 100; seed < 112; seed++) {
       MetadataState state = new MetadataState();
       RandomOperations random = new RandomOperations(new Random(seed), state);
       for (int step = 1; step <= 1500; step++) {
