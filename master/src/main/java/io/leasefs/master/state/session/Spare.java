@@ -1,5 +1,7 @@
 package io.leasefs.master.state.session;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation.Placement;
@@ -20,6 +22,7 @@ public record Spare(
     long fenceFloor,
     List<Placement> placements) {
   public Spare {
+    checkArgument(chunk.lease().isPresent(), "spare %s has no lease", chunk.handle());
     placements = List.copyOf(placements);
   }
 
