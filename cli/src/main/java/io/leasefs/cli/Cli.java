@@ -11,11 +11,13 @@ import io.leasefs.common.error.LeaseFsException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
  * Runs one command line. Only the class of the command that was asked for is loaded, so that a cold
@@ -91,9 +93,23 @@ public final class Cli {
         .setAllowSubcommandsAsOptionParameters(true)
         .registerConverter(Path.class, this::optionPath)
         .setUsageHelpAutoWidth(false)
+        .setExecutionStrategy(Cli::execute)
         .setParameterExceptionHandler(this::badUsage)
         .setExecutionExceptionHandler(
             (error, at, parsed) -> failed(error, at.getCommandSpec().qualifiedName(), parsed));
+  }
+
+  /** Refuses an unknown command, which the parser ignores when {@code --help} is given. */
+  private static int execute(CommandLine.ParseResult parsed) {
+    CommandLine last = parsed.asCommandLineList().getLast();
+    List<String> unmatched = last.getUnmatchedArguments();
+    if (last.isUsageHelpRequested()
+        && !last.getSubcommands().isEmpty()
+        && !unmatched.isEmpty()
+        && !unmatched.getFirst().startsWith("-")) {
+      throw new UnmatchedArgumentException(last, unmatched);
+    }
+    return new CommandLine.RunLast().execute(parsed);
   }
 
   /** The shell does not expand the tilde in {@code --data=~/lab}. */

@@ -238,6 +238,15 @@ class CommandTreeTest {
   }
 
   @Test
+  void unknownCommandIsRefusedWithHelpToo() {
+    assertThat(shell.run("lss", "--help").mustBe(2).err()).contains("Did you mean: leasefs ls");
+    assertThat(shell.run("lease", "timelin", "--help").mustBe(2).err())
+        .contains("Did you mean: leasefs lease timeline");
+    assertThat(shell.run("lease", "--nonsense", "--help").mustBe(0).out())
+        .startsWith("Usage: leasefs lease");
+  }
+
+  @Test
   void unknownOptionNamesItselfAndThePageOfHelp() {
     CommandLineRun run = shell.run("ls", "--nonsense");
     assertThat(run.exit()).isEqualTo(2);
