@@ -341,11 +341,21 @@ public final class MiniCluster implements AutoCloseable {
 
   private void startMasters(List<ServerChild> down) {
     for (ServerChild master : down) {
-      master.start(List.of("--listen", Objects.toString(masterAddresses.get(master), ANY_PORT)));
+      master.start(List.of("--listen", listenAddress(master).toString()));
     }
     for (ServerChild master : down) {
       master.awaitReady(START_LIMIT_NANOS);
       masterAddresses.put(master, master.address());
+    }
+  }
+
+  /** Avoids ephemeral ports, which another server could be assigned while the master is down. */
+  private ServerAddress listenAddress(ServerChild master) {
+    ServerAddress previous = masterAddresses.get(master);
+    try {
+      return previous == null ? FreePorts.next() : previous;
+    } catch (IOException e) {
+      throw new UncheckedIOException("no free port for " + master.name(), e);
     }
   }
 

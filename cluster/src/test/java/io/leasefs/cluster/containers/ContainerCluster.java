@@ -15,10 +15,9 @@ import com.github.dockerjava.api.model.Ports;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.testkit.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,7 +63,7 @@ final class ContainerCluster implements AutoCloseable {
     this.dataNetwork = network(name + "-a-data");
     this.masterNetwork = network(name + "-b-master");
     for (int i = 0; i < masters; i++) {
-      masterPorts.add(freePort());
+      masterPorts.add(FreePorts.next().port());
     }
   }
 
@@ -154,7 +153,7 @@ final class ContainerCluster implements AutoCloseable {
   }
 
   private void startChunkServer(String name, String rack) throws IOException {
-    int port = freePort();
+    int port = FreePorts.next().port();
     run(
         name,
         dataNetwork,
@@ -340,12 +339,5 @@ final class ContainerCluster implements AutoCloseable {
             .getId();
     networks.add(id);
     return id;
-  }
-
-  /** A port that is free now; somebody else could take it before its container does. */
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 }

@@ -8,6 +8,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.RecordAppender;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.testkit.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -39,8 +40,8 @@ class AddressChangeTest {
   @BeforeEach
   void prepare() throws IOException {
     processes = new Processes(directory);
-    port = Processes.freePort();
-    external = new ServerAddress("127.0.0.1", Processes.freePort());
+    port = FreePorts.next().port();
+    external = FreePorts.next();
   }
 
   @AfterEach
