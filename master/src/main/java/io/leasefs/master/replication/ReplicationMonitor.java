@@ -97,6 +97,8 @@ public final class ReplicationMonitor {
   public void recheckAll() {
     queue.addAll();
     queue.addWatched();
+    // A chunk that has left the log can be found only through its replicas.
+    context.servers.all().forEach(server -> queue.addAllAt(server.id()));
   }
 
   /** Catches up on a bounded number of checks; returns whether the counts are now complete. */

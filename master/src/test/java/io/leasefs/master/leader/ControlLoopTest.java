@@ -1802,6 +1802,25 @@ class ControlLoopTest {
   }
 
   @Test
+  void replicasOfAPurgeThatIsLoggedInALaterTermAreQuarantined() {
+    World world = World.with("cs1", "cs2", "cs3");
+    ChunkHandle chunk = closed(world, "/f");
+    var purge = new Operation.PurgeFiles(List.of(world.chunk(chunk).spec().file()));
+    var earlierTerm = world.get(world.loop.ask(LeaderState::context));
+    world.log.lead();
+    world.pass(30 * SECOND);
+    world.get(world.client.delete(world.request(), FilePath.parse("/f"), false, true));
+    assertThat(world.get(world.operator.status()).quarantined()).isZero();
+    assertThat(world.state.chunk(chunk)).isPresent();
+
+    earlierTerm.propose(purge, (_, _) -> {});
+    world.pass(2 * SECOND);
+
+    assertThat(world.state.chunk(chunk)).isEmpty();
+    assertThat(world.get(world.operator.status()).quarantined()).isEqualTo(3);
+  }
+
+  @Test
   void shortClosedChunkIsReopenedForAppending() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = closed(world, "/f");
