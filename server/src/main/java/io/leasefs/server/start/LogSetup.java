@@ -40,6 +40,10 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
   private static final List<String> VERBOSE_LOGGERS =
       List.of("org.apache.ratis", "io.netty", "io.grpc", "com.sun.net.httpserver");
 
+  /** Logs a stack trace for each failed DNS lookup. The master reports the peer once instead. */
+  private static final String RAFT_CHANNEL_LOGGER =
+      "org.apache.ratis.thirdparty.io.grpc.internal.ManagedChannelImpl";
+
   /** For logback's ServiceLoader. */
   public LogSetup() {}
 
@@ -78,6 +82,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     }
     if (wanted == Level.INFO) {
       VERBOSE_LOGGERS.forEach(name -> context.getLogger(name).setLevel(Level.WARN));
+      context.getLogger(RAFT_CHANNEL_LOGGER).setLevel(Level.ERROR);
     }
   }
 

@@ -6,6 +6,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.rpc.tls.TlsFailures;
 import java.io.IOException;
+import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
@@ -92,14 +93,7 @@ final class PeerLink implements AutoCloseable {
 
           @Override
           public void onClose(Status status, Metadata trailers) {
-            ifCurrent(
-                () ->
-                    fail(
-                        status.getCode() == Status.Code.UNIMPLEMENTED
-                            ? "not the Raft port of a master"
-                            : TlsFailures.explain(tls, status.getDescription(), status.getCause())
-                                .map(Throwable::getMessage)
-                                .orElse("no connection")));
+            ifCurrent(() -> fail(explain(status)));
           }
 
           private void ifCurrent(Runnable task) {
@@ -114,6 +108,18 @@ final class PeerLink implements AutoCloseable {
         new Metadata());
     call.request(1);
     return call;
+  }
+
+  private String explain(Status status) {
+    if (status.getCode() == Status.Code.UNIMPLEMENTED) {
+      return "not the Raft port of a master";
+    }
+    if (status.getCause() instanceof UnknownHostException) {
+      return "unknown host";
+    }
+    return TlsFailures.explain(tls, status.getDescription(), status.getCause())
+        .map(Throwable::getMessage)
+        .orElse("no connection");
   }
 
   private void answered(PeerStatus status) {
