@@ -193,7 +193,9 @@ public final class RatisOperationLog implements OperationLog {
 
   static RaftProperties properties(RatisSettings settings) {
     RaftProperties to = new RaftProperties();
-    RaftConfigKeys.Rpc.setType(to, new VerifyingAppender.Transport());
+    RaftConfigKeys.Rpc.setType(to, new RaftTransport());
+    // It can lose acknowledged entries; see FollowerRequests.
+    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(to, false);
     ServerAddress here = settings.listen();
     GrpcConfigKeys.Server.setHost(to, here.host());
     GrpcConfigKeys.Server.setPort(to, here.port());

@@ -6,17 +6,12 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.concurrent.ExecutionException;
 import java.util.zip.CRC32C;
-import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.rpc.RpcFactory;
-import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
-import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.slf4j.Logger;
@@ -30,26 +25,7 @@ final class VerifyingAppender extends GrpcLogAppender {
   private static final Logger logger = LoggerFactory.getLogger(VerifyingAppender.class);
   private static final Duration PAUSE_AFTER_REPAIR = Duration.ofSeconds(1);
 
-  /** Ratis' gRPC transport with this appender. Ratis instantiates it by name. */
-  public static final class Transport implements RpcType {
-    @Override
-    public String name() {
-      return Transport.class.getName();
-    }
-
-    @Override
-    public RpcFactory newFactory(Parameters parameters) {
-      return new GrpcFactory(parameters) {
-        @Override
-        public LogAppender newLogAppender(
-            RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
-          return new VerifyingAppender(server, leader, follower);
-        }
-      };
-    }
-  }
-
-  private VerifyingAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
+  VerifyingAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
     super(server, leader, follower);
   }
 

@@ -1,0 +1,84 @@
+package io.leasefs.master.log.ratis;
+
+import com.google.common.reflect.AbstractInvocationHandler;
+import com.google.common.reflect.Reflection;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Orders a follower's appends and votes across connections, so that it acknowledges only synced
+ * entries, and none that a vote has overlooked. Heartbeats and pre-votes do not wait.
+ *
+ * <p>This replaces the append queue of Ratis 3.3.0, which must be disabled. That queue acknowledges
+ * a batch without storing it if a batch with the same first index is still being written, even a
+ * shorter one. A leader sends such batches after a timeout.
+ */
+final class FollowerRequests extends AbstractInvocationHandler {
+  private final RaftServer server;
+
+  /** Completes when the last request that changed the log, and so each earlier one, is synced. */
+  private CompletableFuture<?> synced = CompletableFuture.completedFuture(null);
+
+  private FollowerRequests(RaftServer server) {
+    this.server = server;
+  }
+
+  /** The server as the transport should call it. */
+  static RaftServer ordered(RaftServer server) {
+    return Reflection.newProxy(RaftServer.class, new FollowerRequests(server));
+  }
+
+  @Override
+  protected @Nullable Object handleInvocation(
+      Object proxy, Method method, @Nullable Object[] arguments) throws Throwable {
+    if (method.getName().equals("appendEntriesAsync")
+        && arguments[0] instanceof AppendEntriesRequestProto request
+        && request.getEntriesCount() > 0) {
+      return append(request);
+    }
+    if (method.getName().equals("requestVote")
+        && arguments[0] instanceof RequestVoteRequestProto request
+        && !request.getPreVote()) {
+      return vote(request);
+    }
+    try {
+      return method.invoke(server, arguments);
+    } catch (InvocationTargetException e) {
+      throw e.getTargetException();
+    }
+  }
+
+  private synchronized CompletableFuture<AppendEntriesReplyProto> append(
+      AppendEntriesRequestProto request) throws IOException {
+    RaftLog log = server.getDivision(RatisOperationLog.GROUP).getRaftLog();
+    TermIndex before = log.getLastEntryTermIndex();
+    CompletableFuture<AppendEntriesReplyProto> reply = server.appendEntriesAsync(request);
+    if (!Objects.equals(before, log.getLastEntryTermIndex())) {
+      synced = reply;
+      return reply;
+    }
+    // Ratis acknowledges repeated entries at once, although they may be only in memory.
+    CompletableFuture<?> original = synced;
+    return reply.thenCompose(
+        result ->
+            result.getResult() == AppendResult.SUCCESS ? original.thenApply(_ -> result) : reply);
+  }
+
+  /** Ratis releases its own lock between checking an append's term and adding its entries. */
+  private synchronized RequestVoteReplyProto vote(RequestVoteRequestProto request)
+      throws IOException {
+    return server.requestVote(request);
+  }
+}

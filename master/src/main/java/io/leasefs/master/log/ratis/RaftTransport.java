@@ -1,0 +1,38 @@
+package io.leasefs.master.log.ratis;
+
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.grpc.GrpcFactory;
+import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.rpc.RpcFactory;
+import org.apache.ratis.rpc.RpcType;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
+
+/**
+ * Ratis' gRPC transport with {@link VerifyingAppender} and {@link FollowerRequests}. Ratis
+ * instantiates it by name.
+ */
+public final class RaftTransport implements RpcType {
+  @Override
+  public String name() {
+    return RaftTransport.class.getName();
+  }
+
+  @Override
+  public RpcFactory newFactory(Parameters parameters) {
+    return new GrpcFactory(parameters) {
+      @Override
+      public LogAppender newLogAppender(
+          RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
+        return new VerifyingAppender(server, leader, follower);
+      }
+
+      @Override
+      public GrpcServices newRaftServerRpc(RaftServer server) {
+        return super.newRaftServerRpc(FollowerRequests.ordered(server));
+      }
+    };
+  }
+}
