@@ -1,5 +1,7 @@
 package io.leasefs.master.lease;
 
+import com.google.common.collect.Multiset;
+import com.google.common.collect.TreeMultiset;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.Command;
 import io.leasefs.common.api.Heartbeat.MemberFailure;
@@ -162,6 +164,8 @@ public final class Reconfiguration {
   /** An operator's choices for the next primary. Not logged: a new leader chooses freely. */
   private Set<ServerId> preferred = Set.of();
 
+  private ChainOrder.Links links = (_, _) -> false;
+
   /** The logged or best candidate seed, as of the last plan. */
   private @Nullable ServerId currentSeed;
 
@@ -173,10 +177,10 @@ public final class Reconfiguration {
   private boolean expectsPromises;
 
   /**
-   * A source of this change was replaced already; later ones get the full time, in case all are
-   * slow.
+   * How often each member, as the seed of this change, has reached no target. Seeds after the first
+   * such one get the full time, in case all are slow.
    */
-  private boolean sourceReplaced;
+  private final Multiset<ServerId> failedSeeds = TreeMultiset.create();
 
   private @Nullable Long usableSince;
   private @Nullable Long enoughSince;
@@ -198,7 +202,7 @@ public final class Reconfiguration {
     this(version, before.blamed, now);
     gaps.putAll(before.gaps);
     preferred = before.preferred;
-    sourceReplaced = before.sourceReplaced;
+    failedSeeds.addAll(before.failedSeeds);
   }
 
   public long version() {
@@ -223,6 +227,11 @@ public final class Reconfiguration {
   /** Makes one of these servers the primary, if one of them starts the version. */
   public void prefer(Set<ServerId> successors) {
     preferred = successors;
+  }
+
+  /** Keeps the failed links out of the new chain. */
+  public void avoid(ChainOrder.Links known) {
+    links = known;
   }
 
   /** Records a replica's promise. Returns false if it is for another version. */
@@ -439,8 +448,13 @@ public final class Reconfiguration {
     return new Waiting(what, first(silent), Long.MAX_VALUE);
   }
 
-  /** Whether the first was reported as failed and the second was not. */
+  /**
+   * Whether the first has failed more often as the seed, or else only it was reported as failed.
+   */
   private boolean isWorse(Reply one, Reply other) {
+    if (failedSeeds.count(one.server) != failedSeeds.count(other.server)) {
+      return failedSeeds.count(one.server) > failedSeeds.count(other.server);
+    }
     return blamed.contains(one.server) && !blamed.contains(other.server);
   }
 
@@ -638,12 +652,15 @@ public final class Reconfiguration {
       return proposal(Map.of(), nextVersion(chunk, pending));
     }
     if (started.size() < settings.minReplicas()) {
-      boolean isolated = isSeedIsolated(chunk, seed, started, awaited);
+      boolean alone = started.stream().allMatch(one -> one.member().server().equals(seed.server()));
+      boolean isolated = alone && hasOtherSeed(chunk, seed, awaited);
       long limit = recoveringSince + (isolated ? ISOLATED_SEED_NANOS : STALLED_NANOS);
-      boolean cutOff = isolated && !sourceReplaced && unreachableTargets.containsAll(awaited);
+      boolean cutOff = isolated && failedSeeds.isEmpty() && unreachableTargets.containsAll(awaited);
       if (cutOff || now >= limit) {
+        if (alone) {
+          failedSeeds.add(seed.server());
+        }
         if (isolated) {
-          sourceReplaced = true;
           blamed.clear(); // the reports against the others came from the partitioned seed
           blamed.add(seed.server());
         } else {
@@ -670,12 +687,9 @@ public final class Reconfiguration {
     return finish(chunk, pending, started, commands, servers, settings);
   }
 
-  /** Whether the seed has reached no target, and a reachable member could replace it. */
-  private boolean isSeedIsolated(
-      ChunkEntry chunk, Seed seed, List<Participant> started, List<ServerId> awaited) {
-    boolean alone = started.stream().allMatch(one -> one.member().server().equals(seed.server()));
-    return alone
-        && !blamed.contains(seed.server())
+  /** Whether a reachable member could replace the seed, and neither was reported as failed. */
+  private boolean hasOtherSeed(ChunkEntry chunk, Seed seed, List<ServerId> awaited) {
+    return !blamed.contains(seed.server())
         && chunk.active().members().stream()
             .map(Member::server)
             .anyMatch(
@@ -703,23 +717,17 @@ public final class Reconfiguration {
     if (start.seal().isPresent() && pending.reason() != ChangeReason.REOPEN) {
       return seal(chunk, start, start.seal().get(), started, commands, settings);
     }
-    Optional<Participant> primary = choosePrimary(chunk, pending, started, servers);
-    if (primary.isEmpty()) {
+    List<Participant> members =
+        new PrimaryChoice(chunk, servers, preferred, links).chain(started, settings.minReplicas());
+    if (members.isEmpty()) {
       return waiting(
           commands,
           new Waiting("a member that may become primary", Optional.empty(), Long.MAX_VALUE));
     }
-    ServerId chosen = primary.get().member().server();
+    ServerId chosen = members.getFirst().member().server();
     SessionId session = servers.session(chosen).orElseThrow();
     if (!canGrantTo(chunk, session)) {
       return awaitLeaseEnd(chunk, commands);
-    }
-    List<Participant> members = new ArrayList<>();
-    members.add(primary.get());
-    for (Participant participant : started) {
-      if (!participant.equals(primary.get())) {
-        members.add(participant);
-      }
     }
     return proposal(
         commands,
@@ -784,42 +792,6 @@ public final class Reconfiguration {
         "the lease of version " + chunk.lease().orElseThrow().version() + " to end",
         Optional.of(chunk.lease().orElseThrow().server()),
         Long.MAX_VALUE);
-  }
-
-  private Optional<Participant> choosePrimary(
-      ChunkEntry chunk, Pending pending, List<Participant> started, Servers servers) {
-    Participant best = null;
-    for (Participant participant : started) {
-      ServerId server = participant.member().server();
-      Optional<SessionId> session = servers.session(server);
-      if (session.isEmpty()) {
-        continue;
-      }
-      boolean holds =
-          chunk.lease().isPresent()
-              && chunk.lease().get().session().equals(session.get())
-              && !chunk.lease().get().revoked();
-      if (holds && pending.reason() != ChangeReason.HAND_OVER) {
-        return Optional.of(participant);
-      }
-      if (best == null || isBetterPrimary(server, best.member().server(), servers)) {
-        best = participant;
-      }
-    }
-    return Optional.ofNullable(best);
-  }
-
-  private boolean isBetterPrimary(ServerId one, ServerId other, Servers servers) {
-    if (servers.suspect(one) != servers.suspect(other)) {
-      return servers.suspect(other);
-    }
-    if (servers.draining(one) != servers.draining(other)) {
-      return servers.draining(other);
-    }
-    if (preferred.contains(one) != preferred.contains(other)) {
-      return preferred.contains(one);
-    }
-    return servers.leases(one) < servers.leases(other);
   }
 
   /** Whether the logged seed has re-registered, is unreachable or has proved unusable. */

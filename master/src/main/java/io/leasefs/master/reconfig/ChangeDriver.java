@@ -52,6 +52,7 @@ public final class ChangeDriver {
   /** Chunks whose unavailability has been recorded as an event. */
   private final Set<ChunkHandle> unavailable = new HashSet<>();
 
+  private final FailedLinks links = new FailedLinks();
   private final LeaderContext context;
   private final ChunkProposals proposals;
   private final SealTracker seals;
@@ -94,11 +95,17 @@ public final class ChangeDriver {
   public void versionStarted(ServerId server, long incarnation, VersionStarted start) {
     Reconfiguration change = moving.get(start.chunk());
     if (change != null && change.started(server, incarnation, start)) {
+      links.worked(start.chunk(), start.seed(), server);
       ChunkEntry entry = context.chunk(start.chunk());
       if (entry != null) {
         step(entry);
       }
     }
+  }
+
+  /** Records that one replica cannot reach another, for the chunk's next chains. */
+  void linkFailed(ChunkHandle chunk, ServerId from, ServerId to) {
+    links.failed(chunk, from, to, context.clock.nanos());
   }
 
   /** Resumes a change that was waiting for a replica whose disk was full. */
@@ -241,6 +248,7 @@ public final class ChangeDriver {
     if (entry.pending().get().version() != change.version()) {
       return;
     }
+    change.avoid(links.of(chunk));
     Plan plan = change.plan(entry, context, settings(entry), context.clock.nanos());
     context.outbox.replace(chunk, Outbox.Slot.CHANGE, plan.commands());
     if (plan.waiting().isPresent()) {
@@ -288,6 +296,7 @@ public final class ChangeDriver {
 
   /** Steps the changes that are due; returns the next deadline. */
   long tick(long now) {
+    links.expire(now);
     long next = Long.MAX_VALUE;
     for (ChunkHandle chunk : chunks()) {
       Waiting on = waiting.get(chunk);

@@ -1,6 +1,7 @@
 package io.leasefs.master.reconfig;
 
 import io.leasefs.common.api.Heartbeat.FailedMember;
+import io.leasefs.common.api.Heartbeat.MemberFailure;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -63,6 +64,7 @@ public final class FailureReports {
         || entry.active().memberAt(failed.member()).isEmpty()) {
       return;
     }
+    chainFailed(entry, failed.member());
     Reconfiguration change = driver.moving(failed.chunk()).orElse(null);
     if (change != null) {
       change.blame(failed.member());
@@ -88,6 +90,15 @@ public final class FailureReports {
     replaceFailed(entry, blame.members);
   }
 
+  /** The primary reports the first member that its predecessor in the chain does not reach. */
+  private void chainFailed(ChunkEntry entry, ServerId member) {
+    List<ServerId> chain = entry.active().members().stream().map(Member::server).toList();
+    int position = chain.indexOf(member);
+    if (position > 0) {
+      driver.linkFailed(entry.handle(), chain.get(position - 1), member);
+    }
+  }
+
   /** Accepted only from this version's recovery source, about its own targets. */
   private void targetFailed(
       ChunkEntry entry, Pending pending, ServerId reporter, FailedMember failed) {
@@ -107,6 +118,9 @@ public final class FailureReports {
             failed.member(),
             failed.failure(),
             failed.why());
+        if (failed.failure() == MemberFailure.UNREACHABLE) {
+          driver.linkFailed(failed.chunk(), reporter, failed.member());
+        }
         change.targetFailed(reporter, target.member(), failed.failure());
         driver.step(entry);
         return;

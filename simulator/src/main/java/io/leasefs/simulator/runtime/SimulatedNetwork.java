@@ -44,6 +44,7 @@ public final class SimulatedNetwork {
   private final long usualNanos;
   private final Map<String, Host> hosts = new TreeMap<>();
   private final Set<Pair> cuts = new LinkedHashSet<>();
+  private final Set<Pair> refusals = new LinkedHashSet<>();
   private final Map<Pair, Long> slow = new LinkedHashMap<>();
 
   /** The messages held on each clogged link, in arrival order. */
@@ -142,8 +143,22 @@ public final class SimulatedNetwork {
     cuts.add(new Pair(from, to));
   }
 
+  /**
+   * Refuses the connections that one host opens to another, as a firewall or an outdated DNS entry
+   * does. Connections opened by the other host still carry messages in both directions.
+   */
+  public void refuse(Host from, Host to) {
+    refusals.add(new Pair(from, to));
+    reset(from, to);
+  }
+
+  private boolean isRefused(Host from, Host to) {
+    return !refusals.isEmpty() && refusals.contains(new Pair(from, to));
+  }
+
   public void heal(Host from, Host to) {
     cuts.remove(new Pair(from, to));
+    refusals.remove(new Pair(from, to));
   }
 
   /** Adds up to this much delay in one direction; 0 removes it. */
@@ -193,6 +208,7 @@ public final class SimulatedNetwork {
 
   public void healAll() {
     cuts.clear();
+    refusals.clear();
     slow.clear();
     framesToBreakBehind = 0;
     holding = null;
@@ -314,7 +330,7 @@ public final class SimulatedNetwork {
     messages++;
     SimulatedProcess process = to.process();
     S found = process == null ? null : process.service(service);
-    if (found == null) {
+    if (found == null || isRefused(from.host(), to)) {
       if (process != null || to.isPowered()) {
         LeaseFsException refused =
             new LeaseFsException(ErrorCode.UNREACHABLE, address + ": connection refused");
@@ -630,7 +646,7 @@ public final class SimulatedNetwork {
         () -> {
           SimulatedProcess serving = line.server;
           S found = serving == null ? null : serving.service(service);
-          if (found == null) {
+          if (found == null || isRefused(from.host(), to)) {
             line.cut("reset: connection refused");
             return;
           }
