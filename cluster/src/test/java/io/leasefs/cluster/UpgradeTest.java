@@ -33,6 +33,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -61,6 +62,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <p>The two clusters of 786f821c have a snapshot, a clone, links, extended attributes, a FIFO, an
  * S3 object and an unfinished upload. Each is stored twice: in the checkpoint under a name that
  * begins with {@code /checkpoint}, and only in the log under one that begins with {@code /log}.
+ *
+ * <p>Those of 790188f3 add holes, hard links, erasure-coded files, bucket settings and object tags.
  */
 @Tag("slow")
 class UpgradeTest {
@@ -130,20 +133,34 @@ class UpgradeTest {
         LeaseFs files = cluster.connect()) {
       cluster.awaitHealthy(LIMIT);
       for (String root : List.of("/checkpoint", "/log")) {
-        assertTree(files, root, "/new");
-        assertTree(files, root + "-clone", "/old");
-        assertTree(files, root + "/.snapshot/first", "/old");
-        assertThat(files.quota(root).quota().maxBytes()).isEqualTo(1L << 30);
-        assertThat(xattr(files, root + "/sub/f1", "user.colour")).asString(UTF_8).isEqualTo("blue");
-        assertThat(ByteBuffer.wrap(xattr(files, root + "-fifo", "system.leasefs.node")).getInt())
-            .isEqualTo(S_IFIFO);
-        assertBucket(cluster, root + "-bucket");
-
-        files.delete(root + "-clone", true, true);
-        files.truncate(root + "/big", 1);
-        assertTree(files, root + "/.snapshot/first", "/old");
+        assertSnapshotsAndLinks(files, root);
+        assertBucket(cluster, root + "-bucket", "a/object");
       }
       assertNextLockToken(files, "token" + masters);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void releasedClusterKeepsHolesHardLinksStripesAndBucketSettings(int masters) throws Exception {
+    unpackXz("790188f3");
+    assertThat(expected).hasSize(10);
+    try (MiniCluster cluster =
+            MiniCluster.start(config("masters" + masters, 4).withMasters(masters));
+        LeaseFs files = cluster.connect()) {
+      cluster.awaitHealthy(LIMIT);
+      for (String root : List.of("/checkpoint", "/log")) {
+        assertSnapshotsAndLinks(files, root);
+        assertHolesAndHardLinks(files, root + "-more");
+        assertBucket(cluster, root + "-bucket", "a/object", "tagged");
+        assertBucketSettings(cluster, root + "-bucket");
+        assertFile(files, root + "-coded/f", "/coded");
+      }
+      assertNextLockToken(files, "token" + masters);
+
+      cluster.chunkServers().subList(0, 2).forEach(ServerChild::kill);
+      assertFile(files, "/checkpoint-coded/f", "/coded");
+      assertFile(files, "/log-coded/f", "/coded");
     }
   }
 
@@ -237,6 +254,37 @@ class UpgradeTest {
         .isGreaterThan(lastToken);
   }
 
+  private void assertSnapshotsAndLinks(LeaseFs files, String root) throws IOException {
+    assertTree(files, root, "/new");
+    assertTree(files, root + "-clone", "/old");
+    assertTree(files, root + "/.snapshot/first", "/old");
+    assertThat(files.quota(root).quota().maxBytes()).isEqualTo(1L << 30);
+    assertThat(xattr(files, root + "/sub/f1", "user.colour")).asString(UTF_8).isEqualTo("blue");
+    assertThat(ByteBuffer.wrap(xattr(files, root + "-fifo", "system.leasefs.node")).getInt())
+        .isEqualTo(S_IFIFO);
+
+    files.delete(root + "-clone", true, true);
+    files.truncate(root + "/big", 1);
+    assertTree(files, root + "/.snapshot/first", "/old");
+  }
+
+  private void assertHolesAndHardLinks(LeaseFs files, String root) throws IOException {
+    assertFile(files, root + "/sparse", "/sparse");
+    assertThat(files.stat(root + "/sparse").isSparse()).isTrue();
+    FileStatus second = files.stat(root + "/second");
+    assertThat(second.id()).isEqualTo(files.stat(root + "/part").id());
+    assertThat(second.details().links()).isEqualTo(2);
+    assertThat(second.modifiedTime()).isEqualTo(Instant.ofEpochSecond(1_700_000_000, 123_456_789));
+    files.delete(root + "/part", false, true);
+    assertFile(files, root + "/second", "/part");
+  }
+
+  private void assertFile(LeaseFs files, String path, String model) throws IOException {
+    try (InputStream content = files.newInputStream(path)) {
+      assertThat(content.readAllBytes()).as(path).isEqualTo(expected.get(model));
+    }
+  }
+
   /** Requires a directory to hold exactly the files and links of one in the archive. */
   private void assertTree(LeaseFs files, String path, String model) throws IOException {
     List<String> found = new ArrayList<>();
@@ -249,9 +297,7 @@ class UpgradeTest {
       } else if (expectedLinks.containsKey(modelChild)) {
         assertThat(entry.details().linkTarget()).as(child).contains(expectedLinks.get(modelChild));
       } else {
-        try (InputStream content = files.newInputStream(child)) {
-          assertThat(content.readAllBytes()).as(child).isEqualTo(expected.get(modelChild));
-        }
+        assertFile(files, child, modelChild);
       }
     }
     assertThat(found)
@@ -268,31 +314,17 @@ class UpgradeTest {
   }
 
   /** Reads the object, then completes the upload. Both have the same content. */
-  private void assertBucket(MiniCluster cluster, String bucket) throws Exception {
+  private void assertBucket(MiniCluster cluster, String bucket, String... keys) throws Exception {
     byte[] part = expected.get("/part");
     String md5 = HexFormat.of().formatHex(MessageDigest.getInstance("MD5").digest(part));
     AccessKey key = AccessKey.random();
-    ServerAddress free = new ServerAddress("127.0.0.1", 0);
-    GatewayConfig config =
-        new GatewayConfig(
-            cluster.clientConfig(),
-            List.of(key),
-            free,
-            free,
-            Optional.empty(),
-            "",
-            Duration.ofDays(36_500),
-            false,
-            false,
-            Duration.ofDays(1));
-    try (S3Gateway gateway = S3Gateway.start(config)) {
+    try (S3Gateway gateway = startGateway(cluster, key)) {
       SigningClient s3 = new SigningClient(gateway.endpoint(), key);
       HttpResponse<String> object = s3.get(bucket + "/a/object", Map.of());
       assertThat(object.body().getBytes(UTF_8)).isEqualTo(part);
       assertThat(object.headers().firstValue("ETag")).contains('"' + md5 + '"');
       assertThat(object.headers().firstValue("x-amz-meta-colour")).contains("red");
-      assertThat(elements(s3.get(bucket, Map.of("list-type", "2")), "Key"))
-          .containsExactly("a/object");
+      assertThat(elements(s3.get(bucket, Map.of("list-type", "2")), "Key")).containsExactly(keys);
 
       HttpResponse<String> uploads = s3.get(bucket, Map.of("uploads", ""));
       assertThat(elements(uploads, "Key")).containsExactly("upload");
@@ -307,6 +339,37 @@ class UpgradeTest {
               + "</ETag></Part></CompleteMultipartUpload>");
       assertThat(s3.get(bucket + "/upload", Map.of()).body().getBytes(UTF_8)).isEqualTo(part);
     }
+  }
+
+  private static void assertBucketSettings(MiniCluster cluster, String bucket) throws Exception {
+    AccessKey key = AccessKey.random();
+    try (S3Gateway gateway = startGateway(cluster, key)) {
+      SigningClient s3 = new SigningClient(gateway.endpoint(), key);
+      assertThat(elements(s3.get(bucket, Map.of("cors", "")), "AllowedOrigin")).isNotEmpty();
+      assertThat(elements(s3.get(bucket, Map.of("lifecycle", "")), "Status")).hasSize(1);
+      assertThat(s3.get(bucket, Map.of("policy", "")).body())
+          .contains("arn:aws:s3:::" + bucket.substring(1));
+      HttpResponse<String> tags = s3.get(bucket + "/tagged", Map.of("tagging", ""));
+      assertThat(elements(tags, "Key")).containsExactly("team");
+      assertThat(elements(tags, "Value")).containsExactly("blue");
+    }
+  }
+
+  private static S3Gateway startGateway(MiniCluster cluster, AccessKey key) throws IOException {
+    ServerAddress free = new ServerAddress("127.0.0.1", 0);
+    GatewayConfig config =
+        new GatewayConfig(
+            cluster.clientConfig(),
+            List.of(key),
+            free,
+            free,
+            Optional.empty(),
+            "",
+            Duration.ofDays(36_500),
+            false,
+            false,
+            Duration.ofDays(1));
+    return S3Gateway.start(config);
   }
 
   private static List<String> elements(HttpResponse<String> xml, String name) {
@@ -347,8 +410,12 @@ class UpgradeTest {
   }
 
   private MiniConfig config(String cluster) {
+    return config(cluster, 3);
+  }
+
+  private MiniConfig config(String cluster, int nodes) {
     return MiniConfig.in(
-            directory.resolve(cluster), 3, List.of("--trash-expiry", "36500d"), List.of())
+            directory.resolve(cluster), nodes, List.of("--trash-expiry", "36500d"), List.of())
         .withJvmFlags("-XX:TieredStopAtLevel=1");
   }
 
