@@ -42,6 +42,7 @@ import io.leasefs.server.disk.HugePages;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLines;
 import io.leasefs.server.events.EventLog;
+import io.leasefs.server.events.EventQueue;
 import io.leasefs.server.rpc.ChunkServerEndpoint;
 import io.leasefs.server.rpc.DataServer;
 import io.leasefs.server.rpc.RpcService;
@@ -297,12 +298,13 @@ public final class ChunkServerMain {
   private static EventLog openEvents(ServerProcess process, Host host, Directory directory)
       throws IOException {
     DiskFile file = untilStop(process, "events", directory.local().open("events.jsonl", true));
+    ThreadPool writer = untilStop(process, "event writer", new ThreadPool("events", 1));
     return new EventLog(
         host.name(),
         System::nanoTime,
         host.clock()::wallMillis,
         EventLog.DEFAULT_CAPACITY,
-        new EventLines(file));
+        new EventQueue(new EventLines(file), writer, EventLog.DEFAULT_CAPACITY));
   }
 
   /** Opens the channels to the masters and to other chunkservers. */

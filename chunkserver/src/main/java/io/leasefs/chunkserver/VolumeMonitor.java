@@ -76,7 +76,7 @@ final class VolumeMonitor {
       reported.run();
       return;
     }
-    disk.execute(
+    volume.execute(
         () -> {
           try {
             check();

@@ -79,6 +79,11 @@ public final class FaultyDisk implements Disk {
   }
 
   @Override
+  public long completedRequests() {
+    return faults.diskDelayNanos() > 0 ? 0 : inner.completedRequests();
+  }
+
+  @Override
   public long freeBytes() throws IOException {
     return faults.diskFull() ? 0 : inner.freeBytes();
   }

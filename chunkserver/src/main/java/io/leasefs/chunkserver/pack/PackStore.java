@@ -49,7 +49,6 @@ public final class PackStore {
   private boolean compactionDue;
   private boolean running;
   private boolean closed;
-  private long runningSince;
 
   /**
    * Loads the index files. Of the packs themselves it reads only the records written since the last
@@ -171,11 +170,6 @@ public final class PackStore {
     maintain();
   }
 
-  /** How long the writer has been in its current step; 0 if it is idle. */
-  public synchronized long stalledNanos() {
-    return running ? clock.getAsLong() - runningSince : 0;
-  }
-
   /** Flushes and closes the files. Blocks. */
   public void close() throws IOException {
     synchronized (this) {
@@ -196,7 +190,6 @@ public final class PackStore {
         return true;
       }
       running = true;
-      runningSince = clock.getAsLong();
     }
     starter.execute(this::run);
     return true;
@@ -229,7 +222,6 @@ public final class PackStore {
   private synchronized boolean continues(boolean moreToCompact) {
     compactionDue |= moreToCompact;
     running = flushDue || compactionDue || !appends.isEmpty() || !deletions.isEmpty();
-    runningSince = clock.getAsLong();
     return running;
   }
 

@@ -11,6 +11,7 @@ import io.leasefs.chunkserver.store.chunk.WholeChunk;
 import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.chunkserver.store.directory.DescriptorCache;
 import io.leasefs.chunkserver.store.directory.DiskHealth;
+import io.leasefs.chunkserver.store.directory.DiskProgress;
 import io.leasefs.chunkserver.store.directory.DiskRecord;
 import io.leasefs.chunkserver.store.directory.Incarnation;
 import io.leasefs.chunkserver.store.journal.BlockTable;
@@ -90,7 +91,23 @@ public final class ChunkStore {
       String bootId,
       int openFiles,
       int parallelForces,
-      Executor queues) {}
+      Executor queues) {
+    private Dependencies watchedBy(DiskProgress progress) {
+      Executor watched = progress.watch(executor);
+      return new Dependencies(
+          progress.watchedDisk(),
+          server,
+          watched,
+          scan,
+          scheduler,
+          clock,
+          random,
+          bootId,
+          openFiles,
+          parallelForces,
+          queues.equals(executor) ? watched : progress.watch(queues));
+    }
+  }
 
   /** A replica that cannot be read at all. */
   public record Unreadable(ChunkHandle handle, String why) {}
@@ -99,6 +116,7 @@ public final class ChunkStore {
   private final DescriptorCache openFiles;
   private final DiskRecord record;
   private final DiskHealth health;
+  private final DiskProgress progress;
   private final ReplicaFiles files;
   private final PackStore packs;
   private final Flusher flusher;
@@ -108,8 +126,9 @@ public final class ChunkStore {
   private final TreeMap<ChunkHandle, String> unreadable = new TreeMap<>();
   private final Set<ChunkHandle> reserved = new HashSet<>();
 
-  private ChunkStore(Dependencies with) throws IOException {
-    this.with = with;
+  private ChunkStore(Dependencies given) throws IOException {
+    this.progress = new DiskProgress(given.disk(), given.clock());
+    this.with = given.watchedBy(progress);
     this.openFiles = new DescriptorCache(with.disk(), with.openFiles());
     this.record = new DiskRecord(with.disk(), with.bootId(), with.random());
     this.health = new DiskHealth(with.disk(), diskId());
@@ -118,7 +137,7 @@ public final class ChunkStore {
         new PackStore(
             with.disk(), openFiles::lazy, with.executor(), with.queues(), with.clock()::nanos);
     this.flusher =
-        new Flusher(openFiles, packs, this::chunks, with.executor(), with.clock().nanos());
+        new Flusher(openFiles, packs, this::chunks, given.executor(), with.clock().nanos());
   }
 
   /**
@@ -221,18 +240,19 @@ public final class ChunkStore {
     record.write(true);
   }
 
-  /** Checks the disk, and reports it as stalled if an operation has waited longer than given. */
+  /** Checks the disk, and reports it as stalled if it has been for longer than given. */
   public DiskReport report(long stallNanos) {
     return health.report(stalledNanos() > stallNanos);
   }
 
-  /** How long the oldest disk operation has been waiting. */
+  /** For how long the disk has had work outstanding and has completed none. Never blocks. */
   public long stalledNanos() {
-    long longest = Math.max(files.stalledNanos(), packs.stalledNanos());
-    for (StoredChunk chunk : chunks()) {
-      longest = Math.max(longest, chunk.queue().stalledNanos());
-    }
-    return longest;
+    return progress.stalledNanos();
+  }
+
+  /** Runs a task that may block on this disk, and that counts as its outstanding work. */
+  public void execute(Runnable task) {
+    with.executor().execute(task);
   }
 
   // ---------------------------------------------------------------- lookups

@@ -42,11 +42,7 @@ final class ReplicaFiles {
     this.disk = with.disk();
     this.openFiles = openFiles;
     this.record = record;
-    this.forces = new ForceQueue(with.executor(), with.clock(), with.parallelForces());
-  }
-
-  long stalledNanos() {
-    return forces.stalledNanos();
+    this.forces = new ForceQueue(with.executor(), with.parallelForces());
   }
 
   /**

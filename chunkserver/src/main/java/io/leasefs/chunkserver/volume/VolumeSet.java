@@ -152,7 +152,7 @@ public final class VolumeSet implements IncarnationStore {
     return volumes.stream().mapToLong(ChunkStore::packCompactions).sum();
   }
 
-  /** How long the oldest operation on any volume has been waiting. */
+  /** The longest {@link ChunkStore#stalledNanos} of any volume. */
   public long stalledNanos() {
     return volumes.stream().mapToLong(ChunkStore::stalledNanos).max().orElse(0);
   }

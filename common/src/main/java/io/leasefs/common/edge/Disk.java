@@ -50,6 +50,14 @@ public interface Disk {
     return true;
   }
 
+  /**
+   * A number that changes whenever the device completes a request of any process. It is constant if
+   * that is unknown. Never blocks.
+   */
+  default long completedRequests() {
+    return 0;
+  }
+
   /** The free space in bytes. */
   long freeBytes() throws IOException;
 

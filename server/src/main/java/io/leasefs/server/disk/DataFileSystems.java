@@ -17,9 +17,9 @@ import java.util.stream.Stream;
  * no free file descriptor.
  */
 final class DataFileSystems {
-  private record FileSystem(FileSystemSync sync, FileStore store) {}
+  private record FileSystem(FileSystemSync sync, FileStore store, BlockDevice device) {}
 
-  private final Map<Object, FileSystem> byDevice = new LinkedHashMap<>();
+  private final Map<Long, FileSystem> byDevice = new LinkedHashMap<>();
 
   /** The file systems of the subdirectories, which hold the data. The root has only small files. */
   private final List<FileStore> dataStores = new ArrayList<>();
@@ -47,10 +47,15 @@ final class DataFileSystems {
   }
 
   private FileStore open(Path directory) throws IOException {
-    Object device = Files.getAttribute(directory, "unix:dev");
+    long device = (Long) Files.getAttribute(directory, "unix:dev");
     FileSystem known = byDevice.get(device);
     if (known == null) {
-      known = new FileSystem(new FileSystemSync(directory), Files.getFileStore(directory));
+      FileStore store = Files.getFileStore(directory);
+      known =
+          new FileSystem(
+              new FileSystemSync(directory),
+              store,
+              BlockDevice.find(Path.of("/sys"), device, store.name()));
       byDevice.put(device, known);
     }
     return known.store;
@@ -68,6 +73,10 @@ final class DataFileSystems {
     String kernel = System.getProperty("os.version", "");
     return byDevice.values().stream()
         .allMatch(fileSystem -> FileSystemSync.reportsErrors(kernel, fileSystem.store.type()));
+  }
+
+  long completedRequests() {
+    return byDevice.values().stream().mapToLong(one -> one.device.completedRequests()).sum();
   }
 
   /** The data file system with the least free space. */

@@ -1,6 +1,5 @@
 package io.leasefs.server.disk;
 
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.DiskFile;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -30,25 +29,22 @@ public final class ForceQueue {
 
   private static final class Batch {
     final DiskFile file;
-    final long sinceNanos;
     List<Done> waiting = new ArrayList<>(2);
     List<Done> running = List.of();
 
-    Batch(DiskFile file, long sinceNanos) {
+    Batch(DiskFile file) {
       this.file = file;
-      this.sinceNanos = sinceNanos;
     }
   }
 
   private final Executor executor;
-  private final Clock clock;
   private final int parallel;
 
   /** The files whose fsync is waiting or running. Guarded by this, like the fields below. */
   private final IdentityHashMap<DiskFile, Batch> batches = new IdentityHashMap<>();
 
   private final ArrayDeque<Batch> ready = new ArrayDeque<>();
-  private final IdentityHashMap<Batch, Long> begun = new IdentityHashMap<>();
+  private int begun;
   private long forces;
 
   /**
@@ -57,12 +53,11 @@ public final class ForceQueue {
    * @param executor runs the blocking fsyncs
    * @param parallel the maximum number of concurrent fsyncs
    */
-  public ForceQueue(Executor executor, Clock clock, int parallel) {
+  public ForceQueue(Executor executor, int parallel) {
     if (parallel < 1) {
       throw new IllegalArgumentException("parallel < 1: " + parallel);
     }
     this.executor = executor;
-    this.clock = clock;
     this.parallel = parallel;
   }
 
@@ -72,7 +67,7 @@ public final class ForceQueue {
     synchronized (this) {
       Batch batch = batches.get(file);
       if (batch == null) {
-        batch = new Batch(file, clock.nanos());
+        batch = new Batch(file);
         batches.put(file, batch);
         ready.add(batch);
       }
@@ -82,22 +77,6 @@ public final class ForceQueue {
     if (start) {
       executor.execute(this::run);
     }
-  }
-
-  /**
-   * How long the oldest fsync has been running or queued, in nanoseconds; 0 if there is none. A
-   * disk is stalled when this exceeds the stall limit W (protocol, section 1).
-   */
-  public synchronized long stalledNanos() {
-    long now = clock.nanos();
-    long longest = 0;
-    for (long since : begun.values()) {
-      longest = Math.max(longest, now - since);
-    }
-    for (Batch batch : ready) {
-      longest = Math.max(longest, now - batch.sinceNanos);
-    }
-    return longest;
   }
 
   /** The number of fsyncs started. Requests per fsync measure the benefit of group commit. */
@@ -110,7 +89,7 @@ public final class ForceQueue {
 
   /** Returns true if the caller must submit one task to the executor. Requires the lock. */
   private boolean startOne() {
-    if (ready.size() > starting && begun.size() + starting < parallel) {
+    if (ready.size() > starting && begun + starting < parallel) {
       starting++;
       return true;
     }
@@ -124,7 +103,7 @@ public final class ForceQueue {
       batch = ready.remove();
       batch.running = batch.waiting;
       batch.waiting = new ArrayList<>(2);
-      begun.put(batch, clock.nanos());
+      begun++;
       forces++;
     }
     IOException failure = null;
@@ -139,10 +118,10 @@ public final class ForceQueue {
     boolean start;
     synchronized (this) {
       answered = batch.running;
-      begun.remove(batch);
+      begun--;
       batches.remove(batch.file);
       if (!batch.waiting.isEmpty()) {
-        Batch next = new Batch(batch.file, clock.nanos());
+        Batch next = new Batch(batch.file);
         next.waiting = batch.waiting;
         batches.put(batch.file, next);
         ready.add(next);

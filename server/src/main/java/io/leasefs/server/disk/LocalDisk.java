@@ -169,6 +169,11 @@ public final class LocalDisk implements Disk {
   }
 
   @Override
+  public long completedRequests() {
+    return fileSystems.completedRequests();
+  }
+
+  @Override
   public long freeBytes() throws IOException {
     return fileSystems.fullest().getUsableSpace();
   }

@@ -29,8 +29,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * Empty {@code subject}, {@code chunk}, {@code version} and {@code fields} are omitted. When the
- * file reaches its size limit it is truncated, and the old events are discarded. Called under the
- * lock of its {@link EventLog}.
+ * file reaches its size limit it is truncated, and the old events are discarded. Not thread-safe.
  */
 public final class EventLines implements Consumer<ClusterEvent> {
   private static final Logger logger = LoggerFactory.getLogger(EventLines.class);

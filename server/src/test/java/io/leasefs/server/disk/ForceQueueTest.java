@@ -2,7 +2,6 @@ package io.leasefs.server.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import java.io.IOException;
@@ -15,21 +14,8 @@ import org.junit.jupiter.api.Test;
 
 class ForceQueueTest {
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
-  private final long[] now = {0};
-  private final Clock clock =
-      new Clock() {
-        @Override
-        public long nanos() {
-          return now[0];
-        }
-
-        @Override
-        public long wallMillis() {
-          return 0;
-        }
-      };
   private final SimulatedDisk disk = new SimulatedDisk(7, 1 << 20);
-  private final ForceQueue queue = new ForceQueue(tasks::add, clock, 1);
+  private final ForceQueue queue = new ForceQueue(tasks::add, 1);
   private final List<String> answers = new ArrayList<>();
   private DiskFile first;
   private DiskFile second;
@@ -84,16 +70,6 @@ class ForceQueueTest {
     runAll();
     assertThat(answers)
         .containsExactly("a force first: Input/output error", "b force first: Input/output error");
-  }
-
-  @Test
-  void tellsHowLongTheOldestForceStands() {
-    assertThat(queue.stalledNanos()).isZero();
-    ask(first, "a");
-    now[0] = 5;
-    assertThat(queue.stalledNanos()).isEqualTo(5);
-    runAll();
-    assertThat(queue.stalledNanos()).isZero();
   }
 
   private void ask(DiskFile file, String name) {

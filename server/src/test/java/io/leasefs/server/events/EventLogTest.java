@@ -39,6 +39,24 @@ class EventLogTest {
                 + " \\\"b\\\" \\\\ \\n c\"}}");
   }
 
+  @Test
+  void aQueueDropsEventsInsteadOfWaitingForItsListener() {
+    List<Runnable> writes = new ArrayList<>();
+    List<Long> written = new ArrayList<>();
+    EventQueue queue = new EventQueue(event -> written.add(event.number()), writes::add, 2);
+    for (int i = 0; i < 4; i++) {
+      record("n", "" + i);
+    }
+
+    heard.subList(0, 3).forEach(queue);
+    assertThat(written).isEmpty();
+    writes.removeFirst().run();
+    queue.accept(heard.getLast());
+    writes.forEach(Runnable::run);
+
+    assertThat(written).containsExactly(1L, 2L, 4L);
+  }
+
   private void record(String name, String value) {
     log.record(
         EventKind.HOLDER_GRANTED,

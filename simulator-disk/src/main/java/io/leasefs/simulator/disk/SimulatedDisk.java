@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * An in-memory {@link Disk} with the weakest behaviour that its contract allows, driven by a seed.
@@ -70,6 +71,7 @@ public final class SimulatedDisk implements Disk {
   private record Naming(String directory, String from, String to, SimulatedContent content) {}
 
   private final Random random;
+  private final AtomicLong completedRequests = new AtomicLong();
   private long totalBytes;
 
   // All guarded by this.
@@ -395,6 +397,16 @@ public final class SimulatedDisk implements Disk {
       settleNames();
     }
     hook.after(Operation.FORCE_ALL, "");
+  }
+
+  /** Counts a request as completed. The caller models the time that requests take. */
+  public void requestCompleted() {
+    completedRequests.incrementAndGet();
+  }
+
+  @Override
+  public long completedRequests() {
+    return completedRequests.get();
   }
 
   @Override

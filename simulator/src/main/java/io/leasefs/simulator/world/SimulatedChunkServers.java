@@ -133,7 +133,14 @@ public final class SimulatedChunkServers {
     node.dieIn = -1;
     takeImage(node);
     String boot = node.bootId();
-    Executor diskPool = process.diskPool();
+    Executor device = process.diskPool();
+    Executor diskPool =
+        task ->
+            device.execute(
+                () -> {
+                  node.disk.requestCompleted();
+                  task.run();
+                });
     ServerAddress address = new ServerAddress(node.id.name(), 9810);
     loop.note("START " + node.id + " " + boot);
     try {

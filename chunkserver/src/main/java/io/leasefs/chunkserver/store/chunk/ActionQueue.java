@@ -71,7 +71,6 @@ public final class ActionQueue {
   private final ArrayDeque<Runnable> mail = new ArrayDeque<>();
   private long queuedBytes;
   private boolean scheduled;
-  private long oldestSince;
   private long lastUsed;
 
   public ActionQueue(
@@ -140,11 +139,6 @@ public final class ActionQueue {
   /** Whether the caller should stop accepting mutations for now. */
   public synchronized boolean isFull() {
     return queuedBytes > FULL_BYTES || actions.size() > FULL_ACTIONS;
-  }
-
-  /** How long the oldest action has been waiting or running; 0 if there is none. */
-  public synchronized long stalledNanos() {
-    return scheduled ? clock.nanos() - oldestSince : 0;
   }
 
   /** Whether a write or fsync has failed, or the replica was corrupt when it was opened. */
@@ -320,7 +314,6 @@ public final class ActionQueue {
       return false;
     }
     scheduled = true;
-    oldestSince = clock.nanos();
     return true;
   }
 
@@ -376,7 +369,6 @@ public final class ActionQueue {
       }
       again = !actions.isEmpty() || !mail.isEmpty();
       scheduled = again;
-      oldestSince = clock.nanos();
     }
     if (again) {
       executor.execute(this::run);

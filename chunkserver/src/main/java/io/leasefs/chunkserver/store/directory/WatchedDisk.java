@@ -1,0 +1,175 @@
+package io.leasefs.chunkserver.store.directory;
+
+import io.leasefs.common.edge.Disk;
+import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.edge.TransferTarget;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** Reports the calls of a disk to its {@link DiskProgress}. */
+final class WatchedDisk implements Disk {
+  private final Disk disk;
+  private final DiskProgress progress;
+
+  WatchedDisk(Disk disk, DiskProgress progress) {
+    this.disk = disk;
+    this.progress = progress;
+  }
+
+  @Override
+  public DiskFile open(String name, boolean create) throws IOException {
+    try (var _ = progress.beginCall()) {
+      return new File(disk.open(name, create));
+    }
+  }
+
+  @Override
+  public boolean exists(String name) throws IOException {
+    try (var _ = progress.beginCall()) {
+      return disk.exists(name);
+    }
+  }
+
+  @Override
+  public void delete(String name) throws IOException {
+    try (var _ = progress.beginCall()) {
+      disk.delete(name);
+    }
+  }
+
+  @Override
+  public void rename(String from, String to) throws IOException {
+    try (var _ = progress.beginCall()) {
+      disk.rename(from, to);
+    }
+  }
+
+  @Override
+  public void createFolder(String name) throws IOException {
+    try (var _ = progress.beginCall()) {
+      disk.createFolder(name);
+    }
+  }
+
+  @Override
+  public List<String> list(String folder) throws IOException {
+    try (var _ = progress.beginCall()) {
+      return disk.list(folder);
+    }
+  }
+
+  @Override
+  public void forceFolder(String folder) throws IOException {
+    try (var _ = progress.beginCall()) {
+      disk.forceFolder(folder);
+    }
+  }
+
+  /** Does not count as work, because no request waits for it. */
+  @Override
+  public void forceAll() throws IOException {
+    disk.forceAll();
+    progress.deviceAnswered();
+  }
+
+  @Override
+  public boolean forceAllReportsErrors() {
+    return disk.forceAllReportsErrors();
+  }
+
+  @Override
+  public long completedRequests() {
+    return disk.completedRequests();
+  }
+
+  @Override
+  public long freeBytes() throws IOException {
+    return disk.freeBytes();
+  }
+
+  @Override
+  public long totalBytes() throws IOException {
+    return disk.totalBytes();
+  }
+
+  private final class File implements DiskFile {
+    private final DiskFile file;
+
+    File(DiskFile file) {
+      this.file = file;
+    }
+
+    @Override
+    public int read(ByteBuffer target, long position) throws IOException {
+      try (var _ = progress.beginCall()) {
+        return file.read(target, position);
+      }
+    }
+
+    /** Does not count as work, because it also waits for the receiver. */
+    @Override
+    public void transferTo(long position, int count, TransferTarget target) throws IOException {
+      file.transferTo(position, count, target);
+    }
+
+    @Override
+    public void write(ByteBuffer source, long position) throws IOException {
+      try (var _ = progress.beginCall()) {
+        file.write(source, position);
+      }
+    }
+
+    @Override
+    public void write(ByteBuffer[] sources, long position) throws IOException {
+      try (var _ = progress.beginCall()) {
+        file.write(sources, position);
+      }
+    }
+
+    @Override
+    public void writeZeros(long position, long count) throws IOException {
+      try (var _ = progress.beginCall()) {
+        file.writeZeros(position, count);
+      }
+    }
+
+    @Override
+    public void truncate(long length) throws IOException {
+      try (var _ = progress.beginCall()) {
+        file.truncate(length);
+      }
+    }
+
+    @Override
+    public void writeUncached(ByteBuffer[] sources, long position) throws IOException {
+      try (var _ = progress.beginCall()) {
+        file.writeUncached(sources, position);
+        progress.deviceAnswered();
+      }
+    }
+
+    @Override
+    public void force() throws IOException {
+      try (var _ = progress.beginCall()) {
+        file.force();
+        progress.deviceAnswered();
+      }
+    }
+
+    @Override
+    public long size() throws IOException {
+      return file.size();
+    }
+
+    @Override
+    public void close() throws IOException {
+      file.close();
+    }
+
+    @Override
+    public String toString() {
+      return file.toString();
+    }
+  }
+}
