@@ -18,6 +18,7 @@ import io.leasefs.simulator.rules.SliceTime;
 import io.leasefs.simulator.rules.StripeRules;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.Rates;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.runtime.Swarm;
@@ -124,6 +125,7 @@ public final class Simulation {
   private static final long LINKS = 0x6c696e6b73000000L;
   private static final long STREAMS = 0x73747265616d7300L;
   private static final long ERASURE = 0x6572617375726500L;
+  private static final long RATES = 0x7261746573000000L;
   private static final long RANGE_LOCKS = 0x72616e6765730000L;
 
   /** In some seeds, clients take this file over from each other with increasing fencing tokens. */
@@ -217,6 +219,10 @@ public final class Simulation {
     Random straying = new SplitMixRandom(seed ^ STRAYS);
     if (straying.nextInt(3) > 0) {
       world.masters().letProposalsStray(straying);
+    }
+    if (runs(Workload.LIMITED_RATES)) {
+      Random rates = streamOf(RATES);
+      world.hosts().forEach(host -> host.setRates(Rates.drawModerate(rates)));
     }
     if (runs(Workload.LATE_MESSAGES)) {
       delayMessages(new SplitMixRandom(seed ^ LATE));
@@ -326,7 +332,7 @@ public final class Simulation {
    */
   public static Outcome run(
       long seed, @Nullable Consumer<String> trace, int maxFaults, long maxEvents) {
-    return runAndClose(new Simulation(seed, Workload.draw(seed), trace, maxFaults, maxEvents));
+    return runWith(seed, Workload.draw(seed), trace, maxFaults, maxEvents);
   }
 
   /**
@@ -338,10 +344,16 @@ public final class Simulation {
   public static Outcome runWithout(long seed, Set<String> omitted) {
     Set<Workload> workloads = Workload.draw(seed);
     omitted.forEach(name -> workloads.remove(Workload.valueOf(name)));
-    return runAndClose(new Simulation(seed, workloads, null, Integer.MAX_VALUE, Long.MAX_VALUE));
+    return runWith(seed, workloads, null, Integer.MAX_VALUE, Long.MAX_VALUE);
   }
 
-  private static Outcome runAndClose(Simulation simulation) {
+  private static Outcome runWith(
+      long seed,
+      Set<Workload> workloads,
+      @Nullable Consumer<String> trace,
+      int maxFaults,
+      long maxEvents) {
+    Simulation simulation = new Simulation(seed, workloads, trace, maxFaults, maxEvents);
     try {
       return simulation.run();
     } finally {
@@ -398,9 +410,9 @@ public final class Simulation {
         new Chaos(
             loop, world, swarm, maxFaults, spares == null ? null : deleting, this::killClient);
     world.startAll();
-    boolean ready = pass(10 * SECOND, () -> liveServers() == swarm.chunkServers());
+    boolean ready = pass(10 * SECOND, () -> world.liveServers() == swarm.chunkServers());
     if (!ready && !loop.isOver()) {
-      loop.violated("I19", "the cluster has not started within 10 s: " + liveServers());
+      loop.violated("I19", "the cluster has not started within 10 s: " + world.liveServers());
     }
     for (Host host : world.clientHosts()) {
       startClient(host);
@@ -608,13 +620,6 @@ public final class Simulation {
       next[0] = loop.steps() + POLL_EVERY;
       return condition.getAsBoolean();
     };
-  }
-
-  private int liveServers() {
-    return (int)
-        world.state().read(view -> view.servers()).stream()
-            .filter(server -> server.session().isPresent())
-            .count();
   }
 
   // ---- clients ------------------------------------------------------------------------------

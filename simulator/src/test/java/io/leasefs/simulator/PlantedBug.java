@@ -65,7 +65,8 @@ record PlantedBug(
           Workload.OPEN_FILES,
           Workload.DELEGATIONS,
           Workload.LINKS,
-          Workload.STREAMS);
+          Workload.STREAMS,
+          Workload.LIMITED_RATES);
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
 

@@ -52,6 +52,9 @@ public final class SimulatedDisk implements Disk {
     /** Called after an operation has succeeded. */
     default void after(Operation operation, String name) {}
 
+    /** Called with the size of each successful read or write. */
+    default void transferred(int bytes) {}
+
     /**
      * Called when an injected fsync failure occurs. Runs under the disk's lock and must not block.
      */
@@ -533,6 +536,7 @@ public final class SimulatedDisk implements Disk {
         }
         content.read(position, target, count);
       }
+      hook.transferred(count);
       hook.after(Operation.READ, name);
       return count;
     }
@@ -540,6 +544,7 @@ public final class SimulatedDisk implements Disk {
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
       hook.before(Operation.WRITE, name);
+      int bytes = source.remaining();
       synchronized (SimulatedDisk.this) {
         checkOpen("write");
         int end = source.limit();
@@ -567,6 +572,7 @@ public final class SimulatedDisk implements Disk {
           throw new IOException("write " + name + ": the process is dead");
         }
       }
+      hook.transferred(bytes);
       hook.after(Operation.WRITE, name);
     }
 

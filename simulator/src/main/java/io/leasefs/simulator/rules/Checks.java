@@ -32,6 +32,7 @@ public final class Checks implements MessageObserver {
   private final SessionRules sessions;
   private final ReplyRules replies;
   private final List<LogObserver> observers = new ArrayList<>();
+  private final LoadRules load;
   private final SeedRules seeds;
   private final ReadRules reads;
   public final SealRules seals;
@@ -67,6 +68,7 @@ public final class Checks implements MessageObserver {
     this.replies = new ReplyRules(loop, cluster);
     observers.add(replies);
     observers.add(new StripeRules(loop, cluster));
+    this.load = new LoadRules(loop);
     this.seeds = new SeedRules(loop);
     this.sessions = new SessionRules(loop, terms, clocksInBound);
     this.reads = new ReadRules(loop, clocksInBound, mayCorrupt);
@@ -89,6 +91,11 @@ public final class Checks implements MessageObserver {
   @Override
   public ReplyRules replies() {
     return replies;
+  }
+
+  @Override
+  public LoadRules load() {
+    return load;
   }
 
   /** Records that the server's disk was wiped or rolled back, losing everything it has reported. */
@@ -176,6 +183,7 @@ public final class Checks implements MessageObserver {
     if (!(entry.result() instanceof OperationResult.Applied)) {
       return;
     }
+    load.applied(operation);
     seals.applied(operation, now);
     switch (operation) {
       case Operation.RecoverChange recover ->

@@ -19,6 +19,8 @@ public interface MessageObserver {
 
   ReplyRules replies();
 
+  LoadRules load();
+
   /** Called when a chunkserver sends a heartbeat. */
   void sent(Heartbeat.Request request);
 

@@ -252,6 +252,12 @@ public final class EventLoop {
     var _ = add(delayNanos, random.nextInt(), null, null, what, task);
   }
 
+  /** Schedules an event that belongs to no host and may be cancelled. */
+  Cancellable postCancellable(long delayNanos, String what, Runnable task) {
+    Event event = add(delayNanos, random.nextInt(), null, null, what, task);
+    return () -> cancel(event);
+  }
+
   /** Schedules an event in a process. It is dropped if the process dies. */
   public Cancellable post(SimulatedProcess process, long delayNanos, String what, Runnable task) {
     Event event = add(delayNanos, random.nextInt(), process.host(), process, what, task);

@@ -33,6 +33,7 @@ public final class Host {
 
   private @Nullable PauseTarget aim;
   private @Nullable SimulatedProcess process;
+  private @Nullable Rates rates;
   private boolean frozen;
   private boolean powered = true;
   private long wallStepMillis;
@@ -61,6 +62,15 @@ public final class Host {
 
   public EventLoop loop() {
     return loop;
+  }
+
+  /** Returns null if the link and the disk are unlimited. */
+  @Nullable Rates rates() {
+    return rates;
+  }
+
+  public void setRates(Rates newRates) {
+    rates = newRates;
   }
 
   // ---- clocks -------------------------------------------------------------------------------

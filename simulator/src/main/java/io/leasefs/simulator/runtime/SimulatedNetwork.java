@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The simulated network. Each direction between two hosts can be cut or clogged independently.
  * Calls are lost and duplicated, streams stall and break, and different streams are not ordered.
+ * Payload takes time on the {@link Links} of hosts that have {@link Rates}.
  */
 public final class SimulatedNetwork {
   /** The message name of a client's mutation. */
@@ -41,6 +43,7 @@ public final class SimulatedNetwork {
   private record Pair(Host from, Host to) {}
 
   private final EventLoop loop;
+  private final Links links;
   private final long usualNanos;
   private final Map<String, Host> hosts = new TreeMap<>();
   private final Set<Pair> cuts = new LinkedHashSet<>();
@@ -78,6 +81,11 @@ public final class SimulatedNetwork {
   public SimulatedNetwork(EventLoop loop, long usualNanos) {
     this.loop = loop;
     this.usualNanos = usualNanos;
+    this.links = new Links(loop);
+  }
+
+  public Links links() {
+    return links;
   }
 
   public void add(Host host) {
@@ -270,13 +278,36 @@ public final class SimulatedNetwork {
     long usual = 40 * MICRO + (long) (random.nextDouble() * usualNanos);
     long late = random.nextInt(100) == 0 ? random.nextInt(60) * MILLI : 0;
     Long slower = slow.isEmpty() ? null : slow.get(new Pair(from, to));
-    return usual + late + (slower == null ? 0 : (long) (random.nextDouble() * slower));
+    return usual
+        + late
+        + links.queueNanos(from, to)
+        + (slower == null ? 0 : (long) (random.nextDouble() * slower));
   }
 
   // ---- calls --------------------------------------------------------------------------------
 
   /** The server-side handler of a call. */
   public interface Served<S, T> extends Function<S, CompletableFuture<T>> {}
+
+  /** Transmits the payload of a call, which is made when the result completes. */
+  public CompletableFuture<Boolean> upload(
+      SimulatedProcess from, ServerAddress address, String what, int bytes) {
+    Host to = host(address);
+    if (!Links.areLimited(from.host(), to)) {
+      return CompletableFuture.completedFuture(true);
+    }
+    CompletableFuture<Boolean> sent = new CompletableFuture<>();
+    var _ =
+        links.transfer(
+            from.host(),
+            to,
+            what,
+            bytes,
+            () -> {
+              var _ = loop.post(from, 0, "uploaded", () -> sent.complete(true));
+            });
+    return sent;
+  }
 
   /** Makes a unary call with a deadline. */
   public <S, T> CompletableFuture<T> call(
@@ -445,23 +476,26 @@ public final class SimulatedNetwork {
       return ended;
     }
 
-    /** Sends from the client to the server. */
-    void down(String message, Runnable task) {
-      down.put(message, task);
+    public Direction toServer() {
+      return down;
     }
 
-    /** Sends from the server to the client. */
+    public Direction toClient() {
+      return up;
+    }
+
+    /** Sends a message without payload from the server to the client. */
     public void up(String message, Runnable task) {
-      up.put(message, task);
+      up.put(message, 0, task);
     }
 
     /** Closes the client side. The server sees the close after all earlier messages. */
     public void close() {
       down.put(
           "close " + what,
+          0,
           () -> {
-            lines.remove(this);
-            ended = true;
+            done();
             Runnable listener = serverBroken;
             if (listener != null) {
               listener.run();
@@ -473,6 +507,8 @@ public final class SimulatedNetwork {
     public void done() {
       lines.remove(this);
       ended = true;
+      up.unsent.clear();
+      down.unsent.clear();
     }
 
     /** Breaks the stream. Both sides detect that independently. */
@@ -506,32 +542,73 @@ public final class SimulatedNetwork {
                 "broken " + what,
                 () -> {
                   lingering = false;
+                  down.unsent.clear();
                   listener.run();
                 });
+      }
+      up.unsent.clear();
+      if (!lingering) {
+        down.unsent.clear();
       }
     }
   }
 
   /** One direction of a stream. Messages arrive in order or not at all. */
-  private final class Direction {
-    private record Message(long due, String what, Runnable task) {}
+  public final class Direction {
+    private record Message(long due, String what, int bytes, Runnable task) {}
 
     private final Line line;
     private final Host from;
     private final Host to;
     private final List<Message> queue = new ArrayList<>();
+    private final SendQueue unsent;
+    private @Nullable Runnable readyListener;
+    private BooleanSupplier receiverIsReady = () -> true;
+    private boolean awaitsReceiver;
     private long last;
     private long stalledSince = -1;
     private long heldUntil;
     private long stallLimitNanos;
 
-    Direction(Line line, Host from, Host to) {
+    private Direction(Line line, Host from, Host to) {
       this.line = line;
       this.from = from;
       this.to = to;
+      this.unsent = new SendQueue(links, from, to, this::notifySender);
     }
 
-    void put(String what, Runnable task) {
+    /** Returns whether the send buffer has room. */
+    public boolean isReady() {
+      return !line.ended && unsent.isReady();
+    }
+
+    /** Sets the task that runs in the sender's process when the send buffer has room again. */
+    public void onReady(Runnable task) {
+      readyListener = task;
+    }
+
+    /** Schedules the task of {@link #onReady}. */
+    public void notifySender() {
+      SimulatedProcess sender = this == line.down ? line.client : line.server;
+      if (sender != null && readyListener != null) {
+        var _ = loop.post(sender, 0, "ready", readyListener);
+      }
+    }
+
+    /** Stops delivery whenever the receiver is not ready, until it calls {@link #resume}. */
+    public void deliverWhile(BooleanSupplier isReady) {
+      receiverIsReady = isReady;
+    }
+
+    public void resume() {
+      if (awaitsReceiver) {
+        awaitsReceiver = false;
+        pump(0);
+      }
+    }
+
+    /** Sends a message with this much payload. The task runs at the receiver. */
+    public void put(String what, int bytes, Runnable task) {
       loop.pass(from, PausePoint.BEFORE_SEND, what, "");
       if (line.ended) {
         return;
@@ -540,16 +617,20 @@ public final class SimulatedNetwork {
       if (held != null && what.equals(ANSWER) && held.nextInt(ANSWERS_HELD_ONE_IN) == 0) {
         heldUntil = Math.max(heldUntil, loop.now() + held.nextInt(MAX_HELD_MILLIS) * MILLI);
       }
-      last = Math.max(last + 1, loop.now() + delay(from, to));
-      queue.add(new Message(last, what, task));
-      if (queue.size() == 1) {
-        pump(last - loop.now());
-      }
+      unsent.add(what, bytes, () -> transmitted(what, bytes, task));
       if (framesToBreakBehind > 0 && what.equals(FRAME) && line.serverBroken != null) {
         framesToBreakBehind--;
         line.breakLate();
       }
       loop.pass(from, PausePoint.AFTER_SEND, what, "");
+    }
+
+    private void transmitted(String what, int bytes, Runnable task) {
+      last = Math.max(last + 1, loop.now() + delay(from, to));
+      queue.add(new Message(last, what, bytes, task));
+      if (queue.size() == 1) {
+        pump(last - loop.now());
+      }
     }
 
     /** Delays the messages in flight. */
@@ -579,16 +660,23 @@ public final class SimulatedNetwork {
         return;
       }
       stalledSince = -1;
-      Message message = queue.removeFirst();
       SimulatedProcess receiver = to == line.far ? accepting() : line.client;
       if (receiver == null || !receiver.isAlive()) {
         return;
       }
+      // Set first, because the task may pause inside the check and miss a call of resume.
+      awaitsReceiver = true;
+      if (!receiverIsReady.getAsBoolean() || !awaitsReceiver) {
+        return;
+      }
+      awaitsReceiver = false;
+      Message message = queue.removeFirst();
       messages++;
       loop.mix(message.what().hashCode());
       if (!queue.isEmpty()) {
         pump(queue.getFirst().due() - loop.now());
       }
+      unsent.consumed(message.bytes());
       message.task().run();
     }
 
@@ -641,8 +729,9 @@ public final class SimulatedNetwork {
     lines.add(line);
     Stream<E> stream = new Stream<>(line);
     Function<S, Accepted<E>> accepts = accept.apply(line);
-    line.down(
+    line.down.put(
         "open " + what,
+        0,
         () -> {
           SimulatedProcess serving = line.server;
           S found = serving == null ? null : serving.service(service);
@@ -670,9 +759,14 @@ public final class SimulatedNetwork {
       return line;
     }
 
-    public void send(String message, java.util.function.Consumer<E> task) {
-      line.down(
+    public void send(String message, Consumer<E> task) {
+      send(message, 0, task);
+    }
+
+    public void send(String message, int payloadBytes, Consumer<E> task) {
+      line.down.put(
           message,
+          payloadBytes,
           () -> {
             E open = end;
             if (open != null) {

@@ -33,6 +33,7 @@ public final class SimulatedProcess implements Clock, Scheduler, RandomSource {
   private final EventLoop loop;
   private final Object purpose;
   private final LongSupplier clock;
+  private final DiskQueue diskQueue = new DiskQueue(this);
   private boolean alive = true;
   private @Nullable Object service;
 
@@ -148,8 +149,12 @@ public final class SimulatedProcess implements Clock, Scheduler, RandomSource {
               ? random.nextInt(10_000) * MICRO
               : 20 * MICRO + random.nextInt(300) * MICRO;
       long stalled = Math.max(0, stalledUntil - loop.now());
-      var _ = loop.post(this, stalled + late, DISK, task);
+      var _ = loop.post(this, stalled + late, DISK, () -> diskQueue.run(task));
     };
+  }
+
+  public DiskQueue diskQueue() {
+    return diskQueue;
   }
 
   /** Stalls the disk for the given time. */

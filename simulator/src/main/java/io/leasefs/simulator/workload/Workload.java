@@ -41,7 +41,9 @@ public enum Workload {
   /** Erasure coding of all workloads' files, if there are four servers or more. */
   ERASURE(3),
   /** Streams that cross chunk boundaries while another client interferes. */
-  STREAMS(4);
+  STREAMS(4),
+  /** Links and disks have moderate rates, which differ between hosts. */
+  LIMITED_RATES(4);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

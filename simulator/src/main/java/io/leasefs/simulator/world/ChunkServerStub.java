@@ -1,5 +1,6 @@
 package io.leasefs.simulator.world;
 
+import io.leasefs.chunkserver.pipeline.PeerPayloads;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Mutation;
@@ -27,6 +28,8 @@ import java.util.concurrent.CompletionException;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** A chunkserver stub that sends every call and stream over the simulated network. */
 final class ChunkServerStub implements ChunkApi {
@@ -90,6 +93,8 @@ final class ChunkServerStub implements ChunkApi {
                                 () -> answers.accept(answer));
                           },
                           line::cut);
+                  line.toServer().deliverWhile(end::isReady);
+                  end.onReady(line.toServer()::resume);
                   return new SimulatedNetwork.Accepted<>(end, end::close);
                 });
     return new FrameStream() {
@@ -97,6 +102,7 @@ final class ChunkServerStub implements ChunkApi {
       public void send(Frame frame) {
         stream.send(
             SimulatedNetwork.FRAME,
+            frame.payload().remaining(),
             end -> {
               watch.arrives(frame);
               end.send(received(frame));
@@ -105,11 +111,13 @@ final class ChunkServerStub implements ChunkApi {
 
       @Override
       public boolean isReady() {
-        return true;
+        return stream.line().toServer().isReady();
       }
 
       @Override
-      public void onReady(Runnable task) {}
+      public void onReady(Runnable task) {
+        stream.line().toServer().onReady(task);
+      }
 
       @Override
       public void close() {
@@ -207,6 +215,8 @@ final class ChunkServerStub implements ChunkApi {
                                 });
                           },
                           line::cut);
+                  line.toServer().deliverWhile(end::isReady);
+                  end.onReady(line.toServer()::resume);
                   return new SimulatedNetwork.Accepted<>(end, end::close);
                 });
     return new PeerStream() {
@@ -223,6 +233,7 @@ final class ChunkServerStub implements ChunkApi {
         }
         stream.send(
             sent.getClass().getSimpleName(),
+            PeerPayloads.of(sent).remaining(),
             end -> {
               PeerMessage delivered = down.arriving(sent);
               watch.arrives(server, delivered);
@@ -232,11 +243,13 @@ final class ChunkServerStub implements ChunkApi {
 
       @Override
       public boolean isReady() {
-        return true;
+        return stream.line().toServer().isReady();
       }
 
       @Override
-      public void onReady(Runnable task) {}
+      public void onReady(Runnable task) {
+        stream.line().toServer().onReady(task);
+      }
 
       @Override
       public void close() {
@@ -256,7 +269,13 @@ final class ChunkServerStub implements ChunkApi {
         "read",
         (chunks, sink) ->
             served(chunks, new ServerId(address.host()), request, sink, watch, network::isEnding),
-        part -> new ReadPart(part.offset(), part.checksums(), copy(part.payload())),
+        part -> {
+          watch
+              .load()
+              .fetched(from.host(), request.chunk(), part.offset(), part.payload().remaining());
+          return new ReadPart(part.offset(), part.checksums(), copy(part.payload()));
+        },
+        ReadPart::payload,
         parts);
   }
 
@@ -289,7 +308,13 @@ final class ChunkServerStub implements ChunkApi {
     return fetch(
         "copy",
         (chunks, sink) -> chunks.copy(request, sink),
-        part -> new CopyPart(part.image(), part.offset(), part.checksums(), copy(part.payload())),
+        part -> {
+          watch
+              .load()
+              .fetched(from.host(), request.chunk(), part.offset(), part.payload().remaining());
+          return new CopyPart(part.image(), part.offset(), part.checksums(), copy(part.payload()));
+        },
+        CopyPart::payload,
         parts);
   }
 
@@ -297,10 +322,11 @@ final class ChunkServerStub implements ChunkApi {
   private <P, T> CompletableFuture<T> fetch(
       String what,
       BiFunction<ChunkApi, Sink<P>, CompletableFuture<T>> asks,
-      java.util.function.UnaryOperator<P> received,
+      UnaryOperator<P> received,
+      Function<P, ByteBuffer> payload,
       Sink<P> parts) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    var _ =
+    SimulatedNetwork.Stream<String> stream =
         network.open(
             from,
             address,
@@ -314,11 +340,39 @@ final class ChunkServerStub implements ChunkApi {
             line ->
                 chunks -> {
                   var _ =
-                      asks.apply(chunks, new WireSink<>(line, received, parts))
+                      asks.apply(
+                              chunks,
+                              new WireSink<>(
+                                  line,
+                                  "part of " + what,
+                                  received,
+                                  payload,
+                                  part -> {
+                                    parts.accept(part);
+                                    pull(line, parts, result);
+                                  }))
                           .whenComplete((end, failure) -> finish(line, what, end, failure, result));
-                  return new SimulatedNetwork.Accepted<>(what, () -> {});
+                  return new SimulatedNetwork.Accepted<>(what, line.toClient()::notifySender);
                 });
+    stream.line().toClient().deliverWhile(() -> !result.isDone() && parts.isReady());
+    parts.onReady(() -> pull(stream.line(), parts, result));
     return result;
+  }
+
+  /** Lets the next part arrive, or cancels the call if its sink has closed. */
+  private void pull(SimulatedNetwork.Line line, Sink<?> parts, CompletableFuture<?> result) {
+    if (parts.isOpen()) {
+      line.toClient().resume();
+    } else if (!result.isDone()) {
+      line.close();
+      var _ =
+          from.after(
+              0,
+              () ->
+                  result.completeExceptionally(
+                      new LeaseFsException(
+                          ErrorCode.OUTCOME_UNKNOWN, address + ": the call was given up")));
+    }
   }
 
   private static <T> void finish(
@@ -349,12 +403,26 @@ final class ChunkServerStub implements ChunkApi {
   }
 
   private record WireSink<P>(
-      SimulatedNetwork.Line line, java.util.function.UnaryOperator<P> received, Sink<P> parts)
+      SimulatedNetwork.Line line,
+      String name,
+      UnaryOperator<P> received,
+      Function<P, ByteBuffer> payload,
+      Consumer<P> parts)
       implements Sink<P> {
     @Override
     public void accept(P part) {
       P sent = received.apply(part);
-      line.up("part", () -> parts.accept(sent));
+      line.toClient().put(name, payload.apply(sent).remaining(), () -> parts.accept(sent));
+    }
+
+    @Override
+    public boolean isReady() {
+      return line.toClient().isReady();
+    }
+
+    @Override
+    public void onReady(Runnable task) {
+      line.toClient().onReady(task);
     }
 
     @Override
@@ -411,6 +479,13 @@ final class ChunkServerStub implements ChunkApi {
 
   @Override
   public CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> batch) {
+    int bytes = batch.stream().mapToInt(one -> one.content().remaining()).sum();
+    return network
+        .upload(from, address, "storeChunks", bytes)
+        .thenCompose(_ -> storeUploaded(disk, batch));
+  }
+
+  private CompletableFuture<Void> storeUploaded(DiskId disk, List<SmallFiles.Chunk> batch) {
     return network
         .call(
             from,

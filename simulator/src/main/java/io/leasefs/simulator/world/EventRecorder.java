@@ -38,6 +38,7 @@ final class EventRecorder {
     }
     loop.mix(event.chunk().map(ChunkHandle::value).orElse(0L));
     loop.mix(event.version());
+    checks.load().recorded(event);
     if (event.kind() == EventKind.MASTER_READY) {
       checks
           .sessions()

@@ -16,6 +16,7 @@ import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.rules.CrashCheck;
 import io.leasefs.simulator.rules.ReplicaProbe;
+import io.leasefs.simulator.runtime.DiskQueue;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.PausePoint;
@@ -266,7 +267,7 @@ public final class SimulatedChunkServers {
     }
   }
 
-  /** Lets the process die or pause at each disk operation. */
+  /** Lets the process die or pause at each disk operation, and accounts for its time. */
   private final class DiskHook implements SimulatedDisk.Hook {
     private final ChunkNode node;
 
@@ -285,7 +286,19 @@ public final class SimulatedChunkServers {
       }
       if (operation == SimulatedDisk.Operation.FORCE) {
         checks.forces.forces(node.id, name);
+        diskQueue().ifPresent(DiskQueue::forced);
       }
+    }
+
+    @Override
+    public void transferred(int bytes) {
+      if (!ReplicaProbe.isLooking()) {
+        diskQueue().ifPresent(queue -> queue.transferred(bytes));
+      }
+    }
+
+    private Optional<DiskQueue> diskQueue() {
+      return Optional.ofNullable(node.host.process()).map(SimulatedProcess::diskQueue);
     }
 
     @Override

@@ -132,6 +132,14 @@ public final class SimulatedWorld {
     return masters.state();
   }
 
+  /** Returns the number of chunkservers with a session. */
+  public int liveServers() {
+    return (int)
+        state().read(view -> view.servers()).stream()
+            .filter(server -> server.session().isPresent())
+            .count();
+  }
+
   /** Starts every master and chunkserver that is not running. */
   public void startAll() {
     masters.startAll();

@@ -1,0 +1,111 @@
+package io.leasefs.simulator.rules;
+
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Host;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+/** I28: in a run without faults, nothing is treated as failed and little is sent twice. */
+public final class LoadRules {
+  public static final String NAME = "I28";
+
+  private static final double MAX_SENT_PER_NECESSARY = 1.1;
+
+  private static final Set<ChangeReason> FAILURE_REASONS =
+      Set.of(ChangeReason.MEMBER_FAILED, ChangeReason.PRIMARY_LOST, ChangeReason.EARLY_SEAL);
+
+  private static final Set<EventKind> FAILURE_EVENTS =
+      Set.of(
+          EventKind.SERVER_SILENT,
+          EventKind.SESSION_ENDED,
+          EventKind.LEASE_EXPIRED,
+          EventKind.HOLDER_REFUSED_LATE,
+          EventKind.CHUNK_UNAVAILABLE,
+          EventKind.DISK_FAILED);
+
+  private record Fetch(Host server, ChunkHandle chunk) {}
+
+  private final EventLoop loop;
+  private final Map<Fetch, RangeSet<Long>> fetched = new HashMap<>();
+  private boolean enforced;
+  private int replication;
+  private long writtenBytes;
+  private long readBytes;
+
+  LoadRules(EventLoop loop) {
+    this.loop = loop;
+  }
+
+  /** Declares that the run has no faults, and that all its files have this many replicas. */
+  public void enforce(int replicas) {
+    enforced = true;
+    replication = replicas;
+  }
+
+  void applied(Operation operation) {
+    if (enforced && followsFailure(operation)) {
+      loop.violated(NAME, "nothing has failed, but the master logs " + operation);
+    }
+  }
+
+  private boolean followsFailure(Operation operation) {
+    return switch (operation) {
+      case Operation.BeginChange change -> FAILURE_REASONS.contains(change.reason());
+      case Operation.Activate activate -> activate.members().size() < replication;
+      case Operation.EndSessions _ -> true;
+      default -> false;
+    };
+  }
+
+  public void recorded(ClusterEvent event) {
+    if (enforced && FAILURE_EVENTS.contains(event.kind())) {
+      loop.violated(NAME, "nothing has failed, but a server records " + event);
+    }
+  }
+
+  /** An application writes these bytes, so they must reach each replica once. */
+  public void writes(long bytes) {
+    writtenBytes += bytes;
+  }
+
+  /** An application reads these bytes. */
+  public void reads(long bytes) {
+    readBytes += bytes;
+  }
+
+  /** Part of a read or copy is sent. For a copy or for parity, a server needs each byte once. */
+  public void fetched(Host by, ChunkHandle chunk, long offset, int bytes) {
+    if (enforced && by.role() == Host.Role.CHUNKSERVER) {
+      fetched
+          .computeIfAbsent(new Fetch(by, chunk), _ -> TreeRangeSet.create())
+          .add(Range.closedOpen(offset, offset + bytes));
+    }
+  }
+
+  /** Compares the payload that was sent, by message name, with what was necessary. */
+  public void checkTraffic(Map<String, Long> sentBytes) {
+    long sent = sentBytes.values().stream().mapToLong(Long::longValue).sum();
+    long background =
+        fetched.values().stream()
+            .flatMap(ranges -> ranges.asRanges().stream())
+            .mapToLong(range -> range.upperEndpoint() - range.lowerEndpoint())
+            .sum();
+    long necessary = replication * writtenBytes + readBytes + background;
+    String traffic =
+        "%s bytes were sent %s, and %s were necessary {written=%s, read=%s, background=%s}"
+            .formatted(sent, sentBytes, necessary, writtenBytes, readBytes, background);
+    loop.note("TRAFFIC " + traffic);
+    if (sent > MAX_SENT_PER_NECESSARY * necessary) {
+      loop.violated(NAME, traffic);
+    }
+  }
+}
