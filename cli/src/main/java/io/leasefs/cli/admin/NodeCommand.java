@@ -3,6 +3,7 @@ package io.leasefs.cli.admin;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.command.Waiting;
 import io.leasefs.cli.output.HumanValues;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
@@ -180,11 +181,15 @@ final class NodeCommand extends CommandGroup {
       find(this, name);
       await(client().admin().drain(new ServerId(name), false));
       if (wait) {
-        waiting("node " + name + " to be drained")
-            .until(
-                () -> find(this, name).state() == NodeState.DRAINED,
-                () -> ", " + left(find(this, name)) + delayedFile(),
-                "'leasefs fsck' lists the files; draining continues");
+        Waiting waiting = waiting("node " + name + " to be drained");
+        waiting.until(
+            () -> {
+              NodeStatus draining = find(this, name);
+              waiting.reportRemaining(draining.replicas());
+              return draining.state() == NodeState.DRAINED;
+            },
+            () -> ", " + left(find(this, name)) + delayedFile(),
+            "'leasefs fsck' lists the files; draining continues");
       }
       AdminApi.ClusterStatus status = await(client().admin().status());
       if (status.limitedByServers() > 0) {

@@ -3,6 +3,7 @@ package io.leasefs.cli.command;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Polls with back-off until a condition holds or the time limit expires. */
@@ -11,12 +12,29 @@ public final class Waiting {
   private static final long LONGEST_PAUSE_MILLIS = 500;
 
   private final String what;
-  private final long deadlineNanos;
+  private final long limitNanos;
+  private final LongSupplier clock;
+  private long progressNanos;
+  private long leastRemaining = Long.MAX_VALUE;
 
   /** A {@code limitNanos} of 0 means no limit. */
   public Waiting(String what, long limitNanos) {
+    this(what, limitNanos, System::nanoTime);
+  }
+
+  Waiting(String what, long limitNanos, LongSupplier clock) {
     this.what = what;
-    this.deadlineNanos = limitNanos == 0 ? 0 : System.nanoTime() + limitNanos;
+    this.limitNanos = limitNanos;
+    this.clock = clock;
+    this.progressNanos = clock.getAsLong();
+  }
+
+  /** Restarts the time limit if less work remains than ever before. */
+  public void reportRemaining(long work) {
+    if (work < leastRemaining) {
+      leastRemaining = work;
+      progressNanos = clock.getAsLong();
+    }
   }
 
   /** Waits for the condition, or fails with TIMED_OUT and a description of it. */
@@ -40,7 +58,7 @@ public final class Waiting {
   public boolean within(BooleanSupplier condition) {
     long pause = FIRST_PAUSE_MILLIS;
     while (!condition.getAsBoolean()) {
-      if (deadlineNanos != 0 && System.nanoTime() - deadlineNanos > 0) {
+      if (limitNanos != 0 && clock.getAsLong() - progressNanos > limitNanos) {
         return false;
       }
       try {

@@ -101,8 +101,13 @@ final class SetrepCommand extends WalkingCommand {
   private void awaitCopies(FileStatus file) {
     Waiting waiting = waiting(file.path() + ": " + replicas + " replicas of every chunk");
     waiting.until(
-        () ->
-            client().layoutById(file.id()).storedChunks().stream()
-                .allMatch(chunk -> chunk.configuration().members().size() == replicas));
+        () -> {
+          long remaining =
+              client().layoutById(file.id()).storedChunks().stream()
+                  .mapToLong(chunk -> Math.abs(chunk.configuration().members().size() - replicas))
+                  .sum();
+          waiting.reportRemaining(remaining);
+          return remaining == 0;
+        });
   }
 }
