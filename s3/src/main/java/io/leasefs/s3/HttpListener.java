@@ -10,6 +10,7 @@ import io.leasefs.s3.protocol.S3Response;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.io.ArrayByteBufferPool;
 import org.eclipse.jetty.server.Handler;
@@ -38,6 +39,8 @@ final class HttpListener implements AutoCloseable {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
   private final Server server;
+  private final ServerConnector connector;
+  private final GracefulHandler requests;
   private final URI endpoint;
 
   HttpListener(GatewayConfig config, Handler handler) {
@@ -50,7 +53,7 @@ final class HttpListener implements AutoCloseable {
             new ArrayByteBufferPool.Quadratic(
                 0, HttpExchange.BUFFER_BYTES, MAX_THREADS, MAX_POOLED_BYTES, MAX_POOLED_BYTES));
     HttpConnectionFactory http = new HttpConnectionFactory(httpConfiguration(config));
-    ServerConnector connector =
+    connector =
         config
             .https()
             .map(certificate -> new ServerConnector(server, certificate.load(), http))
@@ -59,12 +62,12 @@ final class HttpListener implements AutoCloseable {
     connector.setPort(config.listen().port());
     connector.setAcceptQueueSize(1024);
     connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
-    connector.setShutdownIdleTimeout(200);
+    connector.setShutdownIdleTimeout(IDLE_TIMEOUT.toMillis());
     server.addConnector(connector);
     server.addBean(new NetworkConnectionLimit(MAX_CONNECTIONS, server));
-    server.setHandler(new GracefulHandler(handler));
+    requests = new GracefulHandler(ignoringOwnDelays(handler));
+    server.setHandler(requests);
     server.setErrorHandler(HttpListener::refuse);
-    server.setStopTimeout(STOP_TIMEOUT.toMillis());
     try {
       server.start();
     } catch (Exception e) {
@@ -81,6 +84,18 @@ final class HttpListener implements AutoCloseable {
         URI.create(
             (config.https().isPresent() ? "https://" : "http://")
                 + new ServerAddress(config.listen().host(), connector.getLocalPort()));
+  }
+
+  /** The idle timeout then fails only a read or write that waits for the client. */
+  private static Handler ignoringOwnDelays(Handler handler) {
+    return new Handler.Wrapper(handler) {
+      @Override
+      public boolean handle(Request request, Response response, Callback callback)
+          throws Exception {
+        request.addIdleTimeoutListener(_ -> false);
+        return super.handle(request, response, callback);
+      }
+    };
   }
 
   private static HttpConfiguration httpConfiguration(GatewayConfig config) {
@@ -127,7 +142,13 @@ final class HttpListener implements AutoCloseable {
   @Override
   public void close() {
     try {
-      server.stop();
+      try {
+        // Jetty's own graceful stop would also wait for connections that have no request.
+        var _ = connector.shutdown();
+        requests.shutdown().get(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      } finally {
+        server.stop();
+      }
     } catch (Exception e) {
       LOG.warn("requests were cut off at shutdown: {}", e.toString());
     }
