@@ -2,7 +2,9 @@ package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.copy.BlockRepairer;
 import io.leasefs.chunkserver.copy.ChunkCopier;
+import io.leasefs.chunkserver.copy.ClientActivity;
 import io.leasefs.chunkserver.copy.CopySource;
+import io.leasefs.chunkserver.copy.CopyThrottle;
 import io.leasefs.chunkserver.copy.Decoding;
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyClients;
@@ -32,6 +34,7 @@ import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.ChunkApi.ReplicaStatus;
 import io.leasefs.common.api.ChunkApi.Sink;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.PeerMessage;
@@ -54,6 +57,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.server.events.EventLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -130,12 +134,6 @@ public final class ChunkServer implements ChunkApi {
   /** The maximum number of reads in progress. */
   private static final int OPEN_READS = 1_024;
 
-  /** The maximum number of large chunks copied to this server at once. */
-  private static final int COPIES = 2;
-
-  /** The rate limit of each copy. */
-  private static final long COPY_BYTES_PER_SECOND = 64L << 20;
-
   private final ChunkServerConfig config;
   private final Edges edges;
   private final VolumeSet volumes;
@@ -149,6 +147,10 @@ public final class ChunkServer implements ChunkApi {
   private final FaultyPeers inboundFaults;
   private final FaultyClients clientFaults;
   private final MasterSession session;
+  private final ClientActivity clients = new ClientActivity();
+  private final CopyThrottle throttle;
+  private final ChunkCopier copier;
+  private final BlockRepairer repairer;
   private final ReadService reads;
   private final DegradedReads degraded;
   private final ReplicaQueries queries;
@@ -184,7 +186,7 @@ public final class ChunkServer implements ChunkApi {
     clientFaults = new FaultyClients(network, edges.payloads);
     frames = new FlightBudget(FLIGHT_BYTES);
     forwards = new FlightBudget(FLIGHT_BYTES);
-    payloads = new PayloadReferences(edges.payloads);
+    payloads = new PayloadReferences(edges.payloads.andThen(_ -> clients.record()));
     ReplicaLoop.Context context =
         new ReplicaLoop.Context(
             config.name(),
@@ -217,20 +219,19 @@ public final class ChunkServer implements ChunkApi {
                 toPeers::directReads),
             edges.disk,
             edges.scheduler);
-    ChunkCopier copier =
+    throttle = new CopyThrottle(edges.scheduler, edges.clock);
+    copier =
         new ChunkCopier(
-            toPeers,
-            this::copy,
-            decoding,
-            new CopyReceiver(table, volumes, this::reportToMaster),
-            table::stripe,
-            edges.scheduler,
-            edges.clock,
-            COPIES,
-            COPY_BYTES_PER_SECOND);
-    ReplicaRepair repair =
-        new ReplicaRepair(
-            context, table, new BlockRepairer(toPeers, edges.disk, edges.scheduler, edges.clock));
+            new ChunkCopier.Dependencies(
+                toPeers,
+                this::copy,
+                decoding,
+                new CopyReceiver(table, volumes, this::reportToMaster),
+                table::stripe,
+                throttle,
+                edges.clock));
+    repairer = new BlockRepairer(toPeers, edges.disk, edges.scheduler, edges.clock);
+    ReplicaRepair repair = new ReplicaRepair(context, table, repairer);
     MasterCommands commands =
         new MasterCommands(
             table,
@@ -266,6 +267,8 @@ public final class ChunkServer implements ChunkApi {
             edges.random,
             faults.isPresent() ? new FaultyMasters(edges.masters, network) : edges.masters,
             commands,
+            this::copyReport,
+            throttle::setRate,
             events);
     commands.reportTo(session);
     BoundedExecutor readers = new BoundedExecutor(edges.disk, READ_THREADS);
@@ -303,8 +306,18 @@ public final class ChunkServer implements ChunkApi {
         monitor.tick(() -> session.post(new SessionEvent.Disks(diskReports())));
       }
       edges.disk.execute(retirer::tick);
+      clients.tick();
+      if (session.isConnected()) {
+        copier.tick();
+      }
       edges.scheduler.after(MAINTAIN_NANOS, this::maintain);
     }
+  }
+
+  private Copies.Report copyReport() {
+    List<ChunkHandle> progressing = new ArrayList<>(copier.progressing());
+    progressing.addAll(repairer.progressing());
+    return new Copies.Report(progressing, clients.isRecent(), throttle.rate());
   }
 
   private List<Heartbeat.DiskReport> diskReports() {
@@ -379,6 +392,7 @@ public final class ChunkServer implements ChunkApi {
       return CompletableFuture.failedFuture(
           new LeaseFsException(ErrorCode.UNREACHABLE, config.name() + " is starting or stopping"));
     }
+    clients.record();
     return faults.isPresent()
         ? clientFaults.call(() -> smallChunks.store(disk, chunks))
         : smallChunks.store(disk, chunks);
@@ -390,9 +404,11 @@ public final class ChunkServer implements ChunkApi {
       return CompletableFuture.failedFuture(
           new LeaseFsException(ErrorCode.STARTING, config.name() + " has not registered yet"));
     }
-    return faults.isPresent()
-        ? clientFaults.read(parts, sink -> degraded.read(request, sink, reads))
-        : degraded.read(request, parts, reads);
+    CompletableFuture<ReadEnd> read =
+        faults.isPresent()
+            ? clientFaults.read(parts, sink -> degraded.read(request, sink, reads))
+            : degraded.read(request, parts, reads);
+    return request.storedOnly() ? read : clients.during(read);
   }
 
   /**
@@ -401,6 +417,7 @@ public final class ChunkServer implements ChunkApi {
    */
   public boolean readDirect(DirectReads.ChunkRange range, DirectReads.RangeReply reply)
       throws IOException {
+    clients.record();
     return table.isServing()
         && !(faults.isPresent() && faults.get().affects(Faults.CLIENTS))
         && (reads.readDirect(range, reply) || degraded.readDirect(range, reply));

@@ -5,6 +5,7 @@ import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.store.ChunkInstall;
 import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Frame;
@@ -21,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /** Turns incoming copies into replicas. Runs on the chunk's executor. */
@@ -97,9 +99,24 @@ final class CopyReceiver implements CopyTarget.Factory {
     }
 
     @Override
-    public CompletableFuture<?> finish(Snapshot state) throws IOException {
-      table.adopt(volume, install.finish(command.version(), state, command.seal().isEmpty()));
-      return CompletableFuture.completedFuture(state);
+    public CompletableFuture<?> finish(Snapshot state) {
+      // The fsyncs can take seconds, and other chunks share this chunk's executor.
+      return CompletableFuture.supplyAsync(() -> makeDurable(state), volume::execute)
+          .thenAcceptAsync(this::adoptUnlessDeleted, table.stripe(command.chunk()));
+    }
+
+    private StoredChunk makeDurable(Snapshot state) {
+      try {
+        return install.finish(command.version(), state, command.seal().isEmpty());
+      } catch (IOException e) {
+        throw new CompletionException(e);
+      }
+    }
+
+    private void adoptUnlessDeleted(StoredChunk stored) {
+      if (volume.chunk(command.chunk()).isPresent()) {
+        table.adopt(volume, stored);
+      }
     }
 
     @Override

@@ -167,7 +167,9 @@ final class DegradedReads {
             .thenAccept(
                 found ->
                     found.ifPresentOrElse(
-                        member -> lookup.complete(Optional.of(new StripeDecoder(decoding, member))),
+                        member ->
+                            lookup.complete(
+                                Optional.of(new StripeDecoder(decoding, member, () -> true))),
                         end));
     return lookup;
   }

@@ -77,6 +77,7 @@ public final class CommandCatalogue {
             "admin.Events",
             "admin.Node",
             "admin.Rebalance",
+            "admin.Throttle",
             "admin.Ec",
             "chunk.Chunk",
             "chunk.Fsck",

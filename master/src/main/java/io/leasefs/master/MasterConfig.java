@@ -1,5 +1,6 @@
 package io.leasefs.master;
 
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.config.DataSize;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -27,6 +28,7 @@ record MasterConfig(
     int replication,
     long trashExpiryMillis,
     long quarantineNanos,
+    Copies.Rate copyRate,
     Optional<SortedMap<ServerId, ServerAddress>> peers) {
   static final ConfigKey<Long> ID =
       ConfigKey.number("id", "number of this master", 1, 99).withDefault("1");
@@ -45,6 +47,9 @@ record MasterConfig(
   static final ConfigKey<Duration> QUARANTINE_EXPIRY =
       ConfigKey.duration("quarantine.expiry", "how long replicas of unknown chunks are kept")
           .withDefault("24h");
+  static final ConfigKey<DataSize> COPY_RATE =
+      ConfigKey.size("copy.rate", "bytes of background copies per second and chunkserver")
+          .withDefault((Copies.Rate.DEFAULT.bytesPerSecond() >> 20) + "MiB");
   static final ConfigKey<Duration> TOKEN_TTL =
       ConfigKey.duration("token.ttl", "lifetime of chunk access tokens in secure mode, 1s to 24h")
           .withDefault("5m");
@@ -82,6 +87,7 @@ record MasterConfig(
         REPLICATION,
         TRASH_EXPIRY,
         QUARANTINE_EXPIRY,
+        COPY_RATE,
         TOKEN_TTL,
         PEERS,
         LISTEN_RAFT,
@@ -128,6 +134,7 @@ record MasterConfig(
         config.get(REPLICATION).intValue(),
         config.get(TRASH_EXPIRY).toMillis(),
         config.get(QUARANTINE_EXPIRY).toNanos(),
+        Copies.Rate.configured(config.get(COPY_RATE).bytes()),
         config.find(PEERS).map(MasterConfig::peers));
   }
 

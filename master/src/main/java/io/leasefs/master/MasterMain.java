@@ -184,7 +184,8 @@ public final class MasterMain {
         mine.trashExpiryMillis(),
         mine.quarantineNanos(),
         MAX_PENDING,
-        ControlSettings.COPY_SLICE);
+        ControlSettings.COPY_SLICE,
+        mine.copyRate());
   }
 
   private static Master master(

@@ -6,6 +6,7 @@ import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.fault.Chaos;
@@ -666,6 +667,7 @@ public final class Simulation {
     }
     if (runs(Workload.REBALANCE) && position == 0) {
       rebalance(process);
+      throttle(process);
     }
     if (runs(Workload.SMALL_FILES)) {
       client.writeSmallFiles(new SplitMixRandom(seed * 1_000 + writers));
@@ -753,6 +755,18 @@ public final class Simulation {
                   Futures.ignore(world.clientNetwork(operator).admin(master).rebalance(start)));
       var _ = operator.after(2 * SECOND, () -> rebalance(operator));
     }
+  }
+
+  /** Changes the copy rate, and restores it for the final repairs. */
+  private void throttle(SimulatedProcess operator) {
+    Optional<Long> rate =
+        finishing || loop.random().nextInt(4) == 0
+            ? Optional.empty()
+            : Optional.of(16L << (10 + loop.random().nextInt(8)));
+    for (ServerAddress master : world.masters().addresses()) {
+      Futures.ignore(world.clientNetwork(operator).admin(master).setCopyRate(rate));
+    }
+    var _ = operator.after(3 * SECOND, () -> throttle(operator));
   }
 
   private void killClient() {

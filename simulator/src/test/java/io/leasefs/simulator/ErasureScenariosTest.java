@@ -153,6 +153,30 @@ class ErasureScenariosTest {
   }
 
   @Test
+  void anEncodingOutlastsItsTimeoutAtALowRate() {
+    write(5);
+    await(router.askAdmin("rate", 0, admin -> admin.setCopyRate(Optional.of(16L << 10))));
+    setPolicy(new ErasurePolicy(SCHEME, 0));
+    script.pass(20 * SECOND);
+    assertThat(status().erasure().stripes()).isZero();
+    script.pass(45 * SECOND);
+    assertThat(status().erasure().stripes()).isEqualTo(2);
+  }
+
+  @Test
+  void onlyAStripeWithoutRedundancyIgnoresTheRate() {
+    convert(7);
+    await(router.askAdmin("rate", 0, admin -> admin.setCopyRate(Optional.of(1024L))));
+    ChunkNode lost = holder(0);
+    kill(lost);
+    script.pass(15 * SECOND);
+    assertThat(holder(0)).isSameAs(lost);
+    kill(holder(1));
+    script.pass(5 * SECOND);
+    assertThat(holder(0)).isNotSameAs(lost);
+  }
+
+  @Test
   void aCorruptMemberIsReadAtOnceAndRebuiltOnItsOwnServer() throws Exception {
     convert(5);
     Member before = chunk(0).active().members().getFirst();

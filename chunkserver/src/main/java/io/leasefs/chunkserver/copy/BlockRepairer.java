@@ -96,6 +96,20 @@ public final class BlockRepairer {
     beginNext();
   }
 
+  /**
+   * The chunks whose running repair is the first attempt, or has replaced more blocks than those
+   * before.
+   */
+  public synchronized List<ChunkHandle> progressing() {
+    return running.values().stream()
+        .filter(
+            one ->
+                pauses.isProgress(
+                    one.command.chunk(), one.command.member().replica(), one.replaced))
+        .map(one -> one.command.chunk())
+        .toList();
+  }
+
   private void beginNext() {
     Repair next;
     synchronized (this) {
@@ -118,7 +132,11 @@ public final class BlockRepairer {
       if (done) {
         pauses.done(repair.command.chunk());
       } else {
-        pauses.failed(repair.command.chunk(), repair.command.member().replica(), clock.nanos());
+        pauses.failed(
+            repair.command.chunk(),
+            repair.command.member().replica(),
+            repair.replaced,
+            clock.nanos());
       }
     }
     beginNext();
@@ -138,6 +156,8 @@ public final class BlockRepairer {
 
     /** The index of the source to try first: the one that supplied the previous block. */
     private int first;
+
+    private volatile int replaced;
 
     Repair(RepairCommand command, StoredChunk stored, Repaired callback) {
       this.command = command;
@@ -222,6 +242,7 @@ public final class BlockRepairer {
                               giveUp("the block cannot be written: " + failure.getMessage());
                             } else if (matches) {
                               first = asked;
+                              replaced = at + 1;
                               repairFrom(at + 1);
                             } else {
                               fetch(at, tried + 1);

@@ -20,7 +20,7 @@ final class CopyPauses {
   /** The number of failures remembered. Beyond it the oldest is dropped, which ends its pause. */
   static final int MAX_ENTRIES = 1_024;
 
-  private record Pause(ReplicaId learner, long nanos, long until) {}
+  private record Pause(ReplicaId learner, long nanos, long until, long furthest) {}
 
   private final Map<ChunkHandle, Pause> pauses = new LinkedHashMap<>();
 
@@ -37,14 +37,22 @@ final class CopyPauses {
     return pause == null || !pause.learner.equals(learner) || now - pause.until >= 0;
   }
 
-  /** Records a failure and returns the pause in nanoseconds. */
-  long failed(ChunkHandle chunk, ReplicaId learner, long now) {
+  /** Whether an attempt is the first, or has come further than all that failed. */
+  boolean isProgress(ChunkHandle chunk, ReplicaId learner, long position) {
+    Pause pause = pauses.get(chunk);
+    return pause == null || !pause.learner.equals(learner) || position > pause.furthest;
+  }
+
+  /** Records a failure at this position, and returns the pause in nanoseconds. */
+  long failed(ChunkHandle chunk, ReplicaId learner, long position, long now) {
     @Nullable Pause before = pauses.remove(chunk);
-    long nanos =
-        before != null && before.learner.equals(learner)
-            ? Math.min(maxNanos, 2 * before.nanos)
-            : FIRST_NANOS;
-    pauses.put(chunk, new Pause(learner, nanos, now + nanos));
+    long nanos = FIRST_NANOS;
+    long furthest = position;
+    if (before != null && before.learner.equals(learner)) {
+      nanos = Math.min(maxNanos, 2 * before.nanos);
+      furthest = Math.max(position, before.furthest);
+    }
+    pauses.put(chunk, new Pause(learner, nanos, now + nanos, furthest));
     if (pauses.size() > MAX_ENTRIES) {
       pauses.remove(pauses.keySet().iterator().next());
     }

@@ -1,46 +1,50 @@
 package io.leasefs.chunkserver.copy;
 
-import io.leasefs.common.api.Heartbeat.CopyCommand;
-import io.leasefs.common.model.ChunkHandle;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The waiting and running copy commands, oldest first. Not thread-safe. */
+/**
+ * Limits the running copies of one kind. Urgent ones are counted separately, so that they never
+ * wait for throttled ones. Not thread-safe.
+ */
 final class CopyQueue {
-  /** Further commands are dropped; the master repeats them. */
-  private static final int MAX_WAITING = 4096;
-
   private final int maxRunning;
-  private final Set<ChunkHandle> running = new HashSet<>();
-  private final LinkedHashMap<ChunkHandle, CopyCommand> waiting = new LinkedHashMap<>();
+  private final List<CopyJob> running = new ArrayList<>();
+  private final Set<CopyJob> waiting = new LinkedHashSet<>();
 
   CopyQueue(int maxRunning) {
     this.maxRunning = maxRunning;
   }
 
-  boolean contains(ChunkHandle chunk) {
-    return running.contains(chunk) || waiting.containsKey(chunk);
+  void add(CopyJob job) {
+    waiting.add(job);
   }
 
-  void add(CopyCommand command) {
-    if (waiting.size() < MAX_WAITING) {
-      waiting.put(command.chunk(), command);
-    }
-  }
-
-  /** Returns the next command if one may start now, and counts it as running. */
-  @Nullable CopyCommand start() {
-    if (running.size() >= maxRunning || waiting.isEmpty()) {
+  /** Returns the oldest job that may start now, and counts it as running. */
+  @Nullable CopyJob start() {
+    if (waiting.isEmpty()) {
       return null;
     }
-    CopyCommand next = waiting.pollFirstEntry().getValue();
-    running.add(next.chunk());
-    return next;
+    long urgent = running.stream().filter(CopyJob::isUrgent).count();
+    for (CopyJob job : waiting) {
+      if ((job.isUrgent() ? urgent : running.size()) < maxRunning) {
+        waiting.remove(job);
+        running.add(job);
+        return job;
+      }
+    }
+    return null;
   }
 
-  void finished(ChunkHandle chunk) {
-    running.remove(chunk);
+  /** Returns whether the job was waiting here. */
+  boolean withdraw(CopyJob job) {
+    return waiting.remove(job);
+  }
+
+  void finished(CopyJob job) {
+    running.remove(job);
   }
 }

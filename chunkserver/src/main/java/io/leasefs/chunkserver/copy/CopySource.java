@@ -33,7 +33,8 @@ import java.util.function.Consumer;
  * <p>Writes continue during the copy. Appends lie beyond the snapshot's length and do not affect
  * it. If earlier bytes are overwritten or truncated, the copy fails with STALE_VERSION and the
  * receiver starts again. A receiver that already has a snapshot can request an incremental copy. If
- * there were only appends since, it gets a newer snapshot and the appended bytes. Thread-safe.
+ * there were only appends since, it gets a newer snapshot and the appended bytes. A sealed chunk
+ * can be requested in ranges. Thread-safe.
  */
 public final class CopySource {
   /** The number of receivers remembered. Beyond it, the oldest must restart its copy. */
@@ -80,7 +81,11 @@ public final class CopySource {
       Sink<CopyPart> parts,
       CompletableFuture<CopyEnd> future) {
     Copier copier = new Copier(request.chunk(), request.learner().value());
-    long from = 0;
+    long from = request.rangeOffset();
+    if (from < 0 || request.rangeBytes() < 0 || from > snapshot.lengthBytes()) {
+      future.completeExceptionally(restartRequired(request));
+      return;
+    }
     if (request.fromSerial() > 0) {
       Sent before;
       synchronized (sent) {
@@ -124,6 +129,7 @@ public final class CopySource {
     private final long epoch;
     private final Consumer<String> onCorruption;
     private final ByteBuffer image;
+    private final long end;
     private long imageSent;
     private long offset;
 
@@ -142,7 +148,10 @@ public final class CopySource {
       this.epoch = epoch;
       this.onCorruption = onCorruption;
       this.offset = offset;
-      this.image = SnapshotCodec.encode(snapshot);
+      boolean last =
+          request.rangeBytes() == 0 || request.rangeBytes() >= snapshot.lengthBytes() - offset;
+      this.end = last ? snapshot.lengthBytes() : offset + request.rangeBytes();
+      this.image = last ? SnapshotCodec.encode(snapshot) : ByteBuffer.allocate(0);
     }
 
     @Override
@@ -153,10 +162,10 @@ public final class CopySource {
         sink.accept(new CopyPart(true, imageSent, Checksums.of(part, Frame.PIECE), part));
         image.position(image.position() + length);
         imageSent += length;
-      } else if (offset < snapshot.lengthBytes()) {
+      } else if (offset < end) {
         sendData(sink);
       }
-      boolean more = image.hasRemaining() || offset < snapshot.lengthBytes();
+      boolean more = image.hasRemaining() || offset < end;
       if (!more && stored.overwriteEpoch() != epoch) {
         throw restartRequired(request);
       }
@@ -166,7 +175,12 @@ public final class CopySource {
     private void sendData(Sink<CopyPart> sink) throws IOException {
       ByteBuffer buffer = buffers.take();
       try {
-        ReadPart part = stored.read(offset, partBytes, snapshot.lengthBytes(), n -> buffer);
+        ReadPart part =
+            stored.read(
+                offset,
+                (int) Math.min(partBytes, end - offset),
+                snapshot.lengthBytes(),
+                n -> buffer);
         if (!part.payload().hasRemaining()) {
           throw restartRequired(request);
         }
@@ -187,7 +201,9 @@ public final class CopySource {
 
     @Override
     public CopyEnd end() {
-      remember(copier, new Sent(snapshot.serial(), snapshot.lengthBytes(), epoch));
+      if (request.rangeBytes() == 0) {
+        remember(copier, new Sent(snapshot.serial(), snapshot.lengthBytes(), epoch));
+      }
       return new CopyEnd(
           snapshot.serial(), snapshot.lengthBytes(), snapshot.seal().flatMap(SealPoint::seal));
     }

@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.LongUnaryOperator;
+import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 
 /**
@@ -38,62 +38,52 @@ final class MemberBuilder {
   private final StripeDecoder decoder;
   private final CopyTarget target;
   private final Executor executor;
-  private final LongUnaryOperator pauseNanos;
   private final Map<Integer, CRC32C> inputChecksums = new HashMap<>();
-  private final CompletableFuture<Void> written = new CompletableFuture<>();
 
   /**
    * @param executor the only one on which the target may be used
-   * @param pauseNanos how long to wait after this many bytes
+   * @param urgent see {@link StripeDecoder}
    */
   MemberBuilder(
       Decoding context,
       Erasure.Rebuild rebuild,
       CopyTarget target,
       Executor executor,
-      LongUnaryOperator pauseNanos) {
+      BooleanSupplier urgent) {
     this.context = context;
     this.rebuild = rebuild;
-    this.decoder = new StripeDecoder(context, rebuild.from());
+    this.decoder = new StripeDecoder(context, rebuild.from(), urgent);
     this.target = target;
     this.executor = executor;
-    this.pauseNanos = pauseNanos;
+  }
+
+  long remainingBytes() {
+    return decoder.seal().lengthBytes() - target.length();
+  }
+
+  /** Computes and appends the next slice, of at most this size. */
+  CompletableFuture<Void> write(long maxBytes) {
+    long offset = target.length();
+    return decoder
+        .read(offset, offset + maxBytes)
+        .thenApply(slice -> rebuild.encodes() ? verify(offset, slice) : slice)
+        .thenAcceptAsync(this::append, executor);
   }
 
   /** Completes with the state that makes the target a replica at this version. */
-  CompletableFuture<Snapshot> build(long version) {
-    next(0);
-    return written
-        .thenCompose(_ -> rebuild.encodes() ? confirmInputs() : written)
-        .thenApplyAsync(_ -> state(version), executor);
+  CompletableFuture<Snapshot> finish(long version) {
+    CompletableFuture<Void> confirmed =
+        rebuild.encodes() ? confirmInputs() : CompletableFuture.allOf();
+    return confirmed.thenApplyAsync(_ -> state(version), executor);
   }
 
-  private void next(long offset) {
-    var _ =
-        decoder
-            .read(offset, decoder.seal().lengthBytes())
-            .thenApply(slice -> rebuild.encodes() ? verify(offset, slice) : slice)
-            .thenAcceptAsync(this::write, executor)
-            .exceptionally(
-                failure -> {
-                  written.completeExceptionally(failure);
-                  return null;
-                });
-  }
-
-  private void write(StripeDecoder.Slice slice) {
+  private void append(StripeDecoder.Slice slice) {
     try {
       target.write(target.length(), Checksums.of(slice.payload(), Frame.PIECE), slice.payload());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     context.recycle(slice);
-    long length = target.length();
-    if (length == decoder.seal().lengthBytes()) {
-      written.complete(null);
-    } else {
-      var _ = context.scheduler().after(pauseNanos.applyAsLong(length), () -> next(length));
-    }
   }
 
   private StripeDecoder.Slice verify(long offset, StripeDecoder.Slice slice) {
@@ -118,8 +108,10 @@ final class MemberBuilder {
     List<CompletableFuture<Void>> syncs = new ArrayList<>();
     for (Erasure.Source source : rebuild.from().sources()) {
       if ((int) checksumOf(source).getValue() != source.seal().checksum()) {
-        throw new LeaseFsException(
-            ErrorCode.CORRUPT, "the parity does not match the seal of chunk " + source.chunk());
+        return CompletableFuture.failedFuture(
+            new LeaseFsException(
+                ErrorCode.CORRUPT,
+                "the parity does not match the seal of chunk " + source.chunk()));
       }
       ChunkApi server = context.servers.connect(source.server(), source.address());
       syncs.add(server.sync(source.chunk(), source.version(), Optional.of(source.seal())));

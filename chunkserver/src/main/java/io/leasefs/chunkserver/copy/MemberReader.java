@@ -33,12 +33,14 @@ final class MemberReader {
   }
 
   /** Puts verified bytes into an empty target. The read has failed unless that ends up full. */
-  CompletableFuture<?> read(Erasure.Source source, long offset, ByteBuffer target) {
+  CompletableFuture<?> read(Erasure.Source source, long offset, ByteBuffer target, boolean urgent) {
     if (!target.hasRemaining()) {
       return CompletableFuture.allOf();
     }
     DirectReads direct = servers.directReads(source.server());
-    if (!direct.isOffered(source.address()) || !directReads.tryAcquire()) {
+    // A source counts direct reads as those of clients, so a background copy would give way to
+    // itself.
+    if (!urgent || !direct.isOffered(source.address()) || !directReads.tryAcquire()) {
       return readOverGrpc(source, offset, target);
     }
     return CompletableFuture.runAsync(() -> readDirect(direct, source, offset, target), executor)

@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,11 +39,16 @@ public final class StripeDecoder {
   private final Decoding context;
   private final Erasure.Reconstruction member;
   private final Executor mailbox;
+  private final BooleanSupplier urgent;
 
   /** Those that have failed or were slow come last. Confined to the mailbox. */
   private final SequencedSet<Erasure.Source> sources;
 
-  public StripeDecoder(Decoding context, Erasure.Reconstruction member) {
+  /**
+   * @param urgent whether the reads may compete with those of clients
+   */
+  public StripeDecoder(Decoding context, Erasure.Reconstruction member, BooleanSupplier urgent) {
+    this.urgent = urgent;
     this.context = context;
     this.member = member;
     this.mailbox = new SerialExecutor(context.executor());
@@ -133,7 +139,7 @@ public final class StripeDecoder {
       var _ =
           context
               .members
-              .read(source, offset, input)
+              .read(source, offset, input, urgent.getAsBoolean())
               .whenComplete(
                   (_, thrown) ->
                       mailbox.execute(

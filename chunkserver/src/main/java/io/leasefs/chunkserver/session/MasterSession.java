@@ -1,6 +1,7 @@
 package io.leasefs.chunkserver.session;
 
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.RandomSource;
@@ -17,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +44,8 @@ public final class MasterSession {
   private final RandomSource random;
   private final ClusterConnector masters;
   private final SessionListener listener;
+  private final Supplier<Copies.Report> copies;
+  private final Consumer<Copies.Rate> copyRate;
   private final EventSink events;
 
   private final Map<ServerAddress, ClusterApi> connected = new HashMap<>();
@@ -81,6 +86,8 @@ public final class MasterSession {
       RandomSource random,
       ClusterConnector masters,
       SessionListener listener,
+      Supplier<Copies.Report> copies,
+      Consumer<Copies.Rate> copyRate,
       EventSink events) {
     this.self = self;
     this.core = core;
@@ -93,6 +100,8 @@ public final class MasterSession {
     this.random = random;
     this.masters = masters;
     this.listener = listener;
+    this.copies = copies;
+    this.copyRate = copyRate;
     this.events = events;
   }
 
@@ -285,6 +294,7 @@ public final class MasterSession {
     if (response.ttlNanos() > 0 && connection == streamConnection) {
       masterOfStripes =
           Optional.of(master(from.master())).filter(_ -> response.usesErasureCoding());
+      copyRate.accept(response.copyRate());
     }
     if (!responded && connection == streamConnection) {
       responded = true;
@@ -317,7 +327,7 @@ public final class MasterSession {
   private void send(SessionAction.Send send) {
     ClusterApi.HeartbeatStream open = stream;
     if (open != null && send.connection() == streamConnection) {
-      open.send(send.request());
+      open.send(send.request().withCopies(copies.get()));
     }
   }
 

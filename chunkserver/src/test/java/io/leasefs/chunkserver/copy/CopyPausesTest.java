@@ -20,7 +20,7 @@ class CopyPausesTest {
     for (; now < 600_000_000_000L; now += 100_000_000L) {
       if (pauses.mayBegin(CHUNK, LEARNER, now)) {
         tries++;
-        pauses.failed(CHUNK, LEARNER, now);
+        pauses.failed(CHUNK, LEARNER, 0, now);
       }
     }
     assertThat(tries).isBetween(60, 70);
@@ -28,7 +28,7 @@ class CopyPausesTest {
 
   @Test
   void otherCopyOfTheChunkIsTriedAtOnce() {
-    pauses.failed(CHUNK, LEARNER, 0);
+    pauses.failed(CHUNK, LEARNER, 0, 0);
 
     assertThat(pauses.mayBegin(CHUNK, LEARNER, 1)).isFalse();
     assertThat(pauses.mayBegin(CHUNK, new ReplicaId(71), 1)).isTrue();
@@ -37,18 +37,18 @@ class CopyPausesTest {
 
   @Test
   void pausesBeginAnewOnceTheCopyIsHere() {
-    pauses.failed(CHUNK, LEARNER, 0);
-    assertThat(pauses.failed(CHUNK, LEARNER, 0)).isEqualTo(2 * CopyPauses.FIRST_NANOS);
+    pauses.failed(CHUNK, LEARNER, 0, 0);
+    assertThat(pauses.failed(CHUNK, LEARNER, 0, 0)).isEqualTo(2 * CopyPauses.FIRST_NANOS);
     pauses.done(CHUNK);
 
     assertThat(pauses.mayBegin(CHUNK, LEARNER, 0)).isTrue();
-    assertThat(pauses.failed(CHUNK, LEARNER, 0)).isEqualTo(CopyPauses.FIRST_NANOS);
+    assertThat(pauses.failed(CHUNK, LEARNER, 0, 0)).isEqualTo(CopyPauses.FIRST_NANOS);
   }
 
   @Test
   void onlySoManyFailuresAreRemembered() {
     for (int i = 0; i <= CopyPauses.MAX_ENTRIES; i++) {
-      pauses.failed(new ChunkHandle(100 + i), LEARNER, 0);
+      pauses.failed(new ChunkHandle(100 + i), LEARNER, 0, 0);
     }
     assertThat(pauses.mayBegin(new ChunkHandle(100), LEARNER, 0)).isTrue();
     assertThat(pauses.mayBegin(new ChunkHandle(101), LEARNER, 0)).isFalse();

@@ -4,6 +4,7 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
@@ -160,6 +161,16 @@ public final class RoutedAdmin implements AdminApi {
   @Override
   public CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
     return ask("rebalance", 0, admin -> admin.rebalance(request));
+  }
+
+  @Override
+  public CompletableFuture<Copies.Rate> copyRate() {
+    return ask("copy rate", 0, AdminApi::copyRate);
+  }
+
+  @Override
+  public CompletableFuture<Copies.Rate> setCopyRate(Optional<Long> bytesPerSecond) {
+    return ask("set copy rate", 0, admin -> admin.setCopyRate(bytesPerSecond));
   }
 
   @Override

@@ -71,7 +71,7 @@ class RpcAccessTest {
       ua-m AdminService Status Nodes
       -a-m AdminService Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
       -a-m AdminService DeleteQuarantined AcceptMixedFiles CacheHolders Rebalance MoveLease
-      -a-m AdminService ClientLeases SetErasurePolicy ErasurePolicies
+      -a-m AdminService ClientLeases SetErasurePolicy ErasurePolicies GetCopyRate SetCopyRate
       ua-m MastersService ListMasters
       -a-m MastersService AddMaster RemoveMaster TransferLeader CreateBackup ReadBackup
       uacm IdentityService WhoAmI

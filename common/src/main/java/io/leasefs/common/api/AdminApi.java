@@ -405,6 +405,24 @@ public interface AdminApi {
     return CompletableFuture.completedFuture(List.of());
   }
 
+  /** The limit on repair, draining, rebalancing and erasure coding. */
+  default CompletableFuture<Copies.Rate> copyRate() {
+    return noCopyRate();
+  }
+
+  /** Changes that limit, also for running copies. Empty returns to the master's setting. */
+  default CompletableFuture<Copies.Rate> setCopyRate(Optional<Long> bytesPerSecond) {
+    return noCopyRate();
+  }
+
+  private static CompletableFuture<Copies.Rate> noCopyRate() {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "this master does not support a copy rate",
+            "upgrade the master"));
+  }
+
   /** Starts, stops or reports on moving replicas from fuller to emptier chunkservers. */
   default CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
     return CompletableFuture.failedFuture(

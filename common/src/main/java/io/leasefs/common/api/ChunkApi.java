@@ -197,9 +197,23 @@ public interface ChunkApi {
    * Requests a copy starting at {@code fromSerial}, or the whole replica if that is 0.
    *
    * @param omitsZeros whether a part of whole pieces of zeros may come with only its checksums
+   * @param rangeBytes if not 0, only this much of a sealed chunk is sent, and its state only with
+   *     the last range. An older source sends everything
    */
   record CopyRequest(
-      ChunkHandle chunk, long version, ReplicaId learner, long fromSerial, boolean omitsZeros) {
+      ChunkHandle chunk,
+      long version,
+      ReplicaId learner,
+      long fromSerial,
+      boolean omitsZeros,
+      long rangeOffset,
+      long rangeBytes) {
+    /** A request without a range. */
+    public CopyRequest(
+        ChunkHandle chunk, long version, ReplicaId learner, long fromSerial, boolean omitsZeros) {
+      this(chunk, version, learner, fromSerial, omitsZeros, 0, 0);
+    }
+
     public CopyRequest(ChunkHandle chunk, long version, ReplicaId learner, long fromSerial) {
       this(chunk, version, learner, fromSerial, false);
     }

@@ -49,7 +49,88 @@ public final class Heartbeat {
       long highestOrdinal,
       long inventoryEpoch,
       Optional<ReportPage> page,
-      long knownDeadWatermark) {}
+      long knownDeadWatermark,
+      Copies.Report copies) {
+    /** A request that says nothing about copies. */
+    public Request(
+        String clusterId,
+        ServerId server,
+        long incarnation,
+        long sequence,
+        long highestTerm,
+        SessionId session,
+        long heldDigest,
+        Optional<List<HeldLease>> heldInFull,
+        List<LeaseName> released,
+        List<LeaseName> revocationsAcknowledged,
+        List<SealAnswer> sealAnswers,
+        List<VersionStarted> versionStarts,
+        List<FailedMember> failedMembers,
+        boolean fullReport,
+        List<ReplicaReport> replicas,
+        List<ChunkHandle> replicasGone,
+        List<DiskReport> disks,
+        long openChunks,
+        long pausesSeen,
+        long highestOrdinal,
+        long inventoryEpoch,
+        Optional<ReportPage> page,
+        long knownDeadWatermark) {
+      this(
+          clusterId,
+          server,
+          incarnation,
+          sequence,
+          highestTerm,
+          session,
+          heldDigest,
+          heldInFull,
+          released,
+          revocationsAcknowledged,
+          sealAnswers,
+          versionStarts,
+          failedMembers,
+          fullReport,
+          replicas,
+          replicasGone,
+          disks,
+          openChunks,
+          pausesSeen,
+          highestOrdinal,
+          inventoryEpoch,
+          page,
+          knownDeadWatermark,
+          Copies.Report.NONE);
+    }
+
+    public Request withCopies(Copies.Report report) {
+      return new Request(
+          clusterId,
+          server,
+          incarnation,
+          sequence,
+          highestTerm,
+          session,
+          heldDigest,
+          heldInFull,
+          released,
+          revocationsAcknowledged,
+          sealAnswers,
+          versionStarts,
+          failedMembers,
+          fullReport,
+          replicas,
+          replicasGone,
+          disks,
+          openChunks,
+          pausesSeen,
+          highestOrdinal,
+          inventoryEpoch,
+          page,
+          knownDeadWatermark,
+          report);
+    }
+  }
 
   /** Requests the next page of a full report: about {@code limit} replicas above {@code after}. */
   public record PageRequest(ChunkHandle after, int limit) {}
@@ -193,7 +274,48 @@ public final class Heartbeat {
       long appliedOrdinal,
       Optional<PageRequest> pageRequest,
       List<ChunkTokens.SigningKey> tokenKeys,
-      boolean usesErasureCoding) {
+      boolean usesErasureCoding,
+      Copies.Rate copyRate) {
+    /** A response with the default copy rate. */
+    public Response(
+        String clusterId,
+        long term,
+        ServerId leader,
+        long number,
+        long answersSequence,
+        Status status,
+        Optional<ServerAddress> leaderHint,
+        long ttlNanos,
+        List<LeaseGrant> grants,
+        List<LeaseName> revocations,
+        List<Command> commands,
+        long deadWatermark,
+        List<SessionId> deadExceptions,
+        long appliedOrdinal,
+        Optional<PageRequest> pageRequest,
+        List<ChunkTokens.SigningKey> tokenKeys,
+        boolean usesErasureCoding) {
+      this(
+          clusterId,
+          term,
+          leader,
+          number,
+          answersSequence,
+          status,
+          leaderHint,
+          ttlNanos,
+          grants,
+          revocations,
+          commands,
+          deadWatermark,
+          deadExceptions,
+          appliedOrdinal,
+          pageRequest,
+          tokenKeys,
+          usesErasureCoding,
+          Copies.Rate.DEFAULT);
+    }
+
     /** A response of a cluster without erasure coding. */
     public Response(
         String clusterId,
@@ -250,7 +372,8 @@ public final class Heartbeat {
           appliedOrdinal,
           pageRequest,
           keys,
-          usesErasureCoding);
+          usesErasureCoding,
+          copyRate);
     }
   }
 
@@ -305,6 +428,7 @@ public final class Heartbeat {
    * @param original if present, the server instead copies the source's replica of this sealed
    *     chunk, and the result is the first version of a new chunk
    * @param rebuild if present, the server computes the content, and the source is the learner
+   * @param priority ignored for a copy on write, which is always urgent
    */
   public record CopyCommand(
       ChunkSpec spec,
@@ -314,8 +438,31 @@ public final class Heartbeat {
       ServerAddress sourceAddress,
       Optional<ChunkSeal> seal,
       Optional<ChunkHandle> original,
-      Optional<Erasure.Rebuild> rebuild)
+      Optional<Erasure.Rebuild> rebuild,
+      Copies.Priority priority)
       implements Command {
+    /** A command of normal priority. */
+    public CopyCommand(
+        ChunkSpec spec,
+        Member learner,
+        long version,
+        Member source,
+        ServerAddress sourceAddress,
+        Optional<ChunkSeal> seal,
+        Optional<ChunkHandle> original,
+        Optional<Erasure.Rebuild> rebuild) {
+      this(
+          spec,
+          learner,
+          version,
+          source,
+          sourceAddress,
+          seal,
+          original,
+          rebuild,
+          Copies.Priority.NORMAL);
+    }
+
     /** A command that copies a replica. */
     public CopyCommand(
         ChunkSpec spec,
@@ -326,6 +473,11 @@ public final class Heartbeat {
         Optional<ChunkSeal> seal,
         Optional<ChunkHandle> original) {
       this(spec, learner, version, source, sourceAddress, seal, original, Optional.empty());
+    }
+
+    public CopyCommand withPriority(Copies.Priority other) {
+      return new CopyCommand(
+          spec, learner, version, source, sourceAddress, seal, original, rebuild, other);
     }
 
     @Override

@@ -1,9 +1,11 @@
 package io.leasefs.master.cluster;
 
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerId;
@@ -17,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +43,8 @@ public final class ServerRegistry {
     private boolean reportedInFull;
     private long openChunks;
     private List<DiskReport> disks = List.of();
+    private Set<ChunkHandle> copying = Set.of();
+    private boolean servesClients;
 
     /** When each competing registration for its name first arrived, by nonce; oldest first. */
     private final LinkedHashMap<Long, Long> competitors = new LinkedHashMap<>();
@@ -299,6 +304,25 @@ public final class ServerRegistry {
         server.disks = List.copyOf(disks);
       }
     }
+  }
+
+  /** Records what a heartbeat says about copies. */
+  public void copiesReported(Server server, Copies.Report report) {
+    server.copying = Set.copyOf(report.progressing());
+    server.servesClients = report.servesClients();
+  }
+
+  /** Whether the server last reported progress with this replica, on a disk that is not stalled. */
+  public boolean isCopying(ServerId id, DiskId disk, ChunkHandle chunk) {
+    Server server = servers.get(id);
+    return server != null
+        && server.copying.contains(chunk)
+        && server.disks.stream().noneMatch(one -> one.stalled() && one.disk().equals(disk));
+  }
+
+  boolean servesClients(ServerId id) {
+    Server server = servers.get(id);
+    return server != null && server.servesClients;
   }
 
   /** Records whether the server's current full report is complete. */

@@ -247,6 +247,8 @@ public final class HeartbeatService {
 
   private void applyReports(Server server, Request request) {
     ServerId id = server.id();
+    context.servers.copiesReported(server, request.copies());
+    context.copies.reported(request.copies().rate());
     List<ReplicaReport> reported = reports.apply(request);
     changes.leases().givenBack(id, server, request.released(), false);
     changes.leases().givenBack(id, server, request.revocationsAcknowledged(), true);
@@ -389,7 +391,8 @@ public final class HeartbeatService {
             context.read(StateView::lastApplied),
             reports.pageRequest(request.server()),
             List.of(),
-            context.read(view -> view.stripes().areUsed())));
+            context.read(view -> view.stripes().areUsed()),
+            context.copies.rate()));
   }
 
   private List<LeaseGrant> grants(Answer answer) {

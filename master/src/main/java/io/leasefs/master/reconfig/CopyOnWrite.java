@@ -47,7 +47,9 @@ import java.util.function.Consumer;
 final class CopyOnWrite {
   private static final int MAX_COPIES = 1024;
 
-  /** A copy may take this long, plus the time for its bytes at the slowest expected rate. */
+  /**
+   * The longest time without progress. Older servers report none, so time for the bytes is added.
+   */
   private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
   private static final long NANOS_PER_BYTE = 250;
@@ -73,7 +75,10 @@ final class CopyOnWrite {
     final List<Member> sources;
     final int minReplicas;
     final long begunNanos;
-    long deadlineNanos;
+    long progressNanos;
+
+    /** When enough members had finished. */
+    long enoughNanos = Long.MAX_VALUE;
 
     Copy(
         ChunkEntry source,
@@ -86,7 +91,25 @@ final class CopyOnWrite {
       this.sources = sources;
       this.minReplicas = minReplicas;
       this.begunNanos = now;
-      this.deadlineNanos = now + TIMEOUT_NANOS + NANOS_PER_BYTE * source.loggedLength().orElse(0);
+      this.progressNanos = now;
+    }
+
+    /**
+     * Whether to wait for the unfinished members. Those that are not needed delay the writer only
+     * so long.
+     */
+    boolean waits(boolean enough, boolean progresses, long now) {
+      if (progresses) {
+        progressNanos = now;
+      }
+      if (!enough) {
+        return now - progressNanos
+            < TIMEOUT_NANOS + NANOS_PER_BYTE * source.loggedLength().orElse(0);
+      }
+      enoughNanos = Math.min(enoughNanos, now);
+      long grace = source.isHole() ? HOLE_GRACE_NANOS : GRACE_NANOS;
+      return now - enoughNanos
+          < Math.max(progresses ? TIMEOUT_NANOS : grace, enoughNanos - begunNanos);
     }
 
     /** The server's own replica if it has one. Otherwise the choice varies between attempts. */
@@ -275,6 +298,7 @@ final class CopyOnWrite {
     ReplicaId replica = new ReplicaId(handle.value());
     List<ServerId> stored = new ArrayList<>();
     Map<ServerId, Command> commands = new TreeMap<>();
+    boolean progresses = false;
     for (Placement place : copy.places) {
       Optional<ReplicaReport> report = context.replicas.find(handle, place.server());
       if (context.suspect(place.server())) {
@@ -282,6 +306,7 @@ final class CopyOnWrite {
       }
       if (report.isEmpty()) {
         commands.put(place.server(), command(copy, handle, place));
+        progresses |= context.isCopying(handle, new Member(place.server(), place.disk(), replica));
       } else if (CopyPlacer.isIntact(report.get(), replica)
           && report.get().seal().equals(copy.source.seal())) {
         stored.add(place.server());
@@ -289,13 +314,9 @@ final class CopyOnWrite {
     }
     long now = context.clock.nanos();
     boolean enough = stored.size() >= copy.minReplicas;
-    if (enough) {
-      long grace = copy.source.isHole() ? HOLE_GRACE_NANOS : GRACE_NANOS;
-      copy.deadlineNanos =
-          Math.min(copy.deadlineNanos, now + Math.max(grace, now - copy.begunNanos));
-    }
+
     if (!commands.isEmpty()
-        && now < copy.deadlineNanos
+        && copy.waits(enough, progresses, now)
         && stored.size() + commands.size() >= copy.minReplicas
         && isInPlace(copy.source)
         && context.isImmutable(copy.source)) {

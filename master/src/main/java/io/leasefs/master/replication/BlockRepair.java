@@ -22,7 +22,7 @@ import java.util.Objects;
  * damaged, as long as the damage is in different blocks.
  */
 final class BlockRepair {
-  /** The replica is replaced if block repair takes longer than this many lease TTLs. */
+  /** The replica is replaced if block repair makes no progress for this many lease TTLs. */
   private static final int PATIENCE_TTLS = 3;
 
   private static final long RESEND_NANOS = 1_000_000_000;
@@ -45,6 +45,9 @@ final class BlockRepair {
       }
       Attempt attempt =
           Objects.requireNonNullElse(attempts.get(chunk, member), new Attempt(now, now));
+      if (context.isCopying(chunk, member)) {
+        attempt = new Attempt(now, attempt.nextSendNanos());
+      }
       List<Target> sources = sources(entry, member);
       if (!sources.isEmpty() && now >= attempt.nextSendNanos()) {
         context.outbox.put(

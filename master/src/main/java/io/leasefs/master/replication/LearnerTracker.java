@@ -1,5 +1,6 @@
 package io.leasefs.master.replication;
 
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat.Command;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
@@ -29,12 +30,12 @@ import java.util.TreeMap;
  * Tells learners (replicas being copied) where to copy from, and promotes them when they finish.
  */
 final class LearnerTracker {
+  /** A copy is given up after this long without progress. */
   private static final long COPY_TIMEOUT_NANOS = 600_000_000_000L;
 
-  /** When this leader first saw the chunk's newest learner. */
-  private record Start(Learner newest, long nanos) {}
+  /** When each learner was first seen or last made progress. */
+  private final Map<ChunkHandle, Map<Learner, Long>> progress = new HashMap<>();
 
-  private final Map<ChunkHandle, Start> starts = new HashMap<>();
   private final Backoff joins = new Backoff();
   private final LeaderContext context;
   private final Reconfigurator changes;
@@ -62,12 +63,18 @@ final class LearnerTracker {
       forget(chunk);
       return;
     }
-    starts.put(chunk, new Start(entry.learners().getLast(), now - elapsedNanos(entry, now)));
+    Map<Learner, Long> latest = new HashMap<>();
+    for (Learner learner : entry.learners()) {
+      latest.put(
+          learner,
+          context.isCopying(chunk, learner.member()) ? now : now - idleNanos(entry, learner, now));
+    }
+    progress.put(chunk, latest);
     Map<ServerId, Command> commands = new TreeMap<>();
     if (!context.isDeleted(entry)) {
       for (Learner learner : entry.learners()) {
         advance(entry, learner, mayReconfigure, now)
-            .ifPresent(copy -> commands.put(learner.member().server(), copy));
+            .ifPresent(copy -> commands.put(learner.member().server(), prioritize(entry, copy)));
       }
     }
     context.outbox.replace(chunk, Outbox.Slot.COPY, commands);
@@ -79,14 +86,20 @@ final class LearnerTracker {
     return server != null
         && isSameIncarnation(learner)
         && server.diskUsable(learner.member().disk())
-        && elapsedNanos(entry, now) < COPY_TIMEOUT_NANOS
+        && idleNanos(entry, learner, now) < COPY_TIMEOUT_NANOS
         && !isUseless(entry, learner)
         && !changes.driver().needsCopy(entry.handle(), learner.member());
   }
 
   void forget(ChunkHandle chunk) {
-    starts.remove(chunk);
+    progress.remove(chunk);
     joins.reset(chunk);
+  }
+
+  private CopyCommand prioritize(ChunkEntry entry, CopyCommand copy) {
+    return health.isEndangered(entry)
+        ? copy.withPriority(Copies.Priority.URGENT)
+        : context.copies.inBackground(copy);
   }
 
   /** Promotes the learner if it is ready; returns the copy that it should be running, if any. */
@@ -119,7 +132,7 @@ final class LearnerTracker {
         && blockedWrites.clearObstacle(entry, server, report.get())) {
       return Optional.empty();
     }
-    return source(entry, server, now)
+    return source(entry, server, idleNanos(entry, learner, now))
         .map(
             source ->
                 new CopyCommand(
@@ -165,10 +178,10 @@ final class LearnerTracker {
   }
 
   /**
-   * The primary first, then each usable member in turn, because failed copies are not reported. A
-   * running copy ignores a command with another source.
+   * The primary first, then each usable member in turn while the copy makes no progress. A running
+   * copy ignores a command with another source.
    */
-  private Optional<Member> source(ChunkEntry entry, ServerId target, long now) {
+  private Optional<Member> source(ChunkEntry entry, ServerId target, long idleNanos) {
     List<Member> sources = new ArrayList<>();
     for (Member member : entry.active().members()) {
       if (!member.server().equals(target) && health.isUsable(entry, member)) {
@@ -176,7 +189,7 @@ final class LearnerTracker {
         sources.add(primary ? 0 : sources.size(), member);
       }
     }
-    return ReplicationPlanner.source(sources, elapsedNanos(entry, now));
+    return ReplicationPlanner.source(sources, idleNanos);
   }
 
   /**
@@ -211,10 +224,7 @@ final class LearnerTracker {
         .equals(Optional.of(learner.incarnation()));
   }
 
-  private long elapsedNanos(ChunkEntry entry, long now) {
-    Start start = starts.get(entry.handle());
-    return start != null && start.newest().equals(entry.learners().getLast())
-        ? now - start.nanos()
-        : 0;
+  private long idleNanos(ChunkEntry entry, Learner learner, long now) {
+    return now - progress.getOrDefault(entry.handle(), Map.of()).getOrDefault(learner, now);
   }
 }

@@ -9,6 +9,9 @@ final class RepairQueue {
   /** The priority of an open chunk that has too few replicas to be written. */
   static final int WRITES_BLOCKED = 0;
 
+  /** The priority of a chunk that one more failure would destroy. */
+  static final int ENDANGERED = 1;
+
   private final TreeMap<Integer, ChunkSet> byPriority = new TreeMap<>();
 
   /** Adds the chunk or changes its priority; lower numbers go first. */
@@ -33,6 +36,11 @@ final class RepairQueue {
       int priority = byPriority.firstKey();
       other.add(removeFirst(), priority);
     }
+  }
+
+  /** Whether the first chunk is endangered or blocks writes. */
+  boolean hasUrgent() {
+    return !isEmpty() && byPriority.firstKey() <= ENDANGERED;
   }
 
   boolean isEmpty() {

@@ -46,6 +46,10 @@ final class RepairScheduler {
   private final Map<ServerId, RepairQueue> parked = new TreeMap<>();
 
   private final CopyBudget budget = new CopyBudget();
+
+  /** Counts only urgent copies, which must not wait for those that are throttled. */
+  private final CopyBudget urgentBudget = new CopyBudget();
+
   private final Backoff exclusions = new Backoff();
   private final LeaderContext context;
   private final Reconfigurator changes;
@@ -92,7 +96,7 @@ final class RepairScheduler {
     if (membership.isBusy(chunk)) {
       return;
     }
-    budget.charge(entry, Optional.empty());
+    charge(entry, Optional.empty());
     if (!changes.restored().reconcile(entry) || context.isDeleted(entry)) {
       return;
     }
@@ -102,7 +106,7 @@ final class RepairScheduler {
     }
     for (Step step : planner.plan(facts)) {
       switch (step) {
-        case AddCopy add -> ready.add(chunk, priority(facts, add));
+        case AddCopy add -> ready.add(chunk, priority(entry, facts, add));
         case DropCopy drop
             when facts.members().contains(new Copy(drop.member(), Health.GOOD))
                 && replicas.reliesOnDegradedStripe(chunk) -> {}
@@ -114,21 +118,23 @@ final class RepairScheduler {
 
   /** Starts queued copies; returns whether more could start at once. */
   boolean dispatch(long now) {
-    parked.forEach((server, queue) -> queue.moveTo(ready, budget.room(server)));
+    parked.forEach((server, queue) -> queue.moveTo(ready, room(server, queue.hasUrgent())));
     parked.values().removeIf(RepairQueue::isEmpty);
     for (int i = 0; i < DISPATCH_SLICE; i++) {
       if (ready.isEmpty()) {
-        return parked.keySet().stream().anyMatch(server -> budget.room(server) > 0);
+        return parked.entrySet().stream()
+            .anyMatch(one -> room(one.getKey(), one.getValue().hasUrgent()) > 0);
       }
       List<Candidate> candidates = placer.candidates(Set.of());
-      if (!candidates.isEmpty() && candidates.stream().noneMatch(this::hasBudget)) {
+      if (!candidates.isEmpty() && candidates.stream().noneMatch(hasBudget(ready.hasUrgent()))) {
         return false;
       }
       ChunkEntry entry = context.chunk(ready.removeFirst());
       if (entry != null && !membership.isBusy(entry.handle()) && !context.isDeleted(entry)) {
         // Plan again: the chunk may have waited for a long time.
         Facts facts = facts(entry, now);
-        addition(facts).ifPresent(add -> start(entry, add, priority(facts, add), candidates));
+        addition(facts)
+            .ifPresent(add -> start(entry, add, priority(entry, facts, add), candidates));
       }
     }
     return true;
@@ -137,6 +143,7 @@ final class RepairScheduler {
   void forget(ChunkHandle chunk) {
     ready.remove(chunk);
     budget.release(chunk);
+    urgentBudget.release(chunk);
     exclusions.reset(chunk);
   }
 
@@ -215,8 +222,8 @@ final class RepairScheduler {
     List<Candidate> eligible =
         preferSafeRacks(
             entry, candidates.stream().filter(one -> !occupied.contains(one.server())).toList());
-    Optional<Candidate> target =
-        placer.choose(entry, eligible.stream().filter(this::hasBudget).toList());
+    Predicate<Candidate> hasBudget = hasBudget(priority <= RepairQueue.ENDANGERED);
+    Optional<Candidate> target = placer.choose(entry, eligible.stream().filter(hasBudget).toList());
     if (target.isPresent()) {
       addLearner(entry, target.get(), Optional.empty());
       return;
@@ -229,7 +236,7 @@ final class RepairScheduler {
       return;
     }
     if (add.good() == 0) {
-      rebuildInPlace(entry, candidates);
+      rebuildInPlace(entry, candidates.stream().filter(hasBudget).toList());
       return;
     }
     blockedWrites.deleteSpareOrphan(entry, servers(candidates));
@@ -268,9 +275,7 @@ final class RepairScheduler {
     placer
         .choose(
             entry,
-            candidates.stream()
-                .filter(one -> hasBudget(one) && entry.learnerAt(one.server()).isEmpty())
-                .toList())
+            candidates.stream().filter(one -> entry.learnerAt(one.server()).isEmpty()).toList())
         .ifPresent(
             target ->
                 addLearner(
@@ -279,7 +284,7 @@ final class RepairScheduler {
 
   private void addLearner(ChunkEntry entry, Candidate target, Optional<ReplicaId> replaced) {
     membership.addLearner(entry, placer.place(target), replaced);
-    budget.charge(entry, Optional.of(target.server()));
+    charge(entry, Optional.of(target.server()));
   }
 
   /** Drops a bad member of an open chunk; its primary would notice only at the next write. */
@@ -305,8 +310,21 @@ final class RepairScheduler {
     return takers;
   }
 
-  private boolean hasBudget(Candidate candidate) {
-    return budget.room(candidate.server()) > 0;
+  private Predicate<Candidate> hasBudget(boolean urgent) {
+    return candidate -> room(candidate.server(), urgent) > 0;
+  }
+
+  private int room(ServerId server, boolean urgent) {
+    return (urgent ? urgentBudget : budget).room(server);
+  }
+
+  private void charge(ChunkEntry entry, Optional<ServerId> additional) {
+    budget.charge(entry, additional);
+    if ((additional.isPresent() || !entry.learners().isEmpty()) && health.isEndangered(entry)) {
+      urgentBudget.charge(entry, additional);
+    } else {
+      urgentBudget.release(entry.handle());
+    }
   }
 
   private static Set<ServerId> servers(List<Candidate> candidates) {
@@ -316,10 +334,11 @@ final class RepairScheduler {
   }
 
   /** The number of further losses that would destroy the chunk, unless it blocks writes. */
-  private static int priority(Facts facts, AddCopy add) {
-    return !facts.sealed() && add.good() < facts.least()
-        ? RepairQueue.WRITES_BLOCKED
-        : Math.max(add.good(), facts.spareMembers() + 1);
+  private int priority(ChunkEntry entry, Facts facts, AddCopy add) {
+    if (!health.isEndangered(entry)) {
+      return Math.max(RepairQueue.ENDANGERED + 1, Math.max(add.good(), facts.spareMembers() + 1));
+    }
+    return facts.sealed() ? RepairQueue.ENDANGERED : RepairQueue.WRITES_BLOCKED;
   }
 
   private static boolean isBad(Health health) {

@@ -182,6 +182,13 @@ final class ReplicaHealth {
         && !lacks(entry, member, report(entry, member));
   }
 
+  /** Whether the chunk has lost so much redundancy that one more failure would destroy it. */
+  boolean isEndangered(ChunkEntry entry) {
+    long usable = entry.active().members().stream().filter(one -> isUsable(entry, one)).count();
+    return usable < Math.clamp(goal(entry), 1, 2)
+        && new ReplicaFacts(context).spareMembers(entry.handle()) <= 0;
+  }
+
   ReplicaCount count(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, long now) {
     int good = 0;
     int damaged = 0;

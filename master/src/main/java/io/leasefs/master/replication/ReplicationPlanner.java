@@ -137,9 +137,9 @@ public final class ReplicationPlanner {
         servers - draining, Math.min(servers, Math.max(DRAIN_FLOOR, defaultReplication)));
   }
 
-  /** Rotates through the sources as a copy takes longer. */
-  public static Optional<Member> source(List<Member> bestFirst, long takenNanos) {
-    long turn = takenNanos / SOURCE_TURN_NANOS;
+  /** Rotates through the sources while a copy makes no progress. */
+  public static Optional<Member> source(List<Member> bestFirst, long idleNanos) {
+    long turn = idleNanos / SOURCE_TURN_NANOS;
     return bestFirst.isEmpty()
         ? Optional.empty()
         : Optional.of(bestFirst.get(Math.floorMod(turn, bestFirst.size())));

@@ -1,7 +1,6 @@
 package io.leasefs.master.replication;
 
 import io.leasefs.common.api.Erasure;
-import io.leasefs.common.api.Heartbeat.Command;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
@@ -40,7 +39,9 @@ import java.util.stream.LongStream;
 final class StripeEncoder {
   private static final int MAX_RUNNING = 2;
 
-  /** An encoding may take this long, plus the time for its bytes at the slowest expected rate. */
+  /**
+   * The longest time without progress. Older servers report none, so time for the bytes is added.
+   */
   private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
   private static final long NANOS_PER_BYTE = 500;
@@ -48,14 +49,18 @@ final class StripeEncoder {
   private static final class Encoding {
     final ErasureScheme scheme;
     final List<AddStripe.Replica> data;
-    final long deadlineNanos;
+    long deadlineNanos;
     final SortedMap<ChunkHandle, Member> parity = new TreeMap<>();
     int proposals;
 
     Encoding(ErasureScheme scheme, List<AddStripe.Replica> data, long now) {
       this.scheme = scheme;
       this.data = data;
-      this.deadlineNanos = now + TIMEOUT_NANOS + NANOS_PER_BYTE * lengths().sum();
+      progressed(now);
+    }
+
+    void progressed(long now) {
+      deadlineNanos = now + TIMEOUT_NANOS + NANOS_PER_BYTE * lengths().sum();
     }
 
     LongStream lengths() {
@@ -131,6 +136,10 @@ final class StripeEncoder {
     if (encoding.proposals > 0) {
       return;
     }
+    if (encoding.parity.entrySet().stream()
+        .anyMatch(one -> context.isCopying(one.getKey(), one.getValue()))) {
+      encoding.progressed(context.clock.nanos());
+    }
     List<Erasure.Source> sources = sources(encoding);
     if (sources.size() < encoding.scheme.data() || !canStoreParity(encoding)) {
       abandon(encoding);
@@ -146,7 +155,9 @@ final class StripeEncoder {
               Outbox.Slot.COPY,
               stored.isPresent()
                   ? Map.of()
-                  : Map.of(member.server(), command(encoding, sources, handle, member)));
+                  : Map.of(
+                      member.server(),
+                      context.copies.inBackground(command(encoding, sources, handle, member))));
         });
     if (replicas.size() == encoding.scheme.width()) {
       commit(encoding, replicas);
@@ -193,7 +204,7 @@ final class StripeEncoder {
         .flatMap(ReplicaReport::seal);
   }
 
-  private Command command(
+  private CopyCommand command(
       Encoding encoding, List<Erasure.Source> sources, ChunkHandle handle, Member member) {
     int index = encoding.scheme.data() + encoding.parity.headMap(handle).size();
     ChunkSeal seal = new ChunkSeal(1, encoding.lengths().max().orElseThrow(), 0);

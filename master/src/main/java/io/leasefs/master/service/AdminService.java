@@ -3,6 +3,7 @@ package io.leasefs.master.service;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.edge.Scheduler;
@@ -240,6 +241,17 @@ public final class AdminService implements AdminApi {
   @Override
   public CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
     return query(leader -> leader.replication().rebalancer().handle(request));
+  }
+
+  @Override
+  public CompletableFuture<Copies.Rate> copyRate() {
+    return query(leader -> leader.context().copies.rate());
+  }
+
+  @Override
+  public CompletableFuture<Copies.Rate> setCopyRate(Optional<Long> bytesPerSecond) {
+    return query(
+        leader -> leader.context().copies.setRate(bytesPerSecond, leader.context().term()));
   }
 
   @Override

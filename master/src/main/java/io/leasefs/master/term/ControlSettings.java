@@ -1,5 +1,6 @@
 package io.leasefs.master.term;
 
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ServerId;
 
@@ -17,6 +18,7 @@ import io.leasefs.common.model.ServerId;
  * @param quarantineNanos how long replicas of chunks that are not in the log are kept
  * @param maxPending the maximum number of client requests in progress; further ones get BUSY
  * @param copySlice the most inodes and chunks that one log entry of a snapshot or clone copies
+ * @param copyRate applies unless an operator has set another
  */
 public record ControlSettings(
     ServerId self,
@@ -29,7 +31,8 @@ public record ControlSettings(
     long trashExpiryMillis,
     long quarantineNanos,
     int maxPending,
-    int copySlice) {
+    int copySlice,
+    Copies.Rate copyRate) {
   /** Takes some tens of milliseconds to apply. */
   public static final int COPY_SLICE = 8192;
 

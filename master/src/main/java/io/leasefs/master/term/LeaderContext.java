@@ -6,10 +6,12 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.cluster.CopyPolicy;
 import io.leasefs.master.cluster.LogWitness.Heard;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
@@ -51,6 +53,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
   public final ServerRegistry servers = new ServerRegistry();
   public final ReplicaMap replicas = new ReplicaMap(this::background);
   public final Outbox outbox;
+  public final CopyPolicy copies;
   public final EndedSessions endedSessions;
   public final PauseDetector pauses;
   public final WritePauses writePauses = new WritePauses(this);
@@ -90,6 +93,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
     this.startNanos = clock.nanos();
     this.leases = new LeaseTable(settings.terms());
     this.outbox = new Outbox(settings.terms().heartbeatNanos() / 2);
+    this.copies = new CopyPolicy(servers, settings.copyRate());
     this.endedSessions =
         new EndedSessions(environment.state(), settings.terms().heartbeatNanos() / 2);
     this.pauses = new PauseDetector(settings.terms(), startNanos);
@@ -116,6 +120,13 @@ public final class LeaderContext implements Reconfiguration.Servers {
 
   public LeaseFsException notServing() {
     return leadership.notServing();
+  }
+
+  /**
+   * Whether the copy or block repair of this replica makes progress. Older servers never say so.
+   */
+  public boolean isCopying(ChunkHandle chunk, Member target) {
+    return !suspect(target.server()) && servers.isCopying(target.server(), target.disk(), chunk);
   }
 
   /** Whether this is the only voting master. */

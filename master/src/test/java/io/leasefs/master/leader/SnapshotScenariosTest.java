@@ -181,6 +181,23 @@ class SnapshotScenariosTest {
   }
 
   @Test
+  void copyOnWriteTimesOutOnlyWithoutProgress() {
+    OpenFile open = open("/d/f");
+    snapshot();
+    for (FakeServer server : replicas(handle(open))) {
+      server.makesCopies = false;
+      server.reportsProgress = true;
+    }
+    overwrite(open);
+    world.pass(40 * SECOND);
+    assertThat(why(handle(open))).contains("waits for a copy on write");
+
+    replicas(handle(open)).forEach(server -> server.reportsProgress = false);
+    world.pass(13 * SECOND);
+    assertThat(why(handle(open))).contains("did not finish");
+  }
+
+  @Test
   void copyOnWriteWithoutRoomAnywhereSaysSo() {
     OpenFile open = open("/d/f");
     FileId file = open.status().id();

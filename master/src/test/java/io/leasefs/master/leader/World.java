@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.common.collect.Lists;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi.HeartbeatStream;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.CloseCommand;
@@ -136,7 +137,8 @@ final class World {
             6 * 3_600_000L,
             QUARANTINE,
             1000,
-            COPY_SLICE);
+            COPY_SLICE,
+            Copies.Rate.DEFAULT);
     Clock clock =
         new Clock() {
           @Override
@@ -516,6 +518,9 @@ final class World {
     /** What it is told to copy, it copies at once. */
     boolean makesCopies = true;
 
+    /** Whether it reports progress with every copy that was ordered. */
+    boolean reportsProgress;
+
     /** So many of its next copies are finished when the source's journal begins after them. */
     int copiesLeftBehind;
 
@@ -707,7 +712,8 @@ final class World {
               highestOrdinal,
               0,
               Optional.empty(),
-              0);
+              0,
+              new Copies.Report(progressing(), false, Copies.Rate.DEFAULT));
       sendFull = false;
       released.clear();
       acknowledged.clear();
@@ -883,6 +889,16 @@ final class World {
         copy.sealed = true;
         copy.state = Heartbeat.ReplicaState.SEALED;
       }
+    }
+
+    private List<ChunkHandle> progressing() {
+      return reportsProgress
+          ? commands.stream()
+              .filter(CopyCommand.class::isInstance)
+              .map(Command::chunk)
+              .distinct()
+              .toList()
+          : List.of();
     }
 
     private void learn(CopyCommand command) {

@@ -3,6 +3,7 @@ package io.leasefs.simulator.world;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -271,7 +272,8 @@ public final class SimulatedMasters {
             6 * 3_600_000L,
             10_000_000_000L,
             10_000,
-            copySlice > 0 ? copySlice : ControlSettings.COPY_SLICE);
+            copySlice > 0 ? copySlice : ControlSettings.COPY_SLICE,
+            Copies.Rate.DEFAULT);
     Master master =
         new Master(
             settings,

@@ -9,6 +9,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** Drains servers and rebalances, which moves the replicas that the other workloads check. */
 final class MaintenanceWorkload implements Workload {
@@ -34,7 +35,17 @@ final class MaintenanceWorkload implements Workload {
 
   @Override
   public List<Step> steps() {
-    return List.of(new Step("drain", this::drain), new Step("rebalance", _ -> rebalance()));
+    return List.of(
+        new Step("drain", this::drain),
+        new Step("rebalance", _ -> rebalance()),
+        new Step("throttle", this::throttle));
+  }
+
+  /** Sets a rate of 8 to 64 MiB/s or resets it. The rate stays for the following steps. */
+  private void throttle(CheckedDirectory directory) {
+    int choice = directory.random().nextInt(5);
+    Optional<Long> wanted = choice == 0 ? Optional.empty() : Optional.of(4L << (20 + choice));
+    var _ = LeaseFs.join(admin.admin().setCopyRate(wanted));
   }
 
   private void drain(CheckedDirectory directory) throws InterruptedException {

@@ -286,6 +286,8 @@ public final class ChunkCodec {
         .setVersion(value.version())
         .setLearner(value.learner().value())
         .setOmitsZeros(value.omitsZeros())
+        .setRangeOffset(value.rangeOffset())
+        .setRangeBytes(value.rangeBytes())
         .setFromSerial(value.fromSerial())
         .build();
   }
@@ -296,7 +298,9 @@ public final class ChunkCodec {
         value.getVersion(),
         new ReplicaId(value.getLearner()),
         value.getFromSerial(),
-        value.getOmitsZeros());
+        value.getOmitsZeros(),
+        value.getRangeOffset(),
+        value.getRangeBytes());
   }
 
   public static Envelope<CopyHeaderProto> toProto(ChunkApi.CopyPart value) {

@@ -137,7 +137,8 @@ public final class ClusterCodec {
             .setPausesSeen(value.pausesSeen())
             .setHighestOrdinal(value.highestOrdinal())
             .setInventoryEpoch(value.inventoryEpoch())
-            .setKnownDeadWatermark(value.knownDeadWatermark());
+            .setKnownDeadWatermark(value.knownDeadWatermark())
+            .setCopies(CopiesCodec.toProto(value.copies()));
     value.page().ifPresent(page -> builder.setPage(ReportPageCodec.toProto(page)));
     value
         .heldInFull()
@@ -174,7 +175,8 @@ public final class ClusterCodec {
         value.getHighestOrdinal(),
         value.getInventoryEpoch(),
         value.hasPage() ? Optional.of(ReportPageCodec.toModel(value.getPage())) : Optional.empty(),
-        value.getKnownDeadWatermark());
+        value.getKnownDeadWatermark(),
+        CopiesCodec.toModel(value.getCopies()));
   }
 
   public static HeldLeaseProto toProto(Heartbeat.HeldLease value) {
@@ -358,6 +360,7 @@ public final class ClusterCodec {
             .addAllCommands(each(value.commands(), ClusterCodec::toProto))
             .setDeadWatermark(value.deadWatermark())
             .setUsesErasureCoding(value.usesErasureCoding())
+            .setCopyRate(CopiesCodec.toProto(value.copyRate()))
             .addAllTokenKeys(each(value.tokenKeys(), TokenCodec::toProto))
             .addAllDeadExceptions(each(value.deadExceptions(), SessionId::value))
             .setAppliedOrdinal(value.appliedOrdinal());
@@ -388,7 +391,8 @@ public final class ClusterCodec {
             ? Optional.of(ReportPageCodec.toModel(value.getPageRequest()))
             : Optional.empty(),
         each(value.getTokenKeysList(), TokenCodec::toModel),
-        value.getUsesErasureCoding());
+        value.getUsesErasureCoding(),
+        CopiesCodec.toModel(value.getCopyRate()));
   }
 
   public static CommandProto toProto(Heartbeat.Command value) {
@@ -463,7 +467,8 @@ public final class ClusterCodec {
             .setLearner(ProtoCodec.toProto(value.learner()))
             .setVersion(value.version())
             .setSource(ProtoCodec.toProto(value.source()))
-            .setSourceAddress(ProtoCodec.toProto(value.sourceAddress()));
+            .setSourceAddress(ProtoCodec.toProto(value.sourceAddress()))
+            .setPriority(CopiesCodec.toProto(value.priority()));
     value.original().ifPresent(chunk -> builder.setOriginal(chunk.value()));
     value.rebuild().ifPresent(rebuild -> builder.setRebuild(ErasureCodec.toProto(rebuild)));
     value.seal().ifPresent(seal -> builder.setSeal(ProtoCodec.toProto(seal)));
@@ -531,7 +536,8 @@ public final class ClusterCodec {
         value.hasOriginal() ? Optional.of(new ChunkHandle(value.getOriginal())) : Optional.empty(),
         value.hasRebuild()
             ? Optional.of(ErasureCodec.toModel(value.getRebuild()))
-            : Optional.empty());
+            : Optional.empty(),
+        CopiesCodec.toModel(value.getPriority()));
   }
 
   /** Returns the error for a malformed message, or one from a newer version. */

@@ -5,6 +5,7 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
@@ -18,6 +19,7 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.CachingCodec;
+import io.leasefs.common.rpc.codec.CopiesCodec;
 import io.leasefs.common.rpc.codec.ErasureCodec;
 import io.leasefs.common.rpc.codec.MasterCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
@@ -38,6 +40,7 @@ import io.leasefs.proto.v1.DrainRequest;
 import io.leasefs.proto.v1.ErasurePoliciesRequest;
 import io.leasefs.proto.v1.EventsRequest;
 import io.leasefs.proto.v1.EventsResponse;
+import io.leasefs.proto.v1.GetCopyRateRequest;
 import io.leasefs.proto.v1.LeasesRequest;
 import io.leasefs.proto.v1.LeasesResponse;
 import io.leasefs.proto.v1.MoveLeaseRequest;
@@ -49,6 +52,7 @@ import io.leasefs.proto.v1.RaiseGenerationRequest;
 import io.leasefs.proto.v1.RaiseGenerationResponse;
 import io.leasefs.proto.v1.RebalanceRequest;
 import io.leasefs.proto.v1.RemoveNodeRequest;
+import io.leasefs.proto.v1.SetCopyRateRequest;
 import io.leasefs.proto.v1.StatusRequest;
 import io.leasefs.proto.v1.WhyRequest;
 import io.leasefs.proto.v1.WhyResponse;
@@ -403,6 +407,38 @@ public interface AdminRpcs extends AdminApi {
   @Override
   default CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
     return REBALANCE.call(calls(), RebalanceCodec.toProto(request));
+  }
+
+  Rpc<GetCopyRateRequest, Copies.Rate> GET_COPY_RATE =
+      TABLE.add(
+          AdminServiceGrpc.getGetCopyRateMethod(),
+          Access.ADMINS,
+          (admin, request) -> admin.copyRate(),
+          CopiesCodec::toProto,
+          CopiesCodec::toModel);
+
+  @Override
+  default CompletableFuture<Copies.Rate> copyRate() {
+    return GET_COPY_RATE.call(calls(), GetCopyRateRequest.getDefaultInstance());
+  }
+
+  Rpc<SetCopyRateRequest, Copies.Rate> SET_COPY_RATE =
+      TABLE.add(
+          AdminServiceGrpc.getSetCopyRateMethod(),
+          Access.ADMINS.withAudit(),
+          (admin, request) ->
+              admin.setCopyRate(
+                  request.hasBytesPerSecond()
+                      ? Optional.of(request.getBytesPerSecond())
+                      : Optional.empty()),
+          CopiesCodec::toProto,
+          CopiesCodec::toModel);
+
+  @Override
+  default CompletableFuture<Copies.Rate> setCopyRate(Optional<Long> bytesPerSecond) {
+    SetCopyRateRequest.Builder request = SetCopyRateRequest.newBuilder();
+    bytesPerSecond.ifPresent(request::setBytesPerSecond);
+    return SET_COPY_RATE.call(calls(), request.build());
   }
 
   Rpc<DirectoryPolicyProto, Void> SET_ERASURE_POLICY =
