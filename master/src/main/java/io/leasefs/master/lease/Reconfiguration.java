@@ -55,11 +55,12 @@ import org.jspecify.annotations.Nullable;
  *
  * The seed is the replica whose history the others adopt. An acknowledgement requires every member,
  * so any one certain member has all acknowledged data and can be the seed. The change therefore
- * waits at most {@link #PATIENCE_NANOS} after the first usable reply, and not at all for members
- * suspected of failure. A seed that reaches no other member, although the master can, is skipped in
- * the next version. That is safe even if it has accepted a higher version, which was never
- * activated. If no member is certain, the change waits for every member of the active
- * configuration. It never starts a version below a serial that any member knows to be committed.
+ * does not wait for members that have failed. It does wait for those that are only slow, because
+ * dropping one would add a copy to the load. A seed that reaches no other member, although the
+ * master can, is skipped in the next version. That is safe even if it has accepted a higher
+ * version, which was never activated. If no member is certain, the change waits for every member of
+ * the active configuration. It never starts a version below a serial that any member knows to be
+ * committed.
  *
  * <h2>Members that need a full copy</h2>
  *
@@ -72,14 +73,17 @@ import org.jspecify.annotations.Nullable;
  * <p>Times are nanoseconds on the master's clock. No I/O; control loop only.
  */
 public final class Reconfiguration {
-  /** How long to wait for the remaining members once the change could proceed without them. */
+  /**
+   * How long to wait for members that were reported as failed, once the change could proceed
+   * without them.
+   */
   public static final long PATIENCE_NANOS = 100_000_000;
 
-  /**
-   * The longer wait of a change that adds a learner. Such a change is pointless without the
-   * learner, which may have up to 4 MiB to receive and make durable.
-   */
-  public static final long JOIN_PATIENCE_NANOS = 2_000_000_000;
+  /** How long writers may be kept waiting for a working member that the change does not need. */
+  public static final long SLOW_MEMBER_NANOS = 15_000_000_000L;
+
+  /** A recovery that needs its targets starts again after this time, even if none has failed. */
+  private static final long SLOW_RECOVERY_NANOS = 60_000_000_000L;
 
   private static final long STALLED_NANOS = 5_000_000_000L;
 
@@ -96,6 +100,9 @@ public final class Reconfiguration {
 
     /** Whether the server seems down: it is silent, its stream was reset or its session ended. */
     boolean suspect(ServerId server);
+
+    /** Whether the server reports a disk that completes nothing. */
+    boolean stalled(ServerId server);
 
     /** Whether the server is being drained and so should get no leases. */
     boolean draining(ServerId server);
@@ -408,7 +415,7 @@ public final class Reconfiguration {
               first(silent),
               Long.MAX_VALUE));
     }
-    long until = usableSince + patience(pending);
+    long until = usableSince + patience(awaited, servers);
     if (!awaited.isEmpty() && now < until) {
       return waiting(
           commands, new Waiting("members to confirm version " + version, first(awaited), until));
@@ -514,7 +521,7 @@ public final class Reconfiguration {
     if (seedSealed && usableSince == null) {
       usableSince = now;
     }
-    long until = usableSince == null ? Long.MAX_VALUE : usableSince + patience(pending);
+    long until = usableSince == null ? Long.MAX_VALUE : usableSince + patience(awaited, servers);
     if (!seedSealed
         || eligible.size() < settings.minReplicas()
         || (!awaited.isEmpty() && now < until)) {
@@ -524,12 +531,14 @@ public final class Reconfiguration {
     return proposal(commands, recover(chunk, seed, eligible, pending, servers, settings));
   }
 
-  /** A planned change should not drop a replica that is merely slow. */
-  private long patience(Pending pending) {
-    boolean planned =
-        pending.reason() == ChangeReason.MEMBER_JOINS
-            || (pending.reason() == ChangeReason.HAND_OVER && !preferred.isEmpty());
-    return planned ? JOIN_PATIENCE_NANOS : PATIENCE_NANOS;
+  private long patience(List<ServerId> awaited, Servers servers) {
+    boolean onlySlow =
+        awaited.stream().anyMatch(server -> !blamed.contains(server) && works(server, servers));
+    return onlySlow ? SLOW_MEMBER_NANOS : PATIENCE_NANOS;
+  }
+
+  private boolean works(ServerId server, Servers servers) {
+    return !unreachableTargets.contains(server) && !servers.stalled(server);
   }
 
   /** Members and learners that have promised this version and can catch up from the seed. */
@@ -654,7 +663,13 @@ public final class Reconfiguration {
     if (started.size() < settings.minReplicas()) {
       boolean alone = started.stream().allMatch(one -> one.member().server().equals(seed.server()));
       boolean isolated = alone && hasOtherSeed(chunk, seed, awaited);
-      long limit = recoveringSince + (isolated ? ISOLATED_SEED_NANOS : STALLED_NANOS);
+      boolean onlySlow =
+          works(seed.server(), servers)
+              && started.size() + awaited.stream().filter(server -> works(server, servers)).count()
+                  >= settings.minReplicas();
+      long limit =
+          recoveringSince
+              + (onlySlow ? SLOW_RECOVERY_NANOS : isolated ? ISOLATED_SEED_NANOS : STALLED_NANOS);
       boolean cutOff = isolated && failedSeeds.isEmpty() && unreachableTargets.containsAll(awaited);
       if (cutOff || now >= limit) {
         if (alone) {
@@ -676,13 +691,13 @@ public final class Reconfiguration {
       enoughSince = now;
     }
     awaited.removeAll(unreachableTargets); // still retried, but not waited for
-    if (!awaited.isEmpty() && now < enoughSince + patience(pending)) {
+    if (!awaited.isEmpty() && now < enoughSince + patience(awaited, servers)) {
       return waiting(
           commands,
           new Waiting(
               "replicas to catch up with " + seed.server(),
               first(awaited),
-              enoughSince + patience(pending)));
+              enoughSince + patience(awaited, servers)));
     }
     return finish(chunk, pending, started, commands, servers, settings);
   }

@@ -299,16 +299,13 @@ public final class ChangeDriver {
     links.expire(now);
     long next = Long.MAX_VALUE;
     for (ChunkHandle chunk : chunks()) {
-      Waiting on = waiting.get(chunk);
       ChunkEntry entry = context.chunk(chunk);
       if (entry == null) {
         forget(chunk);
         continue;
       }
-      if (on == null || on.untilNanos() <= now || on.untilNanos() == Long.MAX_VALUE) {
-        step(entry);
-        on = waiting.get(chunk);
-      }
+      step(entry); // An awaited server may have become suspect, which is no event.
+      Waiting on = waiting.get(chunk);
       if (on != null) {
         next = Math.min(next, on.untilNanos());
         noteUnavailable(chunk, on, now);

@@ -1,6 +1,7 @@
 package io.leasefs.master.term;
 
 import io.leasefs.common.api.Erasure;
+import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -356,6 +357,12 @@ public final class LeaderContext implements Reconfiguration.Servers {
     long now = clock.nanos();
     long allowedSilence = settings.terms().evidenceNanos() + pauses.excusedNanos(now);
     return session(server).isEmpty() || !servers.isReachable(server, allowedSilence, now);
+  }
+
+  @Override
+  public boolean stalled(ServerId server) {
+    Server known = servers.find(server);
+    return known != null && known.disks().stream().anyMatch(DiskReport::stalled);
   }
 
   @Override

@@ -37,6 +37,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Lease;
 import io.leasefs.master.state.chunk.ChunkEntry.Pending;
 import io.leasefs.master.state.chunk.ChunkEntry.Step;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -83,7 +84,18 @@ class ReconfigurationTest {
   }
 
   @Test
-  void othersAreWaitedForAHundredMillisecondsAfterTheFirstUsableAnswer() {
+  void slowMemberIsWaitedForUpToALimit() {
+    sealed("x", 4, 10);
+    sealed("y", 4, 10);
+    ChunkEntry chunk = begun(ChangeReason.PRIMARY_LOST);
+    assertThat(plan(chunk, 0).proposal()).isEmpty();
+    assertThat(plan(chunk, Reconfiguration.SLOW_MEMBER_NANOS - 1).proposal()).isEmpty();
+    assertThat(recover(plan(chunk, Reconfiguration.SLOW_MEMBER_NANOS)).targets()).hasSize(1);
+  }
+
+  @Test
+  void memberWithAStalledDiskIsWaitedForOnlyAHundredMilliseconds() {
+    servers.stalled.add(id("p"));
     sealed("x", 4, 10);
     sealed("y", 4, 10);
 
@@ -410,7 +422,7 @@ class ReconfigurationTest {
     started("x", 11);
 
     assertThat(plan(chunk, 0).proposal()).isEmpty();
-    Plan late = plan(chunk, Reconfiguration.JOIN_PATIENCE_NANOS);
+    Plan late = plan(chunk, Reconfiguration.SLOW_MEMBER_NANOS);
     assertThat(((Activate) late.proposal().orElseThrow()).members()).hasSize(2);
   }
 
@@ -522,6 +534,7 @@ class ReconfigurationTest {
     ChunkEntry chunk = recovering(ChangeReason.MEMBER_FAILED, "p", "x", "y");
     started("p", 11);
     assertThat(plan(chunk, 0).proposal()).isEmpty();
+    servers.stalled.add(id("p"));
     assertThat(plan(chunk, 1_900_000_000L).proposal()).isEmpty();
     assertThat(plan(chunk, 2_000_000_000L).proposal().orElseThrow())
         .isInstanceOf(BeginChange.class);
@@ -585,6 +598,8 @@ class ReconfigurationTest {
     started("x", 11);
     assertThat(plan(chunk, 0).proposal()).isEmpty();
 
+    assertThat(plan(chunk, 6_000_000_000L).proposal()).as("only slow").isEmpty();
+    servers.stalled.add(id("y"));
     assertThat(plan(chunk, 6_000_000_000L).proposal().orElseThrow())
         .isInstanceOf(BeginChange.class);
     assertThat(change.blamed()).contains(id("y"));
@@ -806,6 +821,7 @@ class ReconfigurationTest {
 
   /** Servers that are all there, unless a test says otherwise. */
   private static final class Known implements Reconfiguration.Servers {
+    final Set<ServerId> stalled = new HashSet<>();
     final Map<ServerId, Long> incarnations = new TreeMap<>();
     final Set<ServerId> suspects = new TreeSet<>();
     final Set<ServerId> draining = new TreeSet<>();
@@ -829,6 +845,11 @@ class ReconfigurationTest {
     @Override
     public boolean suspect(ServerId server) {
       return suspects.contains(server);
+    }
+
+    @Override
+    public boolean stalled(ServerId server) {
+      return stalled.contains(server);
     }
 
     @Override
