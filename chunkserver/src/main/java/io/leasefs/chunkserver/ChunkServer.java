@@ -38,6 +38,7 @@ import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.concurrent.SerialExecutor;
@@ -54,6 +55,7 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.peer.FailureDetector;
 import io.leasefs.server.events.EventLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -144,6 +146,7 @@ public final class ChunkServer implements ChunkApi {
   private final PayloadReferences payloads;
   private final ReplicaTable table;
   private final Peers peers;
+  private final FaultyNetwork network;
   private final FaultyPeers inboundFaults;
   private final FaultyClients clientFaults;
   private final MasterSession session;
@@ -180,8 +183,7 @@ public final class ChunkServer implements ChunkApi {
     this.volumes = volumes;
     this.events = events;
     this.faults = faults;
-    FaultyNetwork network =
-        new FaultyNetwork(faults.orElseGet(Faults::new), edges.clock, edges.scheduler);
+    network = new FaultyNetwork(faults.orElseGet(Faults::new), edges.clock, edges.scheduler);
     inboundFaults = new FaultyPeers(edges.peers, network, edges.payloads);
     clientFaults = new FaultyClients(network, edges.payloads);
     frames = new FlightBudget(FLIGHT_BYTES);
@@ -199,11 +201,17 @@ public final class ChunkServer implements ChunkApi {
             payloads);
     table = new ReplicaTable(context, volumes, edges.pool);
     PeerService peerService = new PeerService(config.name(), table, forwards, payloads);
-    PeerConnector toPeers = faults.isPresent() ? inboundFaults : edges.peers;
+    FailureDetector detector = new FailureDetector(edges.scheduler, Optional.of(config.name()));
+    PeerConnector unmonitored = faults.isPresent() ? inboundFaults : edges.peers;
+    PeerConnector toPeers =
+        PeerConnector.withDirectReads(
+            (server, address) -> detector.monitor(address, unmonitored.connect(server, address)),
+            unmonitored::directReads);
     peers =
         new Peers(
             config.name(),
             toPeers,
+            detector,
             edges.pool,
             edges.clock,
             peerService,
@@ -438,6 +446,18 @@ public final class ChunkServer implements ChunkApi {
   @Override
   public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
     return degraded.sync(chunk, seal, queries.sync(chunk, version, seal));
+  }
+
+  @Override
+  public CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from) {
+    long limit = table.terms().stallNanos();
+    ProbeAnswer answer =
+        volumes.all().stream().anyMatch(volume -> volume.stalledNanos() > limit)
+            ? ProbeAnswer.DISK_STALLED
+            : ProbeAnswer.WORKING;
+    return network.call(
+        from.map(ServerId::name).orElse(Faults.CLIENTS),
+        () -> CompletableFuture.completedFuture(answer));
   }
 
   @Override

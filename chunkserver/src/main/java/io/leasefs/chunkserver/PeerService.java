@@ -66,12 +66,14 @@ final class PeerService implements PeerInbox {
 
   private void arrived(ServerId from, PeerMessage message, @Nullable Mutation mutation) {
     if (mutation != null && !mutation.checksums().match(mutation.payload(), Frame.PIECE)) {
-      // Drop the message. The sender sees no progress and resends it, as after a broken stream.
       logger.warn(
           "payload of a peer does not match peer={} chunk={} serial={}",
           from,
           message.chunk(),
           mutation.serial());
+      if (peers != null) {
+        peers.reset(from, "a payload does not match its checksums");
+      }
       return;
     }
     ReplicaLoop loop =

@@ -457,6 +457,10 @@ final class ReplicaLoop {
     executor.execute(
         () -> {
           wakeAt = Long.MAX_VALUE;
+          if (lastDiskActionDone < lastDiskAction
+              && volume.stalledNanos() > core.stallLimitNanos()) {
+            step(new ReplicaEvent.DiskStalled());
+          }
           step(new ReplicaEvent.Tick());
         });
   }

@@ -56,7 +56,8 @@ final class SmallChunkReceiver {
   }
 
   CompletableFuture<Void> store(DiskId disk, List<SmallFiles.Chunk> chunks) {
-    if (!budget.isOpen()) {
+    // Streams keep the budget at its limit during an overload, and this batch has already arrived.
+    if (budget.isOverrun()) {
       return CompletableFuture.failedFuture(
           new LeaseFsException(ErrorCode.BUSY, "too many writes are in progress"));
     }

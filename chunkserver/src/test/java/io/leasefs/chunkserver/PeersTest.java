@@ -10,9 +10,11 @@ import io.leasefs.chunkserver.pipeline.Peers;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.peer.FailureDetector;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class PeersTest {
@@ -45,6 +47,7 @@ class PeersTest {
         new Peers(
             self,
             network,
+            new FailureDetector(time, Optional.of(self)),
             time,
             time,
             inbox,

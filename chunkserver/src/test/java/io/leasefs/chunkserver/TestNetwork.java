@@ -7,6 +7,8 @@ import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.lang.reflect.Proxy;
@@ -79,6 +81,13 @@ final class TestNetwork {
             (proxy, method, arguments) -> {
               if (!method.getName().equals("peer")) {
                 ChunkServer server = servers.get(to);
+                if (method.getName().equals("receivedBytes")) {
+                  return 0L;
+                }
+                if (server == null) {
+                  return CompletableFuture.failedFuture(
+                      new LeaseFsException(ErrorCode.UNREACHABLE, "connection refused"));
+                }
                 return method.invoke(server, arguments);
               }
               @SuppressWarnings("unchecked")
@@ -96,7 +105,7 @@ final class TestNetwork {
       broken.accept("connection refused");
       return new Nowhere();
     }
-    ChunkApi.PeerStream stream = server.peer(answers, why -> {});
+    ChunkApi.PeerStream stream = server.peer(answers, broken);
     lines.add(new Line(from, to, broken, stream::close));
     return payloads.lending(stream);
   }

@@ -14,6 +14,7 @@ import io.leasefs.client.data.WriteLimits;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.edge.MonitoredNetwork;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.client.file.FileContext;
@@ -113,7 +114,9 @@ public final class LeaseFs implements AutoCloseable {
     this.buffers = buffers;
     this.config = config;
     this.scheduler = new ThreadScheduler();
-    ClientEdges plain = new ClientEdges(new NanoTimeClock(), scheduler, random, network);
+    ClientEdges plain =
+        new ClientEdges(
+            new NanoTimeClock(), scheduler, random, new MonitoredNetwork(network, scheduler));
     long timeoutNanos = config.timeoutNanos();
     // Every client needs a new id: its requests and frames are numbered from 1, so under a reused
     // id they would be treated as duplicates.

@@ -117,6 +117,13 @@ public final class FaultyClients {
         network.link(
             () -> Faults.CLIENTS,
             why -> result.completeExceptionally(new LeaseFsException(ErrorCode.UNREACHABLE, why)));
+    if (network.faults().isCut(Faults.CLIENTS)) {
+      // The caller may be a chunkserver, whose probes still get through.
+      var _ =
+          network
+              .<T>unanswered("the server")
+              .whenComplete((end, failure) -> end(link, result, end, failure));
+    }
     link.receive(
         0,
         () -> {

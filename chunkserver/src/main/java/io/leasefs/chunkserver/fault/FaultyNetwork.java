@@ -42,6 +42,13 @@ public record FaultyNetwork(Faults faults, Clock clock, Scheduler scheduler) {
     return asked.thenCompose(answer -> answer);
   }
 
+  /** Makes a call to or from this party. The delays of both directions apply before it starts. */
+  public <T> CompletableFuture<T> call(String party, Supplier<CompletableFuture<T>> call) {
+    return faults.isCut(party)
+        ? unanswered(party)
+        : later(faults.delayToNanos(party) + faults.delayFromNanos(party), call);
+  }
+
   /** Simulates a call across a partition, which fails at its deadline. */
   <T> CompletableFuture<T> unanswered(String party) {
     LeaseFsException timeout =

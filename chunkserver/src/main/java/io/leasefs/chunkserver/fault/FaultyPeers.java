@@ -16,6 +16,7 @@ import io.leasefs.common.api.ChunkApi.ReplicaStatus;
 import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
@@ -28,7 +29,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Injects partitions and delays into the connections to and from other chunkservers. */
@@ -184,19 +184,28 @@ public final class FaultyPeers implements PeerConnector {
           boolean _ = link.end();
           stream.close();
         }
+
+        @Override
+        public void abort() {
+          boolean _ = link.end();
+          stream.abort();
+        }
       };
     }
 
     @Override
     public CompletableFuture<CopyEnd> copy(CopyRequest request, Sink<CopyPart> parts) {
-      return fetch(() -> peer.copy(request, parts));
+      return network.call(name, () -> peer.copy(request, parts));
     }
 
-    /** Applies the delays of both directions once, before the call starts. */
-    private <T> CompletableFuture<T> fetch(Supplier<CompletableFuture<T>> call) {
-      return faults.isCut(name)
-          ? network.unanswered(name)
-          : network.later(faults.delayToNanos(name) + faults.delayFromNanos(name), call);
+    @Override
+    public CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from) {
+      return network.call(name, () -> peer.probe(from));
+    }
+
+    @Override
+    public long receivedBytes() {
+      return faults.isCut(name) ? 0 : peer.receivedBytes();
     }
 
     @Override
@@ -206,12 +215,12 @@ public final class FaultyPeers implements PeerConnector {
 
     @Override
     public CompletableFuture<ReadEnd> read(ReadRequest request, Sink<ReadPart> parts) {
-      return fetch(() -> peer.read(request, parts));
+      return network.call(name, () -> peer.read(request, parts));
     }
 
     @Override
     public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-      return fetch(() -> peer.sync(chunk, version, seal));
+      return network.call(name, () -> peer.sync(chunk, version, seal));
     }
 
     @Override

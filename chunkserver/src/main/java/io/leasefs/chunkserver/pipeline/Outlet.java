@@ -1,40 +1,41 @@
 package io.leasefs.chunkserver.pipeline;
 
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.model.ChunkHandle;
 import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The send queue of one stream. It keeps messages in order across threads, holds no lock while it
- * sends, and buffers them while the stream is not ready.
+ * The send queue of one stream. Chunks take turns, and the messages of each stay in order. It holds
+ * no lock while it sends, and buffers messages while the stream is not ready.
  */
 final class Outlet {
   private final Consumer<PeerMessage> stream;
   private final BooleanSupplier ready;
   private final long maxQueuedBytes;
+  private final FlightBudget budget;
   private final PayloadReferences payloads;
 
-  /** Guarded by this. */
-  private final ArrayDeque<PeerMessage> queue = new ArrayDeque<>();
-
-  /** Guarded by this. */
+  // Guarded by this.
+  private final LinkedHashMap<ChunkHandle, ArrayDeque<PeerMessage>> queues = new LinkedHashMap<>();
   private long queuedBytes;
-
-  /** Whether a thread is sending; only one may at a time. Guarded by this. */
   private boolean sending;
-
-  /** Guarded by this. */
   private boolean closed;
 
   Outlet(
       Consumer<PeerMessage> stream,
       BooleanSupplier ready,
       long maxQueuedBytes,
+      FlightBudget budget,
       PayloadReferences payloads) {
     this.stream = stream;
     this.ready = ready;
     this.maxQueuedBytes = maxQueuedBytes;
+    this.budget = budget;
     this.payloads = payloads;
   }
 
@@ -45,8 +46,9 @@ final class Outlet {
         return false;
       }
       payloads.retain(PeerPayloads.of(message));
-      queue.addLast(message);
+      queues.computeIfAbsent(message.chunk(), _ -> new ArrayDeque<>()).addLast(message);
       queuedBytes += bytes(message);
+      budget.take(bytes(message));
     }
     drain();
     return true;
@@ -54,33 +56,59 @@ final class Outlet {
 
   /** Sends queued messages while the stream is ready. */
   void drain() {
-    while (true) {
-      PeerMessage next;
-      synchronized (this) {
-        if (sending || closed || queue.isEmpty() || !ready.getAsBoolean()) {
-          return;
-        }
-        sending = true;
-        next = queue.removeFirst();
-        queuedBytes -= bytes(next);
-      }
+    for (PeerMessage next = take(); next != null; next = take()) {
       try {
         stream.accept(next);
       } finally {
-        payloads.release(PeerPayloads.of(next));
         synchronized (this) {
           sending = false;
         }
+        release(next);
       }
     }
   }
 
+  /** Returns the next message, unless the stream is not ready or another thread is sending. */
+  private synchronized @Nullable PeerMessage take() {
+    if (sending || queues.isEmpty() || !ready.getAsBoolean()) {
+      return null;
+    }
+    sending = true;
+    ArrayDeque<PeerMessage> queue = queues.pollFirstEntry().getValue();
+    PeerMessage next = queue.removeFirst();
+    if (!queue.isEmpty()) {
+      queues.put(next.chunk(), queue);
+    }
+    queuedBytes -= bytes(next);
+    return next;
+  }
+
+  /** Drops the queued messages of one chunk. */
+  void drop(ChunkHandle chunk) {
+    ArrayDeque<PeerMessage> dropped;
+    synchronized (this) {
+      dropped = queues.remove(chunk);
+      if (dropped == null) {
+        return;
+      }
+      queuedBytes -= dropped.stream().mapToLong(Outlet::bytes).sum();
+    }
+    dropped.forEach(this::release);
+  }
+
   /** Drops all queued and future messages. */
-  synchronized void close() {
-    closed = true;
-    queue.forEach(message -> payloads.release(PeerPayloads.of(message)));
-    queue.clear();
-    queuedBytes = 0;
+  void close() {
+    List<ChunkHandle> chunks;
+    synchronized (this) {
+      closed = true;
+      chunks = List.copyOf(queues.keySet());
+    }
+    chunks.forEach(this::drop);
+  }
+
+  private void release(PeerMessage message) {
+    budget.release(bytes(message));
+    payloads.release(PeerPayloads.of(message));
   }
 
   /** Estimates the memory that a message occupies. */

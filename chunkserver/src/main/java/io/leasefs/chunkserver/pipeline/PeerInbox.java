@@ -9,7 +9,7 @@ public interface PeerInbox {
   /** Receives a message, in stream order. */
   void message(ServerId from, PeerMessage message);
 
-  /** Reports that a stream to or from this peer broke or cannot be opened. Messages may be lost. */
+  /** Reports that a stream to this peer broke or cannot be opened. Messages may be lost. */
   void broken(ServerId peer, String why);
 
   /** A message about this chunk was dropped, because the peer cannot be reached. */

@@ -3,14 +3,19 @@ package io.leasefs.chunkserver.pipeline;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.edge.Clock;
+import io.leasefs.common.error.StreamEnd;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.peer.FailureDetector;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,10 +23,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The streams to other chunkservers, one per peer, opened on first use. Requests use the stream
- * that this server opened, and replies use the stream that the peer opened. Messages keep their
- * order within each stream. A broken stream loses the messages in flight and is reported to the
- * {@link PeerInbox}.
+ * The streams to other chunkservers, opened on first use. Requests use the {@link Lanes} that this
+ * server opened, and replies use a stream that the peer opened. If a lane breaks or the peer fails,
+ * all its lanes are closed, and the loss of their messages is reported to the {@link PeerInbox}.
  */
 public final class Peers {
   private static final Logger logger = LoggerFactory.getLogger(Peers.class);
@@ -29,12 +33,17 @@ public final class Peers {
   /** How long to wait before reconnecting to an unreachable peer. */
   static final long RETRY_NANOS = 100_000_000;
 
+  /** How long a peer is watched after a message. A replica that waits for it asks again sooner. */
+  private static final long WATCH_NANOS = 1_000_000_000L;
+
   private final ServerId self;
   private final PeerConnector connector;
   private final Executor executor;
   private final Clock clock;
   private final PeerInbox inbox;
-  private final FlightBudget budget;
+  private final FailureDetector detector;
+  private final Lanes lanes;
+  private final InboundStreams inbound;
   private final PayloadReferences payloads;
   private final long maxQueuedBytes;
 
@@ -50,9 +59,6 @@ public final class Peers {
   /** The streams that this server opened. Guarded by this. */
   private final Map<ServerId, Outbound> outbound = new HashMap<>();
 
-  /** The newest stream that each peer opened. Guarded by this. */
-  private final Map<ServerId, Inbound> inbound = new HashMap<>();
-
   /** When each unreachable peer may be tried again. Guarded by this. */
   private final Map<ServerId, Long> unreachableUntil = new HashMap<>();
 
@@ -67,12 +73,13 @@ public final class Peers {
    *
    * @param executor reports broken streams; never runs on the sending thread, which may hold a
    *     replica's lock
-   * @param maxQueuedBytes the limit of one peer's queue, above which its stream is treated as
-   *     broken
+   * @param maxQueuedBytes the limit of one lane's queue, above which it is treated as broken;
+   *     back-pressure begins at a quarter of it
    */
   public Peers(
       ServerId self,
       PeerConnector connector,
+      FailureDetector detector,
       Executor executor,
       Clock clock,
       PeerInbox inbox,
@@ -84,7 +91,9 @@ public final class Peers {
     this.executor = executor;
     this.clock = clock;
     this.inbox = inbox;
-    this.budget = budget;
+    this.detector = detector;
+    this.lanes = new Lanes(maxQueuedBytes / 4);
+    this.inbound = new InboundStreams(self, inbox, budget, lanes, payloads, this::introduced);
     this.payloads = payloads;
     this.maxQueuedBytes = maxQueuedBytes;
   }
@@ -96,6 +105,11 @@ public final class Peers {
     learn(listening, true);
   }
 
+  private synchronized void introduced(ServerId peer, Map<ServerId, ServerAddress> listening) {
+    learn(listening, false);
+    unreachableUntil.remove(peer);
+  }
+
   private synchronized void learn(Map<ServerId, ServerAddress> listening, boolean fromMaster) {
     for (Map.Entry<ServerId, ServerAddress> each : listening.entrySet()) {
       KnownAddress before = directory.get(each.getKey());
@@ -103,6 +117,13 @@ public final class Peers {
         continue;
       }
       directory.put(each.getKey(), new KnownAddress(each.getValue(), fromMaster));
+      if (fromMaster
+          && !each.getKey().equals(self)
+          && !new KnownAddress(each.getValue(), true).equals(before)) {
+        executor.execute(
+            () ->
+                detector.greet(each.getValue(), connector.connect(each.getKey(), each.getValue())));
+      }
       if (before == null || !before.address.equals(each.getValue())) {
         unreachableUntil.remove(each.getKey());
         addressVersion++;
@@ -125,15 +146,7 @@ public final class Peers {
   /** Sends a message. An unreachable peer is reported asynchronously to the inbox. */
   public void send(ServerId to, PeerMessage message) {
     if (isAnswer(message)) {
-      Inbound stream;
-      synchronized (this) {
-        stream = inbound.get(to);
-      }
-      // The reply is dropped if the peer's stream has closed. The peer then already treats its
-      // request as lost.
-      if (stream != null) {
-        stream.answers.put(message);
-      }
+      inbound.reply(to, message);
       return;
     }
     Outbound stream = streamTo(to);
@@ -141,6 +154,7 @@ public final class Peers {
       executor.execute(() -> inbox.undeliverable(to, message.chunk()));
     } else if (!stream.put(message)) {
       brokenOutbound(stream, "more than " + maxQueuedBytes + " bytes are queued");
+      executor.execute(() -> inbox.undeliverable(to, message.chunk()));
     }
   }
 
@@ -180,15 +194,20 @@ public final class Peers {
       outbound.put(to, stream);
     }
     if (replaced != null) {
-      replaced.close();
+      replaced.end(ChunkApi.PeerStream::abort);
+      executor.execute(() -> inbox.broken(to, "its address has changed"));
     }
-    stream.open();
     return stream;
   }
 
   /** Accepts a stream that a peer opened. Replies are passed to {@code answers} one at a time. */
   public ChunkApi.PeerStream accept(Consumer<PeerMessage> answers, Consumer<String> broken) {
-    return new Inbound(answers, broken);
+    return inbound.accept(answers, broken);
+  }
+
+  /** Breaks the streams that a peer has opened, so that it sends what is unacknowledged again. */
+  public void reset(ServerId peer, String why) {
+    inbound.reset(peer, why);
   }
 
   /** Closes the outbound streams and prevents new ones. */
@@ -199,7 +218,7 @@ public final class Peers {
       streams = new TreeMap<>(outbound);
       outbound.clear();
     }
-    streams.values().forEach(Outbound::close);
+    streams.values().forEach(stream -> stream.end(ChunkApi.PeerStream::close));
   }
 
   private void brokenOutbound(Outbound stream, String why) {
@@ -217,49 +236,79 @@ public final class Peers {
     logger
         .atLevel(again ? Level.DEBUG : Level.INFO)
         .log("stream to peer broken peer={} address={} why=\"{}\"", stream.to, stream.address, why);
-    stream.close();
+    stream.end(ChunkApi.PeerStream::abort);
     executor.execute(() -> inbox.broken(stream.to, why));
   }
 
-  /** A stream that this server opened. */
+  /** The lanes to one peer. */
   private final class Outbound {
     private final ServerId to;
     private final ServerAddress address;
-
-    /** Null until the stream is open. */
-    private volatile ChunkApi.@Nullable PeerStream stream;
+    private final ChunkApi server;
+    private final FailureDetector.Watch watch;
+    private final Map<Integer, Lane> open = new ConcurrentHashMap<>();
+    private volatile boolean ended;
 
     /** The peer has answered at least once. */
     private volatile boolean heard;
 
-    /** The version of the address table last sent to the peer. Used only by the sending thread. */
-    private long sentAddressVersion = -1;
-
-    private final Outlet outlet;
-
     Outbound(ServerId to, ServerAddress address) {
       this.to = to;
       this.address = address;
-      this.outlet = new Outlet(this::deliver, this::isReady, maxQueuedBytes, payloads);
-    }
-
-    void open() {
-      ChunkApi.PeerStream opened =
-          connector.connect(to, address).peer(this::answered, why -> brokenOutbound(this, why));
-      opened.onReady(outlet::drain);
-      stream = opened;
-      outlet.drain();
-    }
-
-    private void answered(PeerMessage answer) {
-      if (!heard) {
-        heard = true;
-      }
-      inbox.message(to, answer);
+      this.server = connector.connect(to, address);
+      this.watch =
+          detector.watch(
+              address, server, why -> brokenOutbound(this, StreamEnd.TIMEOUT.describe(why)));
     }
 
     boolean put(PeerMessage message) {
-      return outlet.put(message);
+      watch.waitFor(WATCH_NANOS);
+      if (message instanceof PeerMessage.Reconcile) {
+        // Recovery starts over, so the peer would ignore the earlier messages.
+        open.values().forEach(lane -> lane.outlet.drop(message.chunk()));
+      }
+      Lane lane = open.computeIfAbsent(Lanes.of(message, to), Lane::new);
+      if (!lane.connecting.getAndSet(true)) {
+        lane.connected(server.peer(this::answered, why -> brokenOutbound(this, why)));
+        if (ended) {
+          lane.end(ChunkApi.PeerStream::abort);
+        }
+      }
+      return lane.outlet.put(message);
+    }
+
+    private void answered(PeerMessage answer) {
+      heard = true;
+      watch.progressed();
+      inbox.message(to, answer);
+    }
+
+    void end(Consumer<ChunkApi.PeerStream> how) {
+      ended = true;
+      watch.close();
+      open.values().forEach(lane -> lane.end(how));
+    }
+  }
+
+  /** A stream that this server opened. */
+  private final class Lane {
+    private final AtomicBoolean connecting = new AtomicBoolean();
+    private final Outlet outlet;
+
+    /** Null until the stream is open. */
+    private volatile ChunkApi.@Nullable PeerStream stream;
+
+    /** The version of the address table last sent to the peer. Used only by the sending thread. */
+    private long sentAddressVersion = -1;
+
+    Lane(int number) {
+      outlet =
+          new Outlet(this::deliver, this::isReady, maxQueuedBytes, lanes.queued(number), payloads);
+    }
+
+    void connected(ChunkApi.PeerStream opened) {
+      opened.onReady(outlet::drain);
+      stream = opened;
     }
 
     private boolean isReady() {
@@ -268,10 +317,7 @@ public final class Peers {
     }
 
     private void deliver(PeerMessage message) {
-      ChunkApi.PeerStream open = stream;
-      if (open == null) {
-        return;
-      }
+      ChunkApi.PeerStream open = Objects.requireNonNull(stream);
       long edition;
       synchronized (Peers.this) {
         edition = addressVersion;
@@ -283,87 +329,11 @@ public final class Peers {
       open.send(message);
     }
 
-    void close() {
+    void end(Consumer<ChunkApi.PeerStream> how) {
       outlet.close();
       ChunkApi.PeerStream open = stream;
       if (open != null) {
-        open.close();
-      }
-    }
-  }
-
-  /** The receiving end of a stream that a peer opened. */
-  private final class Inbound implements ChunkApi.PeerStream {
-    private final Outlet answers;
-    private final Consumer<String> brokenAnswers;
-
-    /** The sending server; null until its first message has identified it. */
-    private volatile @Nullable ServerId from;
-
-    private volatile @Nullable Runnable listener;
-    private volatile boolean over;
-
-    Inbound(Consumer<PeerMessage> answers, Consumer<String> broken) {
-      this.answers = new Outlet(answers, () -> true, maxQueuedBytes, payloads);
-      this.brokenAnswers = broken;
-    }
-
-    @Override
-    public void introduce(ServerId sender, Map<ServerId, ServerAddress> listening) {
-      learn(listening, false);
-      if (!sender.equals(from)) {
-        from = sender;
-        synchronized (Peers.this) {
-          inbound.put(sender, this);
-          unreachableUntil.remove(sender);
-        }
-      }
-    }
-
-    @Override
-    public void send(PeerMessage message) {
-      ServerId sender = from;
-      if (sender != null && !over) {
-        inbox.message(sender, message);
-        return;
-      }
-      payloads.discard(PeerPayloads.of(message));
-      if (sender == null) {
-        close();
-        brokenAnswers.accept("the stream does not begin with an introduction");
-      }
-    }
-
-    @Override
-    public boolean isReady() {
-      return budget.isOpen();
-    }
-
-    @Override
-    public void onReady(Runnable task) {
-      listener = task;
-      budget.onOpen(task);
-    }
-
-    @Override
-    public void close() {
-      if (over) {
-        return;
-      }
-      over = true;
-      answers.close();
-      Runnable task = listener;
-      if (task != null) {
-        budget.forget(task);
-      }
-      ServerId sender = from;
-      if (sender != null) {
-        synchronized (Peers.this) {
-          if (!inbound.remove(sender, this)) {
-            return;
-          }
-        }
-        executor.execute(() -> inbox.broken(sender, "it closed its stream"));
+        how.accept(open);
       }
     }
   }

@@ -4,7 +4,6 @@ import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.PeerMessage.Health;
 import io.leasefs.common.api.PeerMessage.MemberProgress;
-import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import java.util.ArrayList;
@@ -13,14 +12,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A replica's link to the next member of the replication chain (the write pipeline). Forwards
- * mutations, tracks the progress of all downstream members, and resends after a loss.
+ * mutations, tracks the progress of all downstream members, and resends after a broken stream or a
+ * reported gap. It never decides that a member is too slow: the failure detector breaks the stream
+ * to one that has failed.
  */
 final class ChainLink {
-  /** Forwarded mutations are presumed lost after this long without progress. */
-  private static final long RESEND_NANOS = 300_000_000;
-
-  private static final long RESEND_NANOS_PER_MIB = 100_000_000;
-  private static final long MAX_RESEND_NANOS = LeaseTerms.WRITE_TIMEOUT_NANOS * 4 / 5;
+  /** The interval between requests for progress, and between attempts to reach a failed member. */
+  private static final long POLL_NANOS = 300_000_000;
 
   /**
    * How long a new commit point waits for a forwarded mutation to carry it, before it is sent in a
@@ -44,9 +42,11 @@ final class ChainLink {
 
   private long sent;
   private boolean resending;
-  private long resentAt = Long.MIN_VALUE;
-  private long progressedAt;
-  private long heardAt;
+
+  /** Whether forwarded mutations may have been lost and have not been sent again yet. */
+  private boolean lost;
+
+  private long askedAt;
   private long sentCommitted;
   private long commitMessageDueAt = Long.MAX_VALUE;
 
@@ -66,8 +66,7 @@ final class ChainLink {
     next = servers[0];
     sent = Math.max(from, replica.log.committedSerial());
     sentCommitted = from;
-    progressedAt = replica.now();
-    heardAt = replica.now();
+    askedAt = replica.now();
   }
 
   /**
@@ -114,10 +113,6 @@ final class ChainLink {
   /** Forwards the newest mutation, unless earlier ones must be resent first. */
   void forwardNewest() {
     long last = replica.log.lastSerial();
-    if (serials[0] >= last - 1) {
-      progressedAt = replica.now();
-      heardAt = Math.max(heardAt, replica.now());
-    }
     if (resending) {
       pump();
     } else {
@@ -130,14 +125,16 @@ final class ChainLink {
   private void pump() {
     sent = Math.max(sent, replica.log.committedSerial());
     long last = replica.log.lastSerial();
-    while (sent < last && sent - serials[0] < RESEND_WINDOW) {
+    int window = healths[0].works() ? RESEND_WINDOW : 1;
+    while (!lost && sent < last && sent - serials[0] < window) {
       send(++sent);
     }
-    resending = sent < last;
+    resending = lost || sent < last;
   }
 
   private void send(long serial) {
     Mutation mutation = replica.log.pending(serial);
+    askedAt = replica.now();
     sentCommitted = replica.log.committedSerial();
     commitMessageDueAt = Long.MAX_VALUE;
     replica.send(next, new PeerMessage.Forward(replica.spec, chain, sentCommitted, mutation));
@@ -168,7 +165,6 @@ final class ChainLink {
    * lose mutations that it has journaled.
    */
   void heard(PeerMessage.ChainProgress progress) {
-    heardAt = replica.now();
     for (MemberProgress member : progress.members()) {
       for (int i = 0; i < servers.length; i++) {
         if (servers[i].equals(member.server())) {
@@ -186,13 +182,18 @@ final class ChainLink {
 
   private void recordProgress(int index, MemberProgress member) {
     healths[index] = member.health();
-    long serial = Math.min(member.lastSerial(), replica.log.lastSerial());
-    if (serial > serials[index]) {
-      serials[index] = serial;
-      if (index == 0) {
-        progressedAt = replica.now();
-      }
+    serials[index] =
+        Math.max(serials[index], Math.min(member.lastSerial(), replica.log.lastSerial()));
+    if (index == 0
+        && member.lastSerial() == 0
+        && (member.health() == Health.UNREACHABLE || member.health() == Health.DIVERGED)) {
+      markLost(); // The member takes no part in this version yet, so it drops what it receives.
     }
+  }
+
+  private void markLost() {
+    lost = true;
+    resending = true;
   }
 
   /** Whether the disk of any downstream member is nearly full. */
@@ -209,6 +210,7 @@ final class ChainLink {
   boolean broken() {
     boolean changed = healths[0] != Health.UNREACHABLE;
     healths[0] = Health.UNREACHABLE;
+    markLost();
     return changed;
   }
 
@@ -219,7 +221,7 @@ final class ChainLink {
 
   /** Whether this link needs periodic ticks. */
   boolean busy() {
-    return waiting() || !healths[0].works() || commitMessageDueAt != Long.MAX_VALUE;
+    return lost || needsReport() || commitMessageDueAt != Long.MAX_VALUE;
   }
 
   long commitMessageDueAt() {
@@ -231,37 +233,24 @@ final class ChainLink {
     if (now >= commitMessageDueAt) {
       sendCommitMessage();
     }
-    if (!waiting()) {
-      if (!healths[0].works() && resendDue(now)) {
-        resentAt = now;
-        probe();
-      }
+    if (now - askedAt < POLL_NANOS) {
       return;
     }
-    if (now - heardAt >= LeaseTerms.WRITE_TIMEOUT_NANOS
-        && now - progressedAt >= LeaseTerms.WRITE_TIMEOUT_NANOS
-        && healths[0].works()) {
-      healths[0] = Health.UNREACHABLE;
-    }
-    if (now - progressedAt >= resendAfterNanos() && resendDue(now)) {
-      resentAt = now;
+    if (lost) {
+      lost = false;
       sent = serials[0];
       pump();
     }
+    // A failed member answers the mutation that was sent again. Asking it too would repeat that
+    // early.
+    if (askedAt != now && needsReport() && (healths[0].works() || !waiting())) {
+      askedAt = now;
+      probe();
+    }
   }
 
-  /**
-   * How long to wait for progress before resending. It grows with the data in flight, because a
-   * busy link is more likely to be slow than to have lost messages, and resending would slow it
-   * further.
-   */
-  private long resendAfterNanos() {
-    long bytes = healths[0].works() ? replica.log.pendingBytes() : 0;
-    return Math.min(MAX_RESEND_NANOS, RESEND_NANOS + (bytes >> 20) * RESEND_NANOS_PER_MIB);
-  }
-
-  private boolean resendDue(long now) {
-    return resentAt == Long.MIN_VALUE || now - resentAt >= resendAfterNanos();
+  private boolean needsReport() {
+    return lowestSerial() < replica.log.lastSerial() || !healths[0].works();
   }
 
   /** The progress of this member and all downstream members, to be reported upstream. */

@@ -19,14 +19,14 @@ final class DiskQueue {
   private long lastId;
   private long durableSerial;
   private boolean failed;
+  private boolean stalled;
 
   /**
    * An outstanding action.
    *
-   * @param since when it was submitted, in nanoseconds
    * @param serial the serial of an append that has not been truncated, otherwise {@link #NO_SERIAL}
    */
-  private record Outstanding(long id, long since, long serial, @Nullable Runnable whenDone) {}
+  private record Outstanding(long id, long serial, @Nullable Runnable whenDone) {}
 
   DiskQueue(Consumer<ReplicaAction> out, long durableSerial) {
     this.out = out;
@@ -46,54 +46,51 @@ final class DiskQueue {
     outstanding.clear();
   }
 
-  void append(Mutation mutation, boolean force, long now, @Nullable Runnable whenDone) {
-    submit(new ReplicaAction.Append(nextId(), mutation, force), now, mutation.serial(), whenDone);
+  void append(Mutation mutation, boolean force, @Nullable Runnable whenDone) {
+    submit(new ReplicaAction.Append(nextId(), mutation, force), mutation.serial(), whenDone);
   }
 
-  void commit(long serial, long lengthBytes, long now) {
-    submit(new ReplicaAction.Commit(nextId(), serial, lengthBytes), now, NO_SERIAL, null);
+  void commit(long serial, long lengthBytes) {
+    submit(new ReplicaAction.Commit(nextId(), serial, lengthBytes), NO_SERIAL, null);
   }
 
-  void promise(long version, long now, Runnable whenDone) {
-    submit(new ReplicaAction.StorePromise(nextId(), version), now, NO_SERIAL, whenDone);
+  void promise(long version, Runnable whenDone) {
+    submit(new ReplicaAction.StorePromise(nextId(), version), NO_SERIAL, whenDone);
   }
 
   /**
    * Truncates the journal after this serial. Later appends that are still queued will not advance
    * the durable serial or run their callbacks.
    */
-  void cut(long serial, long lengthBytes, long now) {
+  void cut(long serial, long lengthBytes) {
     for (int i = outstanding.size(); i > 0; i--) {
       Outstanding each = outstanding.remove();
-      outstanding.add(
-          each.serial() > serial
-              ? new Outstanding(each.id(), each.since(), NO_SERIAL, null)
-              : each);
+      outstanding.add(each.serial() > serial ? new Outstanding(each.id(), NO_SERIAL, null) : each);
     }
     durableSerial = Math.min(durableSerial, serial);
-    submit(new ReplicaAction.Cut(nextId(), serial, lengthBytes), now, NO_SERIAL, null);
+    submit(new ReplicaAction.Cut(nextId(), serial, lengthBytes), NO_SERIAL, null);
   }
 
-  void standing(Certainty certainty, boolean learner, long now) {
-    submit(new ReplicaAction.StoreStanding(nextId(), certainty, learner), now, NO_SERIAL, null);
+  void standing(Certainty certainty, boolean learner) {
+    submit(new ReplicaAction.StoreStanding(nextId(), certainty, learner), NO_SERIAL, null);
   }
 
   /** Requests the content checksum and returns the id that the result will carry. */
-  long checksum(long serial, long lengthBytes, long now) {
+  long checksum(long serial, long lengthBytes) {
     long id = nextId();
-    submit(new ReplicaAction.ComputeChecksum(id, serial, lengthBytes), now, NO_SERIAL, null);
+    submit(new ReplicaAction.ComputeChecksum(id, serial, lengthBytes), NO_SERIAL, null);
     return id;
   }
 
   /** Requests journal records and returns the id that the result will carry. */
-  long readBack(long fromSerial, long maxBytes, long now) {
+  long readBack(long fromSerial, long maxBytes) {
     long id = nextId();
-    submit(new ReplicaAction.ReadBack(id, fromSerial, maxBytes), now, NO_SERIAL, null);
+    submit(new ReplicaAction.ReadBack(id, fromSerial, maxBytes), NO_SERIAL, null);
     return id;
   }
 
-  void compact(ReplicaImage.Snapshot snapshot, long now) {
-    submit(new ReplicaAction.Compact(nextId(), snapshot), now, NO_SERIAL, null);
+  void compact(ReplicaImage.Snapshot snapshot) {
+    submit(new ReplicaAction.Compact(nextId(), snapshot), NO_SERIAL, null);
   }
 
   /** Runs the task once all currently outstanding actions complete, or now if there are none. */
@@ -111,22 +108,23 @@ final class DiskQueue {
               first.run();
               task.run();
             };
-    outstanding.add(new Outstanding(last.id(), last.since(), last.serial(), both));
+    outstanding.add(new Outstanding(last.id(), last.serial(), both));
   }
 
   private long nextId() {
     return ++lastId;
   }
 
-  private void submit(ReplicaAction action, long now, long serial, @Nullable Runnable whenDone) {
+  private void submit(ReplicaAction action, long serial, @Nullable Runnable whenDone) {
     if (!failed) {
-      outstanding.add(new Outstanding(lastId, now, serial, whenDone));
+      outstanding.add(new Outstanding(lastId, serial, whenDone));
       out.accept(action);
     }
   }
 
   /** Completes all actions up to and including this id. */
   void done(long throughId) {
+    stalled = false;
     while (!outstanding.isEmpty() && outstanding.peek().id() <= throughId) {
       Outstanding each = outstanding.remove();
       if (each.serial() != NO_SERIAL) {
@@ -138,11 +136,13 @@ final class DiskQueue {
     }
   }
 
-  /**
-   * When the oldest outstanding action was submitted, or {@code Long.MAX_VALUE} if there is none.
-   */
-  long oldestSince() {
-    return outstanding.isEmpty() ? Long.MAX_VALUE : outstanding.peek().since();
+  /** Records that the disk completes nothing. That holds until the next action completes. */
+  void markStalled() {
+    stalled = !idle();
+  }
+
+  boolean isStalled() {
+    return stalled;
   }
 
   boolean idle() {

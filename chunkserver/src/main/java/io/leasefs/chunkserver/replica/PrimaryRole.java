@@ -14,7 +14,6 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
-import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Member;
@@ -51,10 +50,6 @@ final class PrimaryRole {
   private final @Nullable ChainLink link;
   private LeaseValidity lease;
 
-  /** For each downstream member that lags behind the one before it, when it last made progress. */
-  private final long[] behindSince;
-
-  private final long[] behindSerial;
   private final long[] reportedAt;
 
   /** Set when the lease may no longer be used. Journaled mutations may still commit. */
@@ -75,10 +70,7 @@ final class PrimaryRole {
     link =
         ChainLink.below(replica, grant.version(), members, 0, grant.configuration().firstSerial());
     int below = members.size() - 1;
-    behindSince = new long[below];
-    behindSerial = new long[below];
     reportedAt = new long[below];
-    Arrays.fill(behindSince, NEVER);
     Arrays.fill(reportedAt, NEVER);
     usedAt = replica.now();
   }
@@ -490,39 +482,15 @@ final class PrimaryRole {
     if (link == null || !replica.actsIn(version())) {
       return;
     }
-    long now = replica.now();
-    long before = replica.disk.durableSerial();
     for (int i = 0; i < link.size(); i++) {
-      String reason = failureReason(i, before, now);
-      if (reason != null) {
-        report(i, reason, now);
+      Health health = link.health(i);
+      if (health == Health.PROMISED_HIGHER) {
+        end(); // The member has not failed: the master is replacing this version with a newer one.
+      } else if (!health.works()) {
+        report(i, health.toString(), replica.now());
         return;
       }
-      before = link.serial(i);
     }
-  }
-
-  private @Nullable String failureReason(int index, long before, long now) {
-    Health health = link == null ? Health.GOOD : link.health(index);
-    if (health == Health.PROMISED_HIGHER) {
-      end(); // The member has not failed: the master is replacing this version with a newer one.
-      return null;
-    }
-    if (!health.works()) {
-      return health.toString();
-    }
-    long serial = link == null ? before : link.serial(index);
-    if (serial >= before) {
-      behindSince[index] = NEVER;
-      return null;
-    }
-    if (behindSince[index] == NEVER || behindSerial[index] != serial) {
-      behindSince[index] = now;
-      behindSerial[index] = serial;
-    }
-    return now - behindSince[index] >= LeaseTerms.WRITE_TIMEOUT_NANOS
-        ? "no progress beyond serial " + serial
-        : null;
   }
 
   private void report(int index, String reason, long now) {
@@ -549,9 +517,7 @@ final class PrimaryRole {
       link.tick();
       reportFailedMember();
     }
-    if (!ended
-        && !replica.disk.idle()
-        && now - replica.disk.oldestSince() > replica.terms.stallNanos()) {
+    if (!ended && replica.disk.isStalled()) {
       releaseLease();
     }
     if (!ended

@@ -153,7 +153,7 @@ final class Replica {
     if (healthy() && (certainty != Certainty.CERTAIN || learner)) {
       certainty = Certainty.CERTAIN;
       learner = false;
-      disk.standing(certainty, false, now);
+      disk.standing(certainty, false);
     }
   }
 
@@ -240,6 +240,9 @@ final class Replica {
     if (!actsIn(version)) {
       return Health.UNREACHABLE;
     }
+    if (disk.isStalled()) {
+      return Health.DISK_FAILED;
+    }
     return nearlyFull ? Health.NEARLY_FULL : Health.GOOD;
   }
 
@@ -262,11 +265,10 @@ final class Replica {
     // Fsync the seal of a reopened chunk. If all replicas lost it in a power cut, none would match
     // the master's log, and the chunk's older data would be unreadable too.
     boolean reseals = mutation.seals() && mutation.version() > 1;
-    disk.append(
-        mutation, force || reseals || spec.durability() == Durability.SYNCED, now, whenDone);
+    disk.append(mutation, force || reseals || spec.durability() == Durability.SYNCED, whenDone);
     if (mutation.seals()) {
       checksumSerial = mutation.serial();
-      checksumId = disk.checksum(mutation.serial(), mutation.chunkLength(), now);
+      checksumId = disk.checksum(mutation.serial(), mutation.chunkLength());
     }
   }
 
@@ -280,7 +282,7 @@ final class Replica {
       return false;
     }
     log.commit(to);
-    disk.commit(to, log.committedLength(), now);
+    disk.commit(to, log.committedLength());
     boolean answered = waiters.committed(to, log.committedSeal());
     reportSeal();
     return answered;
@@ -294,7 +296,7 @@ final class Replica {
         joined = 0; // The record that started the joined version has been discarded.
       }
       waiters.refuseAbove(serial, ErrorCode.STALE_VERSION, "the primary has changed");
-      disk.cut(serial, log.lastLength(), now);
+      disk.cut(serial, log.lastLength());
     }
     disk.afterOutstanding(whenDone);
   }
@@ -317,7 +319,7 @@ final class Replica {
     if (seal != null && seal.checksum().isPresent() && seal.serial() != reportedSealSerial) {
       reportedSealSerial = seal.serial();
       emit(new ReplicaAction.ReportReplica(report()));
-      disk.compact(log.snapshot(), now);
+      disk.compact(log.snapshot());
     }
   }
 
@@ -329,7 +331,7 @@ final class Replica {
       // Records that start versions may be committed after the seal. They do not change the
       // content, and the store cannot compute a checksum as of a serial below the commit point.
       long asOf = Math.max(seal.serial(), log.committedSerial());
-      checksumId = disk.checksum(asOf, seal.lengthBytes(), now);
+      checksumId = disk.checksum(asOf, seal.lengthBytes());
     } else if (seal != null && checksumId == 0) {
       reportedSealSerial = seal.serial();
     }

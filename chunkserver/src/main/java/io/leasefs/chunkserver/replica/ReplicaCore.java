@@ -144,6 +144,7 @@ public final class ReplicaCore {
       case ReplicaEvent.SessionsDead dead -> sessionsDead(dead);
       case ReplicaEvent.DiskDone(long throughId) -> diskDone(throughId);
       case ReplicaEvent.DiskFailed(String reason, boolean full) -> diskFailed(reason, full);
+      case ReplicaEvent.DiskStalled() -> replica.disk.markStalled();
       case ReplicaEvent.SpaceChanged(boolean nearlyFull) -> replica.nearlyFull(nearlyFull);
       case ReplicaEvent.RecordsRead read -> {
         if (seed != null) {
@@ -152,7 +153,7 @@ public final class ReplicaCore {
       }
       case ReplicaEvent.Checksummed(long id, int checksum) -> checksummed(id, checksum);
       case ReplicaEvent.DamageFound(String reason) -> blocksDamaged(reason);
-      case ReplicaEvent.CompactionWanted() -> replica.disk.compact(replica.log.snapshot(), now);
+      case ReplicaEvent.CompactionWanted() -> replica.disk.compact(replica.log.snapshot());
       case ReplicaEvent.Tick() -> tick();
     }
     replica.completeSeal();
@@ -334,7 +335,7 @@ public final class ReplicaCore {
     refuseEarlyBelow(version);
     refuseUncommittedAt =
         replica.waiters.isEmpty() ? Long.MAX_VALUE : replica.now() + replica.terms.heartbeatNanos();
-    replica.disk.promise(version, replica.now(), () -> promiseStored(version));
+    replica.disk.promise(version, () -> promiseStored(version));
   }
 
   private void endRoles() {
@@ -605,6 +606,9 @@ public final class ReplicaCore {
     if (secondary != null) {
       secondary.broken(peer);
     }
+    if (seed != null) {
+      seed.broken(peer);
+    }
   }
 
   // ---- disk --------------------------------------------------------------------------------
@@ -725,6 +729,11 @@ public final class ReplicaCore {
   /** The replica's state, as reported to the master. */
   public Heartbeat.ReplicaReport report() {
     return replica.report();
+  }
+
+  /** How long a disk may complete nothing before it counts as stalled. */
+  public long stallLimitNanos() {
+    return replica.terms.stallNanos();
   }
 
   /** The server, disk and id of this replica. */

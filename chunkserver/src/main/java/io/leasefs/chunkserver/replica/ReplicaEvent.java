@@ -24,7 +24,7 @@ public sealed interface ReplicaEvent {
   /** A message from a peer, whose payload has been verified. */
   record PeerArrived(ServerId from, PeerMessage message) implements ReplicaEvent {}
 
-  /** The stream to or from this peer failed, and messages in flight are lost. */
+  /** The stream to this peer failed, and messages in flight are lost. */
   record PeerBroken(ServerId peer) implements ReplicaEvent {}
 
   /**
@@ -65,6 +65,9 @@ public sealed interface ReplicaEvent {
 
   /** The store has completed all disk actions up to and including this id. */
   record DiskDone(long throughId) implements ReplicaEvent {}
+
+  /** The disk has had work for the stall limit and has completed none, for any replica. */
+  record DiskStalled() implements ReplicaEvent {}
 
   /**
    * The disk became nearly full, or has space again. Chunks should not grow on a nearly full disk.

@@ -14,7 +14,6 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -25,12 +24,8 @@ import org.jspecify.annotations.Nullable;
  * records they lack, in a bounded window (protocol, section 4, step 4).
  */
 final class SeedRole {
-  private static final long RETRY_NANOS = 300_000_000;
-
-  /**
-   * Unanswered requests in a row after which a target is reported unreachable. It is still retried.
-   */
-  private static final int MAX_UNANSWERED = 2;
+  /** The interval between requests to a target that has not answered. They carry no data. */
+  private static final long POLL_NANOS = 300_000_000;
 
   /** Maximum number of bytes read from the journal at once for one target. */
   private static final long WINDOW_BYTES = 4L << 20;
@@ -52,8 +47,8 @@ final class SeedRole {
     boolean readingBack;
     long acknowledged;
     long sent;
-    long progressedAt;
-    int unanswered;
+    long askedAt;
+    boolean reported;
 
     Target(Member member) {
       this.member = member;
@@ -124,7 +119,7 @@ final class SeedRole {
 
   private void reconcile(Target target) {
     target.reconciled = false;
-    target.progressedAt = replica.now();
+    target.askedAt = replica.now();
     ChunkLog log = replica.log;
     List<VersionStart> history = List.copyOf(log.history());
     replica.send(
@@ -139,15 +134,33 @@ final class SeedRole {
             Math.min(log.committedSerial(), end)));
   }
 
+  /** A target drops records while it compares the logs, so a repeated answer reports a gap. */
   void reconciled(PeerMessage.Reconciled message) {
     Target target = targets.get(message.target());
-    if (target != null && message.version() == version && !target.reconciled) {
+    if (target != null && message.version() == version) {
+      target.acknowledged =
+          target.reconciled
+              ? Math.max(target.acknowledged, message.commonSerial())
+              : message.commonSerial();
+      target.sent = target.acknowledged;
       target.reconciled = true;
-      target.unanswered = 0;
-      target.acknowledged = message.commonSerial();
-      target.sent = message.commonSerial();
-      target.progressedAt = replica.now();
+      target.reported = false;
+      target.askedAt = replica.now();
       pump(target);
+    }
+  }
+
+  /**
+   * The stream to a peer broke. If it is a target, it is reported, and its recovery starts again.
+   */
+  void broken(ServerId peer) {
+    Target target = targets.get(peer);
+    if (target != null) {
+      target.reconciled = false;
+      if (!target.reported) {
+        target.reported = true;
+        report(target, MemberFailure.UNREACHABLE, "does not answer");
+      }
     }
   }
 
@@ -166,12 +179,11 @@ final class SeedRole {
     if (target == null || message.version() != version) {
       return;
     }
-    target.unanswered = 0;
     if (message.lastSerial() >= end) {
       targets.remove(message.target());
     } else if (target.reconciled && message.lastSerial() > target.acknowledged) {
       target.acknowledged = message.lastSerial();
-      target.progressedAt = replica.now();
+      target.askedAt = replica.now();
       pump(target);
     }
   }
@@ -184,7 +196,7 @@ final class SeedRole {
         && target.sent < end
         && target.acknowledged == target.sent) {
       target.readingBack = true;
-      reading.put(replica.disk.readBack(target.sent + 1, WINDOW_BYTES, replica.now()), target);
+      reading.put(replica.disk.readBack(target.sent + 1, WINDOW_BYTES), target);
     }
   }
 
@@ -209,12 +221,11 @@ final class SeedRole {
     for (Mutation mutation : records) {
       if (mutation.serial() == target.sent + 1 && mutation.serial() <= end) {
         target.sent++;
-        replica.send(
-            target.member.server(),
-            new PeerMessage.Recovery(replica.handle(), version, replica.self.server(), mutation));
+        send(target, mutation);
       }
     }
-    target.progressedAt = replica.now();
+    target.askedAt = replica.now();
+    pump(target);
   }
 
   private void fail(Target target, MemberFailure failure, String reason) {
@@ -234,19 +245,28 @@ final class SeedRole {
   }
 
   /**
-   * Restarts the recovery of stalled targets, beginning with the comparison of the logs. Every step
-   * is idempotent.
+   * Asks the targets that have not answered again, which also keeps the failure detector watching
+   * them.
    */
   void tick() {
-    for (Map.Entry<ServerId, Target> entry : targets.entrySet()) {
-      Target target = entry.getValue();
-      if (replica.now() - target.progressedAt >= RETRY_NANOS && !target.readingBack) {
-        if (!target.reconciled && ++target.unanswered == MAX_UNANSWERED) {
-          report(target, MemberFailure.UNREACHABLE, "does not answer");
-        }
+    for (Target target : targets.values()) {
+      if (replica.now() - target.askedAt < POLL_NANOS || target.readingBack) {
+        continue;
+      }
+      if (!target.reconciled) {
         reconcile(target);
+      } else if (end > replica.log.committedSerial()) {
+        // The version start has no payload. A target that cannot append it reports its progress.
+        target.askedAt = replica.now();
+        send(target, replica.log.pending(end));
       }
     }
+  }
+
+  private void send(Target target, Mutation mutation) {
+    replica.send(
+        target.member.server(),
+        new PeerMessage.Recovery(replica.handle(), version, replica.self.server(), mutation));
   }
 
   /**

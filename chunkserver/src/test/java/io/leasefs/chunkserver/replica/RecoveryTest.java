@@ -686,13 +686,13 @@ class RecoveryTest {
   }
 
   @Test
-  void sourceReportsASilentTargetAfterTwoRequestsAndKeepsTrying() {
+  void sourceReportsATargetOnlyWhenItsStreamBreaksAndKeepsTrying() {
     chain.seal(2, "a", "b", "c");
     chain.cut.add("b");
     chain.recover("a", 2, false, false, "b", "c");
-    chain.pass(500 * TestChain.MILLI);
+    chain.pass(5_000 * TestChain.MILLI);
     assertThat(a.all(ReplicaAction.ReportFailedMember.class)).isEmpty();
-    chain.pass(200 * TestChain.MILLI);
+    a.step(new ReplicaEvent.PeerBroken(new ServerId("b")));
     assertThat(a.all(ReplicaAction.ReportFailedMember.class))
         .extracting(report -> report.failed().member())
         .containsExactly(new ServerId("b"));

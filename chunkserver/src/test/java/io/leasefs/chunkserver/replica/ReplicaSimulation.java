@@ -383,8 +383,14 @@ final class ReplicaSimulation {
           });
     }
 
+    /** A lost message means a broken stream, which the sender learns of within a second. */
+    private void lost(ServerId to) {
+      at(between(0, 1000), () -> step(new ReplicaEvent.PeerBroken(to)));
+    }
+
     private void send(ServerId to, PeerMessage message) {
       if (!calm && chance(loss)) {
+        lost(to);
         return;
       }
       Server receiver = servers.get(to);
@@ -402,8 +408,10 @@ final class ReplicaSimulation {
         at(
             when - now,
             () -> {
-              if (life == receiver.incarnation && now >= receiver.blockedUntil) {
+              if (receiver.up() && life == receiver.incarnation && now >= receiver.blockedUntil) {
                 receiver.step(new ReplicaEvent.PeerArrived(self.server(), message));
+              } else {
+                lost(to);
               }
             });
       }
@@ -748,7 +756,10 @@ final class ReplicaSimulation {
     }
 
     private void settle() {
-      long serial = sealed != null ? sealed.serial() : firstSerial;
+      // Reads are compared by serial, so a version start after the seal is committed only once they
+      // have stopped.
+      long serial =
+          sealed == null || (calm && firstSerial > sealed.serial()) ? firstSerial : sealed.serial();
       for (Member member : active) {
         command(at(member), new Heartbeat.SettledCommand(CHUNK, version, serial));
       }

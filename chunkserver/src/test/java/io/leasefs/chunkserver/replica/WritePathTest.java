@@ -318,6 +318,7 @@ class WritePathTest {
     for (int i = 1; i < 8; i++) {
       assertThat(a.answer(tickets[i])).isEmpty();
     }
+    a.step(new ReplicaEvent.PeerBroken(new ServerId("b")));
     chain.pass(500 * MILLI);
     for (int i = 0; i < 8; i++) {
       assertThat(a.answer(tickets[i])).contains(applied(2L * i, i + 1));
@@ -360,9 +361,14 @@ class WritePathTest {
   }
 
   @Test
-  void lostForwardIsSentAgain() {
+  void forwardIsSentAgainOnlyAfterItsStreamHasBroken() {
     long ticket = chain.append("a", 1, 5, 1, "x");
     chain.network.clear();
+    chain.pass(20_000 * MILLI);
+    assertThat(b.last()).isZero();
+    assertThat(a.all(ReplicaAction.ReportFailedMember.class)).isEmpty();
+    a.step(new ReplicaEvent.PeerBroken(new ServerId("b")));
+
     chain.pass(500 * MILLI);
     assertThat(a.answer(ticket)).contains(applied(0, 1));
   }
@@ -417,6 +423,7 @@ class WritePathTest {
     chain.append("a", 1, 5, 2, "y");
     chain.pass(900 * MILLI);
     assertThat(a.all(ReplicaAction.ReportFailedMember.class)).isEmpty();
+    b.step(new ReplicaEvent.PeerBroken(new ServerId("c")));
     chain.pass(300 * MILLI);
     assertThat(a.all(ReplicaAction.ReportFailedMember.class))
         .isNotEmpty()
@@ -430,6 +437,8 @@ class WritePathTest {
     chain.cut.add("b");
     chain.append("a", 1, 5, 2, "y");
     chain.pass(1200 * MILLI);
+    a.step(new ReplicaEvent.PeerBroken(new ServerId("b")));
+
     assertThat(a.all(ReplicaAction.ReportFailedMember.class))
         .isNotEmpty()
         .allSatisfy(r -> assertThat(r.failed().member()).isEqualTo(new ServerId("b")));
@@ -440,6 +449,9 @@ class WritePathTest {
     a.diskRuns = false;
     chain.append("a", 1, 5, 1, "x");
     chain.pass(TestChain.TERMS.stallNanos() + 100 * MILLI);
+    assertThat(a.all(ReplicaAction.ReleaseLease.class)).as("only slow").isEmpty();
+    a.step(new ReplicaEvent.DiskStalled());
+    chain.pass(100 * MILLI);
     assertThat(a.all(ReplicaAction.ReleaseLease.class)).hasSize(1);
     long late = chain.append("a", 1, 5, 2, "y");
     assertThat(a.answer(late)).hasValueSatisfying(r -> refused(r, ErrorCode.NOT_PRIMARY));
@@ -519,5 +531,18 @@ class WritePathTest {
     assertThat(a.answer(other)).isEmpty(); // perhaps its grant is under way
     chain.pass(TestChain.TERMS.heartbeatNanos() + 100 * MILLI);
     assertThat(a.answer(other)).hasValueSatisfying(r -> refused(r, ErrorCode.STALE_VERSION));
+  }
+
+  @Test
+  void secondaryIsReportedOnlyOnceItsDiskCompletesNothing() {
+    b.diskRuns = false;
+    chain.append("a", 1, 5, 1, "x");
+    chain.pass(5_000 * MILLI);
+    assertThat(a.all(ReplicaAction.ReportFailedMember.class)).isEmpty();
+    b.step(new ReplicaEvent.DiskStalled());
+    chain.pass(200 * MILLI);
+    assertThat(a.all(ReplicaAction.ReportFailedMember.class))
+        .extracting(report -> report.failed().member())
+        .containsExactly(new ServerId("b"));
   }
 }

@@ -5,6 +5,7 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.retry.ProgressDeadline;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
@@ -88,7 +89,7 @@ public final class AsyncEditor {
     this.edges = edges;
     this.router = router;
     this.session = new ClientSession(edges, router);
-    this.attempts = new AttemptWindow(edges.network());
+    this.attempts = new AttemptWindow(edges);
     this.knownLength = new AtomicLong(opening.status().lengthBytes());
     this.file = opening.status().id();
     this.opening = opening;
@@ -159,18 +160,23 @@ public final class AsyncEditor {
     return attempt(
         chunk,
         slot -> WriteAttempt.abortFrame(file, chunk, token, opening.session(), slot),
-        now() + timeoutNanos);
+        new ProgressDeadline(timeoutNanos, now()),
+        () -> {});
   }
 
   private CompletableFuture<Attempted> attempt(
-      ChunkLayout chunk, Function<AttemptWindow.Slot, Frame> frames, long deadline) {
+      ChunkLayout chunk,
+      Function<AttemptWindow.Slot, Frame> frames,
+      ProgressDeadline deadline,
+      Runnable whileQueued) {
     ServerAddress primary = chunk.primary().orElseThrow().address();
     return attempts
         .reserve(chunk.handle())
         .thenApply(frames)
         .thenCompose(
             frame ->
-                new WriteAttempt(edges, router, attempts, frame, deadline, cache::clear)
+                new WriteAttempt(
+                        edges, router, attempts, frame, deadline, cache::clear, whileQueued)
                     .start(primary)
                     .thenApply(outcome -> new Attempted(frame, outcome)));
   }
@@ -202,7 +208,8 @@ public final class AsyncEditor {
         attempt(
                 chunk,
                 frames(chunk, MutationKind.TRUNCATE, length, ByteBuffer.allocate(0)),
-                now() + timeoutNanos)
+                new ProgressDeadline(timeoutNanos, now()),
+                () -> {})
             .thenCompose(
                 done -> {
                   if (done.outcome().isNotApplied()) {
@@ -462,7 +469,7 @@ public final class AsyncEditor {
     /** Differs from the offset for a {@linkplain Frame#pads padding}, which ends there. */
     private final long frameOffset;
 
-    private final long deadline = now() + timeoutNanos;
+    private final ProgressDeadline deadline = new ProgressDeadline(timeoutNanos, now());
     private final CompletableFuture<Part> result = new CompletableFuture<>();
     private OpenFile locatedWith = opening;
     private int rounds;
@@ -493,7 +500,9 @@ public final class AsyncEditor {
     private void shareLookup() {
       long key = offset / opening.status().chunkBytes();
       CompletableFuture<?>[] others = lookups.values().toArray(CompletableFuture<?>[]::new);
-      if (others.length >= MAX_LOOKUPS && !lookups.containsKey(key) && now() < deadline) {
+      if (others.length >= MAX_LOOKUPS
+          && !lookups.containsKey(key)
+          && now() < deadline.expiresAt()) {
         Futures.onDone(CompletableFuture.anyOf(others), done -> start(), this::masterFailed);
         return;
       }
@@ -557,9 +566,18 @@ public final class AsyncEditor {
       ByteBuffer payload = data.slice(data.position(), bytes);
       noteWritten(chunk);
       Futures.onDone(
-          attempt(chunk, frames(chunk, MutationKind.WRITE, frameOffset, payload), deadline),
+          attempt(
+              chunk,
+              frames(chunk, MutationKind.WRITE, frameOffset, payload),
+              deadline,
+              this::keepOpen),
           done -> finished(chunk, done.frame(), cached, done.outcome()),
           this::fail);
+    }
+
+    /** The master seals a reopened chunk that no writer has located for a few seconds. */
+    private void keepOpen() {
+      Futures.ignore(askMaster());
     }
 
     private void finished(
@@ -630,7 +648,7 @@ public final class AsyncEditor {
     }
 
     private void retry(String awaited) {
-      if (now() >= deadline) {
+      if (now() >= deadline.expiresAt()) {
         fail(
             new LeaseFsException(
                 ErrorCode.TIMED_OUT, "waited " + timeoutNanos / 1_000_000 + " ms for " + awaited));

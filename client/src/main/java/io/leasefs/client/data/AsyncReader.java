@@ -237,6 +237,9 @@ public final class AsyncReader {
             }
           },
           failure -> {
+            if (part.position() > target.position()) {
+              progressAt = now();
+            }
             target.position(part.position());
             failed(failure, this::go, result);
           });

@@ -1,6 +1,6 @@
 package io.leasefs.client.data;
 
-import io.leasefs.client.edge.Network;
+import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.model.ChunkHandle;
@@ -33,14 +33,15 @@ final class AttemptWindow implements ChunkWrites.Listener {
   }
 
   private final ChunkWrites streams;
+  private final LatestFrames latest = new LatestFrames();
 
   // Guarded by this. The editor's caller bounds the number of writes, and so of waiting entries.
   private final TreeMap<Long, Entry> unresolved = new TreeMap<>();
   private final ArrayDeque<Entry> waiting = new ArrayDeque<>();
   private long nextSequence = 1;
 
-  AttemptWindow(Network network) {
-    this.streams = new ChunkWrites(network);
+  AttemptWindow(ClientEdges edges) {
+    this.streams = new ChunkWrites(edges.network(), edges.clock());
   }
 
   /** Completes when the next sequence is within the window. The caller must {@link #release} it. */
@@ -61,18 +62,28 @@ final class AttemptWindow implements ChunkWrites.Listener {
         return; // The attempt has just ended.
       }
       entry.attempt = attempt;
+      latest.sent(frame);
     }
     streams.send(server, frame, this);
   }
 
   void release(long sequence) {
+    ChunkHandle chunk;
     synchronized (this) {
-      ChunkHandle chunk = Objects.requireNonNull(unresolved.remove(sequence)).chunk;
-      if (unresolved.values().stream().noneMatch(other -> other.chunk.equals(chunk))) {
-        streams.forget(chunk, this);
-      }
+      chunk = Objects.requireNonNull(unresolved.remove(sequence)).chunk;
+      latest.ended(sequence);
     }
+    streams.forgetIf(chunk, this, () -> !awaits(chunk));
     grantWaiting();
+  }
+
+  private synchronized boolean awaits(ChunkHandle chunk) {
+    return unresolved.values().stream().anyMatch(entry -> entry.chunk.equals(chunk));
+  }
+
+  @Override
+  public boolean isCurrent(Frame frame) {
+    return latest.contains(frame);
   }
 
   private void grantWaiting() {

@@ -109,7 +109,6 @@ final class ChunkCursor<T> {
       write.outstanding = true;
       write.unknown = true;
       write.toSend = resend;
-      write.underWay = resend ? 0 : 1;
       sentCumulative += write.length();
       write.cumulative = sentCumulative;
       askSpareNearEnd(sentCumulative);

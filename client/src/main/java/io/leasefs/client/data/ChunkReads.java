@@ -3,6 +3,7 @@ package io.leasefs.client.data;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.ChunkApi.ReadPart;
@@ -24,21 +25,17 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads ranges of chunks into the caller's buffers, verifying every piece first. When a replica
- * fails, the read continues on another; when it is slow, another is asked as well and the first to
- * deliver wins. A corrupt replica is reported, and may serve the same read again past its bad
- * block.
+ * fails, the read continues on another; when it is silent, another may be asked as well, and the
+ * first to deliver wins. A corrupt replica is reported, and may serve the same read again past its
+ * bad block.
  *
  * <p>Thread-safe; never blocks.
  */
 public final class ChunkReads {
-  /** A replica that sends nothing for this long is abandoned. */
-  private static final long SILENT_NANOS = 2_000_000_000L;
-
-  /** Keeps a timer that fires slightly early from being set again and again. */
-  private static final long TIMER_SLACK_NANOS = 1_000_000L;
 
   private final ClientEdges edges;
   private final MasterRouter router;
@@ -253,13 +250,17 @@ public final class ChunkReads {
     private final class Attempt implements Sink<ReadPart> {
       private final Location location;
       private final ReadRequest request;
-      private long heardAt = edges.clock().nanos();
+      private final long begunAt = edges.clock().nanos();
       private boolean left;
       private boolean heard;
+      private long receivedBytes;
+      private final ChunkApi server;
+      private volatile @Nullable Runnable closeTask;
       private Scheduler.Cancellable timer = () -> {};
 
       Attempt(Location location) {
         this.location = location;
+        this.server = edges.network().chunkServer(location.address());
         this.request =
             new ReadRequest(
                 chunk.handle(),
@@ -272,10 +273,10 @@ public final class ChunkReads {
       }
 
       void begin() {
-        watch(hedgeNanos());
         CompletableFuture<ReadEnd> end;
         try {
-          end = edges.network().chunkServer(location.address()).read(request, this);
+          watch();
+          end = server.read(request, this);
         } catch (LeaseFsException refused) {
           failed(refused);
           return;
@@ -283,37 +284,39 @@ public final class ChunkReads {
         Futures.onDone(end, this::ended, this::failed);
       }
 
-      private long hedgeNanos() {
-        return ReplicaSelector.anyReplicaServes(chunk, mode) ? selector.hedgeNanos() : SILENT_NANOS;
-      }
-
-      private void watch(long nanos) {
+      private void watch() {
         synchronized (Reading.this) {
-          if (!left) {
-            timer = edges.scheduler().after(nanos, this::wake);
+          if (!left && ReplicaSelector.anyReplicaServes(chunk, mode)) {
+            timer.cancel();
+            receivedBytes = server.receivedBytes();
+            timer = edges.scheduler().after(selector.hedgeNanos(), this::hedgeIfSilent);
           }
         }
       }
 
-      private void wake() {
-        long silence;
+      /**
+       * Bytes that arrive from the server, for any read, show that a link is the limit. If that is
+       * the client's own, a hedge would slow down all its reads.
+       */
+      private void hedgeIfSilent() {
+        boolean hedge;
         synchronized (Reading.this) {
-          if (left) {
-            return;
-          }
-          silence = edges.clock().nanos() - heardAt;
+          hedge =
+              !left
+                  && equals(running.get(running.size() - 1))
+                  && turn < candidates.size()
+                  && server.receivedBytes() == receivedBytes
+                  && selector.hedges.trySpend(target.remaining());
         }
-        long hedge = hedgeNanos();
-        if (silence >= SILENT_NANOS) {
-          failed(
-              new LeaseFsException(
-                  ErrorCode.TIMED_OUT, location.address() + " sent nothing for 2 s"));
-        } else if (silence >= hedge) {
-          watch(SILENT_NANOS - silence + TIMER_SLACK_NANOS);
+        watch();
+        if (hedge) {
           next();
-        } else {
-          watch(hedge - silence + TIMER_SLACK_NANOS);
         }
+      }
+
+      @Override
+      public void onReady(Runnable task) {
+        closeTask = task;
       }
 
       @Override
@@ -331,12 +334,10 @@ public final class ChunkReads {
 
       /** Ends the competing attempts. Their replicas remain candidates in case this one fails. */
       private void win() {
-        long now = edges.clock().nanos();
         if (!heard) {
-          selector.recordLatency(now - heardAt);
+          selector.recordLatency(edges.clock().nanos() - begunAt);
         }
         heard = true;
-        heardAt = now;
         boolean overtaken = true;
         for (Attempt other : List.copyOf(running)) {
           if (other.equals(this)) {
@@ -344,6 +345,10 @@ public final class ChunkReads {
             continue;
           }
           other.leave();
+          Runnable cancel = other.closeTask;
+          if (cancel != null) {
+            edges.scheduler().after(0, cancel); // The transport must not run under this lock.
+          }
           candidates.add(other.location);
           if (overtaken) {
             selector.avoid(other.location.address());
@@ -364,7 +369,9 @@ public final class ChunkReads {
             badPiece = cancellation.isCancelled() ? -1 : take(part);
           }
           if (reached() > before) {
+            selector.hedges.earn(reached() - before);
             win();
+            watch();
           }
         }
         if (badPiece >= 0) {

@@ -84,12 +84,14 @@ public final class DirectCursor implements AutoCloseable {
           .reader()
           .read(target, Math.min(maxReadAheadBytes, (at - runStart) / Frame.PIECE * Frame.PIECE));
     } catch (SocketTimeoutException slow) {
-      selector.avoid(current.server());
+      selector.abandoned(
+          current.server(), target.remaining() + Math.min(maxReadAheadBytes, at - runStart));
       decline(current.chunk());
     } catch (IOException failed) {
       decline(current.chunk());
     }
     int count = target.position() - before;
+    selector.hedges.earn(count);
     position += count;
     if (position == current.end()) {
       close();
@@ -123,7 +125,7 @@ public final class DirectCursor implements AutoCloseable {
         direct.open(
             server,
             new DirectReads.ChunkRange(chunk.handle(), seal, position - base, end - base),
-            selector.hedgeNanos());
+            selector.directSilenceNanos());
     if (reader == null) {
       decline(chunk);
     } else {

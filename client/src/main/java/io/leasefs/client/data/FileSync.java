@@ -216,7 +216,9 @@ public final class FileSync {
       boolean permanent =
           failure.code().reaction() == ErrorCode.Reaction.TELL
               && failure.code() != ErrorCode.NOT_FOUND;
-      if (permanent || edges.clock().nanos() + pause - progressAt > timeoutNanos) {
+      // A first attempt may have been slow for longer than the timeout before it failed.
+      if (permanent
+          || (failures > 1 && edges.clock().nanos() + pause - progressAt > timeoutNanos)) {
         result.completeExceptionally(
             new LeaseFsException(
                 permanent ? failure.code() : ErrorCode.OUTCOME_UNKNOWN,

@@ -5,6 +5,7 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
+import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.checksum.Checksums;
@@ -40,10 +41,12 @@ final class FileWrites implements ChunkWrites.Listener {
   private final ChunkWrites streams;
   private final OpenFiles owner;
   private final WriteCore<CompletableFuture<Written>> core;
+  private final LatestFrames latest = new LatestFrames();
   private final SerialExecutor mailbox = SerialExecutor.direct();
 
   // Confined to the mailbox.
   private long token;
+  private long floor;
   private Scheduler.@Nullable Cancellable timer;
   private long timerAt = WriteCore.NEVER;
   private boolean closed;
@@ -75,6 +78,7 @@ final class FileWrites implements ChunkWrites.Listener {
     this.streams = streams;
     this.owner = owner;
     this.core = core;
+    this.floor = core.floor();
   }
 
   /** Returns the file's id. */
@@ -208,6 +212,9 @@ final class FileWrites implements ChunkWrites.Listener {
   }
 
   private void carryOut(List<WriteAction<CompletableFuture<Written>>> actions) {
+    while (floor < core.floor()) {
+      latest.ended(floor++);
+    }
     for (WriteAction<CompletableFuture<Written>> action : actions) {
       perform(action);
     }
@@ -244,6 +251,11 @@ final class FileWrites implements ChunkWrites.Listener {
   }
 
   @Override
+  public boolean isCurrent(Frame frame) {
+    return latest.contains(frame);
+  }
+
+  @Override
   public void broken(ServerAddress server, boolean reset) {
     mailbox.execute(() -> carryOut(core.broken(server, reset, now())));
   }
@@ -252,6 +264,7 @@ final class FileWrites implements ChunkWrites.Listener {
 
   private void perform(WriteAction<CompletableFuture<Written>> action) {
     if (action instanceof WriteAction.Send<?> send) {
+      latest.sent(send.frame());
       streams.send(send.target(), send.frame(), this);
     } else if (action instanceof WriteAction.Completed<CompletableFuture<Written>> done) {
       done.tag().complete(new Written(done.result(), done.seal(), done.sentOnce()));

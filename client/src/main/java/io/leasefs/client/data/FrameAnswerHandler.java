@@ -27,8 +27,9 @@ final class FrameAnswerHandler<T> {
 
   void handle(PendingWrite<T> write, FrameAnswer answer, long now) {
     timers.heardAt = now;
-    timers.silences = 0;
-    write.underWay = Math.max(0, write.underWay - 1);
+    if (!(answer instanceof FrameAnswer.Applied || answer instanceof FrameAnswer.ChunkFull)) {
+      timers.deadline.attemptFailed();
+    }
 
     if (answer instanceof FrameAnswer.Applied applied) {
       applied(write, applied, now);
@@ -51,7 +52,7 @@ final class FrameAnswerHandler<T> {
     } else if (answer instanceof FrameAnswer.Refused refused) {
       refused(write, refused, now);
     } else {
-      outOfOrder(write, now);
+      outOfOrder(now);
     }
   }
 
@@ -59,7 +60,7 @@ final class FrameAnswerHandler<T> {
     window.remove(write);
     timers.failures = 0;
     cursor.layoutTries = 0;
-    timers.progressAt = now;
+    timers.deadline.progressed(now);
     cursor.initialGrant = Optional.empty();
     if (write.kind == MutationKind.APPEND && write.cumulative > cursor.tailCumulative) {
       cursor.tailCumulative = write.cumulative;
@@ -148,25 +149,18 @@ final class FrameAnswerHandler<T> {
     }
   }
 
-  /** The outcome is still open: resend the same frame after a pause. */
+  /**
+   * The outcome is still open: resend the frame after a pause, and those that may not overtake it.
+   */
   private void retry(PendingWrite<T> write, long now) {
-    if (write.underWay == 0) {
-      write.toSend = true;
-      timers.pause(now);
-    }
+    write.toSend = true;
+    window.after(write.sequence).forEach(later -> later.toSend |= later.outstanding);
+    timers.pause(now);
   }
 
   /** The predecessor was refused or lost, so all earlier outstanding writes are resent too. */
-  private void outOfOrder(PendingWrite<T> write, long now) {
-    retry(write, now);
-    if (!write.toSend) {
-      return;
-    }
-    for (PendingWrite<T> lower : window.numbered.values()) {
-      if (lower.sequence >= write.sequence) {
-        return;
-      }
-      lower.toSend |= lower.outstanding;
-    }
+  private void outOfOrder(long now) {
+    window.resendOutstanding();
+    timers.pause(now);
   }
 }

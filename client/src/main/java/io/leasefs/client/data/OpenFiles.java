@@ -29,7 +29,6 @@ public final class OpenFiles {
   private final ClientSession session;
   private final ChunkWrites streams;
   private final WriteLimits limits;
-  private final ServerBacklogs backlogs = new ServerBacklogs();
 
   private final Map<FileId, FileWrites> files = new LinkedHashMap<>();
 
@@ -41,7 +40,7 @@ public final class OpenFiles {
     this.edges = edges;
     this.router = router;
     this.session = session;
-    this.streams = new ChunkWrites(edges.network());
+    this.streams = new ChunkWrites(edges.network(), edges.clock());
     this.limits = limits;
     session.whenEnded(this::sessionEnded);
   }
@@ -130,7 +129,6 @@ public final class OpenFiles {
             limits,
             open.last(),
             open.birth(),
-            backlogs,
             edges.clock().nanos());
     return new FileWrites(
         open, token, exclusive ? open.openNumber() : 0, edges, router, streams, this, core);

@@ -27,10 +27,6 @@ final class PendingWrite<T> {
   /** May be in the file. */
   boolean unknown;
 
-  /** Attempts that may still be answered. */
-  int underWay;
-
-  long sentAt;
   int sendings;
   int corrupt;
 
@@ -65,6 +61,5 @@ final class PendingWrite<T> {
     outstanding = false;
     unknown = false;
     toSend = true;
-    underWay = 0;
   }
 }

@@ -65,9 +65,11 @@ public final class PrefetchedChunks {
     DirectReads direct = edges.network().directReads();
     for (var batch : batches.entrySet()) {
       try {
-        direct.readBatch(batch.getKey(), batch.getValue(), selector.hedgeNanos(), this::put);
+        direct.readBatch(
+            batch.getKey(), batch.getValue(), selector.directSilenceNanos(), this::put);
       } catch (SocketTimeoutException slow) {
-        selector.avoid(batch.getKey());
+        selector.abandoned(
+            batch.getKey(), batch.getValue().stream().mapToLong(ChunkRange::end).sum());
         return;
       } catch (IOException failed) {
         return;

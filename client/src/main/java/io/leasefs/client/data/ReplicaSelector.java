@@ -6,6 +6,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.peer.HedgeBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,8 @@ final class ReplicaSelector {
 
   private static final long MIN_HEDGE_NANOS = 100_000_000L;
   private static final long MAX_HEDGE_NANOS = 1_000_000_000L;
+
+  final HedgeBudget hedges = new HedgeBudget();
 
   private final Clock clock;
   private final int salt;
@@ -71,5 +74,19 @@ final class ReplicaSelector {
   /** Grows with the usual latency, so that an overloaded cluster does not get every read twice. */
   long hedgeNanos() {
     return Math.min(MAX_HEDGE_NANOS, Math.max(MIN_HEDGE_NANOS, 4 * averageLatencyNanos.get()));
+  }
+
+  /**
+   * How long a direct read waits for a silent server. Giving it up is a hedge, because the
+   * requested bytes may still be sent.
+   */
+  long directSilenceNanos() {
+    return hedges.isAvailable() ? hedgeNanos() : MAX_HEDGE_NANOS;
+  }
+
+  /** Records that a direct read was given up with about this many bytes requested. */
+  void abandoned(ServerAddress server, long bytes) {
+    var unused = hedges.trySpend(bytes);
+    avoid(server);
   }
 }

@@ -77,4 +77,14 @@ final class WritableChunks {
         .map(layout -> layout.chunks().get(0))
         .filter(chunk -> length > chunk.fileOffset() && length < end(chunk));
   }
+
+  /**
+   * Whether the chunk is still in this version and the master knows of no fault that would stop a
+   * frame.
+   */
+  static boolean isUndisturbed(ChunkLayout chunk, long version) {
+    return chunk.configuration().version() == version
+        && (chunk.primary().isPresent() || chunk.withoutPlaceholder().seal().isPresent())
+        && chunk.locations().size() >= chunk.configuration().members().size();
+  }
 }

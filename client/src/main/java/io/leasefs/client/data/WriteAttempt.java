@@ -3,6 +3,7 @@ package io.leasefs.client.data;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.retry.ProgressDeadline;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.Frame;
@@ -55,8 +56,9 @@ final class WriteAttempt implements ChunkWrites.Listener {
   private final MasterRouter router;
   private final AttemptWindow window;
   private final Frame frame;
-  private final long deadline;
+  private final ProgressDeadline deadline;
   private final Runnable whenStale;
+  private final Runnable whileQueued;
   private final CompletableFuture<Outcome> result = new CompletableFuture<>();
   private final SerialExecutor mailbox = SerialExecutor.direct();
 
@@ -66,6 +68,7 @@ final class WriteAttempt implements ChunkWrites.Listener {
   private Optional<ErrorCode> refusal = Optional.empty();
   private long version;
   private int rounds;
+  private boolean checking;
 
   // Also used by callbacks outside the mailbox.
   private volatile boolean resolving;
@@ -74,20 +77,23 @@ final class WriteAttempt implements ChunkWrites.Listener {
   /**
    * @param frame has a sequence of the window, which the attempt releases when it ends
    * @param whenStale runs before the attempt ends, unless the primary applies the frame at once
+   * @param whileQueued runs about once a second while the frame is only slow
    */
   WriteAttempt(
       ClientEdges edges,
       MasterRouter router,
       AttemptWindow window,
       Frame frame,
-      long deadline,
-      Runnable whenStale) {
+      ProgressDeadline deadline,
+      Runnable whenStale,
+      Runnable whileQueued) {
     this.edges = edges;
     this.router = router;
     this.window = window;
     this.frame = frame;
     this.deadline = deadline;
     this.whenStale = whenStale;
+    this.whileQueued = whileQueued;
     this.version = frame.version();
   }
 
@@ -105,10 +111,59 @@ final class WriteAttempt implements ChunkWrites.Listener {
 
   private void send(ServerAddress server, Frame next) {
     awaited = server;
-    timer = edges.scheduler().after(WriteLimits.DEFAULT.silentNanos(), () -> broken(server, false));
+    checking = false;
+    checkLater();
     try {
       window.send(server, next, this);
     } catch (LeaseFsException refused) {
+      resolve();
+    }
+  }
+
+  private void checkLater() {
+    int round = rounds;
+    timer =
+        edges
+            .scheduler()
+            .after(WriteLimits.DEFAULT.silentNanos(), () -> inRound(round, this::check));
+  }
+
+  private void inRound(int round, Runnable task) {
+    mailbox.execute(
+        () -> {
+          if (rounds == round && awaited != null) {
+            task.run();
+          }
+        });
+  }
+
+  /** The answer is late. The attempt goes on waiting unless the master knows of a reason. */
+  private void check() {
+    if (edges.clock().nanos() >= deadline.expiresAt()) {
+      resolve();
+      return;
+    }
+    checkLater();
+    if (checking) {
+      return;
+    }
+    checking = true;
+    int round = rounds;
+    long known = version;
+    Futures.onDone(
+        router.ask(
+            "layout of chunk " + frame.chunk(),
+            master -> master.chunkLayout(frame.chunk(), known, 0)),
+        layout -> inRound(round, () -> checked(layout)),
+        failure -> inRound(round, this::resolve));
+  }
+
+  private void checked(ChunkLayout layout) {
+    checking = false;
+    if (WritableChunks.isUndisturbed(layout, version)) {
+      deadline.queued(edges.clock().nanos());
+      whileQueued.run();
+    } else {
       resolve();
     }
   }
@@ -154,7 +209,8 @@ final class WriteAttempt implements ChunkWrites.Listener {
     if (result.isDone()) {
       return;
     }
-    if (edges.clock().nanos() >= deadline) {
+    deadline.attemptFailed();
+    if (edges.clock().nanos() >= deadline.expiresAt()) {
       giveUp("no replica of chunk " + frame.chunk() + " answered in time");
       return;
     }

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * boundaries (protocol, sections 4, 5 and 8). Each method takes one event and returns the actions
  * to perform. This class and its parts are single-threaded, with no clock and no I/O.
  *
- * <p>A reset stream or a silent primary is reported to the master, which seals the chunk or
- * appoints another primary. The outcome of each outstanding write is then learned by sending the
- * same frame again.
+ * <p>A broken stream is reported to the master, which seals the chunk or appoints another primary.
+ * The outcome of each outstanding write is then learned by sending the same frame again. A late
+ * answer only causes a request for the layout.
  *
  * @param <T> the caller's tag for a write
  */
@@ -43,7 +43,6 @@ public final class WriteCore<T> {
   private final WriteTimers<T> timers;
   private final WriteSender<T> sender;
   private final FrameAnswerHandler<T> answers;
-  private final ServerBacklogs backlogs;
 
   /**
    * Creates the state of a file that was just opened.
@@ -52,7 +51,6 @@ public final class WriteCore<T> {
    * @param token the fencing token; 0 for none
    * @param last the chunk to continue in, if any
    * @param initialGrant that chunk's first lease, if it is new
-   * @param backlogs shared by all files whose frames use the same streams
    */
   WriteCore(
       FileId file,
@@ -62,22 +60,18 @@ public final class WriteCore<T> {
       WriteLimits limits,
       Optional<ChunkLayout> last,
       Optional<LeaseGrant> initialGrant,
-      ServerBacklogs backlogs,
       long now) {
     if (firstSequence < 1) {
       throw new IllegalArgumentException("sequences start at 1: " + firstSequence);
     }
     this.file = file;
-    this.backlogs = backlogs;
     window = new WriteWindow<>(actions);
     cursor = new ChunkCursor<>(window, actions);
-    timers = new WriteTimers<>(limits, window);
+    timers = new WriteTimers<>(limits, window, now);
     sender = new WriteSender<>(file, session, limits, window, cursor, timers, actions);
     answers = new FrameAnswerHandler<>(window, cursor, timers, sender);
     window.nextSequence = firstSequence;
     sender.token = token;
-    timers.heardAt = now;
-    timers.progressAt = now;
     last.ifPresent(layout -> cursor.enter(layout, initialGrant));
   }
 
@@ -127,7 +121,7 @@ public final class WriteCore<T> {
       return finish(now);
     }
     if (isIdle()) {
-      timers.progressAt = now;
+      timers.deadline.progressed(now);
     }
     window.queue.add(write);
     return finish(now);
@@ -149,9 +143,6 @@ public final class WriteCore<T> {
     if (!awaited || write == null) {
       return List.of();
     }
-    if (cursor.target != null) {
-      backlogs.answered(cursor.target, write.sentAt, now);
-    }
     answers.handle(write, named.answer(), now);
     return finish(now);
   }
@@ -168,6 +159,7 @@ public final class WriteCore<T> {
       return List.of();
     }
     boolean awaited = window.resendOutstanding();
+    timers.deadline.attemptFailed();
     if (cursor.seal.isPresent()) {
       cursor.nextMember();
       timers.pause(now);
@@ -190,16 +182,25 @@ public final class WriteCore<T> {
     long before = cursor.chunk.configuration().version();
     boolean wasSealed = cursor.seal.isPresent();
     cursor.chunk = layout.atPositionOf(cursor.chunk);
+    boolean unchanged = cursor.target != null && WritableChunks.isUndisturbed(layout, before);
+    if (unchanged && window.isAwaitingAnswer()) {
+      timers.deadline.queued(now);
+    }
     if (layout.seal().isPresent()) {
       cursor.seal = layout.seal();
       cursor.sealedIn = Math.max(cursor.sealedIn, layout.configuration().version());
       cursor.layoutWanted = false;
-      if (!wasSealed || cursor.target == null) {
+      if (cursor.target == null
+          || (!unchanged && (!wasSealed || layout.configuration().version() != before))) {
         window.resendOutstanding();
         cursor.nextMember();
       }
       // Only the primary can answer for a chunk that is open for overwrites.
-      layout.primary().ifPresent(primary -> cursor.target = primary.address());
+      ServerAddress primary = layout.primary().map(Location::address).orElse(null);
+      if (primary != null && !primary.equals(cursor.target)) {
+        window.resendOutstanding();
+        cursor.target = primary;
+      }
       return finish(now);
     }
     if (wasSealed && layout.configuration().version() <= cursor.sealedIn) {
@@ -233,7 +234,7 @@ public final class WriteCore<T> {
     if (layout.configuration().version() != before) {
       cursor.layoutTries = 0;
       cursor.initialGrant = Optional.empty();
-    } else if (cursor.layoutTries > 1) {
+    } else if (cursor.layoutTries > 1 && !unchanged) {
       timers.pause(now);
     }
     cursor.target = primary;
@@ -405,22 +406,13 @@ public final class WriteCore<T> {
   /** Handles expired deadlines. */
   public List<WriteAction<T>> tick(long now) {
     sender.failExpired(now);
-    PendingWrite<T> silent = window.firstOutstanding();
-    if (silent != null && cursor.target != null) {
-      timers.heardAt =
-          Math.max(timers.heardAt, backlogs.lastAnswerAhead(cursor.target, silent.sentAt));
-    }
-    if (silent != null && cursor.chunk != null && timers.silentNow(now)) {
-      timers.silences++;
+    if (window.firstOutstanding() != null && cursor.chunk != null && timers.isAnswerLate(now)) {
       timers.heardAt = now;
-      if (cursor.seal.isPresent()) {
-        window.resendOutstanding();
-        cursor.nextMember();
-      } else {
+      if (cursor.seal.isEmpty()) {
+        // The master acts on this only if it has lost the primary too.
         sender.reportSilent(cursor.chunk, false);
-        silent.toSend = true;
-        sender.wantLayout(now);
       }
+      sender.wantLayout(now);
     }
     return finish(now);
   }
@@ -432,6 +424,11 @@ public final class WriteCore<T> {
 
   public boolean isIdle() {
     return window.queue.isEmpty() && window.numbered.isEmpty();
+  }
+
+  /** The lowest sequence whose write has not ended. */
+  long floor() {
+    return window.floor();
   }
 
   public long nextSequence() {
@@ -524,7 +521,6 @@ public final class WriteCore<T> {
     for (PendingWrite<T> write : window.numbered.values()) {
       text.append(' ').append(write.sequence);
       text.append(write.outstanding ? "o" : "").append(write.toSend ? "s" : "");
-      text.append(write.underWay > 0 ? "u" + write.underWay : "");
     }
     return text.append(" ]").toString();
   }

@@ -86,7 +86,7 @@ final class WriteSender<T> {
       fillWindow();
       sendUnsent(now, false);
     }
-    sendAhead(now);
+    sendAhead();
     cursor.askLayout();
   }
 
@@ -143,7 +143,7 @@ final class WriteSender<T> {
   /**
    * Sends the writes that follow the end of the current chunk to its spare, within the same window.
    */
-  private void sendAhead(long now) {
+  private void sendAhead() {
     SpareChunk<T> spare = cursor.spare;
     if (spare == null || sessionLost) {
       return;
@@ -161,7 +161,6 @@ final class WriteSender<T> {
       if (write.outstanding || !spare.accepts(write)) {
         return;
       }
-      write.sentAt = now;
       actions.add(
           new WriteAction.Send<>(
               spare.primary,
@@ -177,7 +176,7 @@ final class WriteSender<T> {
       if (!window.queue.remove(first)) {
         window.remove(first);
       }
-      timers.progressAt = now;
+      timers.deadline.progressed(now);
       complete(first, Optional.empty(), by);
       first = window.firstWaiting();
     }
@@ -225,7 +224,6 @@ final class WriteSender<T> {
         if (!write.outstanding && write.cumulative == 0) {
           cursor.place(write, window.following(write));
         }
-        write.sentAt = now;
         send(to, write, after);
         if (quiet) {
           timers.heardAt = now;
@@ -240,7 +238,6 @@ final class WriteSender<T> {
     write.toSend = false;
     write.outstanding = true;
     write.unknown = true;
-    write.underWay++;
     write.sendings++;
     actions.add(
         new WriteAction.Send<>(
@@ -286,7 +283,7 @@ final class WriteSender<T> {
   }
 
   void failExpired(long now) {
-    if (now < timers.progressAt + limits.timeoutNanos()) {
+    if (now < timers.deadline.expiresAt()) {
       return;
     }
     List<PendingWrite<T>> late = new ArrayList<>();

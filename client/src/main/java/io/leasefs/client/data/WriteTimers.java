@@ -1,7 +1,9 @@
 package io.leasefs.client.data;
 
+import io.leasefs.client.retry.ProgressDeadline;
+
 /**
- * The deadlines of one file's writes: retry back-off, silence of the server, and the overall
+ * The deadlines of one file's writes: retry back-off, the check of a late answer, and the overall
  * timeout.
  */
 final class WriteTimers<T> {
@@ -15,12 +17,13 @@ final class WriteTimers<T> {
   long resumeAt;
   boolean resumePending;
   long heardAt;
-  int silences;
-  long progressAt;
+  final ProgressDeadline deadline;
 
-  WriteTimers(WriteLimits limits, WriteWindow<T> window) {
+  WriteTimers(WriteLimits limits, WriteWindow<T> window, long now) {
     this.limits = limits;
     this.window = window;
+    this.heardAt = now;
+    this.deadline = new ProgressDeadline(limits.timeoutNanos(), now);
   }
 
   /** Suspends sending, with exponential back-off. */
@@ -32,22 +35,18 @@ final class WriteTimers<T> {
     }
   }
 
-  boolean silentNow(long now) {
-    return now >= heardAt + silenceLimit();
-  }
-
-  private long silenceLimit() {
-    return limits.silentNanos() << Math.min(silences, 2);
+  boolean isAnswerLate(long now) {
+    return now >= heardAt + limits.silentNanos();
   }
 
   long wakeAt() {
     long at = WriteCore.NEVER;
     PendingWrite<T> first = window.firstWaiting();
     if (first != null) {
-      at = Math.max(first.submittedAt, progressAt) + limits.timeoutNanos();
+      at = Math.max(first.submittedAt + limits.timeoutNanos(), deadline.expiresAt());
     }
     if (window.firstOutstanding() != null) {
-      at = Math.min(at, heardAt + silenceLimit());
+      at = Math.min(at, heardAt + limits.silentNanos());
     }
     if (resumePending) {
       at = Math.min(at, resumeAt);

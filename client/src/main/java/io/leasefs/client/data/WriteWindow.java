@@ -40,6 +40,12 @@ final class WriteWindow<T> {
     return null;
   }
 
+  /** Whether the oldest outstanding write is on its way, as opposed to waiting for a retry. */
+  boolean isAwaitingAnswer() {
+    PendingWrite<T> first = firstOutstanding();
+    return first != null && !first.toSend;
+  }
+
   long floor() {
     return numbered.isEmpty() ? nextSequence : numbered.keySet().iterator().next();
   }
@@ -82,7 +88,6 @@ final class WriteWindow<T> {
     for (PendingWrite<T> write : numbered.values()) {
       if (write.outstanding) {
         write.toSend = true;
-        write.underWay = 0;
         any = true;
       }
     }

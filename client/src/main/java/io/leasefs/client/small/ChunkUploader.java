@@ -12,7 +12,6 @@ import io.leasefs.common.api.SmallFiles.Chunk;
 import io.leasefs.common.api.SmallFiles.Content;
 import io.leasefs.common.api.SmallFiles.Reservation;
 import io.leasefs.common.api.SmallFiles.Target;
-import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerId;
@@ -148,7 +147,8 @@ final class ChunkUploader {
 
   private void retry(LeaseFsException failure) {
     long pause = RetryPolicy.DEFAULT.pauseNanos(++failures, edges.random().nextLong());
-    if (pause >= remainingNanos()) {
+    // A first attempt may have been slow for longer than the timeout before it failed.
+    if (failures > 1 && pause >= remainingNanos()) {
       failAll(failure);
     } else {
       edges.scheduler().after(pause, () -> serial.execute(this::next));
@@ -175,7 +175,6 @@ final class ChunkUploader {
     private final List<Chunk> chunks = new ArrayList<>();
     private final List<Chunk> toSync = new ArrayList<>();
     private final Set<ServerId> awaited = new TreeSet<>();
-    private Scheduler.Cancellable timer = () -> {};
     private boolean ended;
 
     Attempt(HandleRange handles) {
@@ -196,18 +195,12 @@ final class ChunkUploader {
           toSync.add(chunks.get(chunks.size() - 1));
         }
       }
-      // The wait grows with each failure, so that an overloaded cluster still makes progress.
-      long wait = Math.min(remainingNanos(), limits.silentNanos() * (2L << Math.min(failures, 2)));
-      timer =
-          edges
-              .scheduler()
-              .after(Math.max(limits.silentNanos(), wait), () -> serial.execute(this::timedOut));
       for (Target target : handles.targets()) {
         awaited.add(target.server());
         Futures.onDone(
             send(target),
             done -> serial.execute(() -> acknowledged(target.server())),
-            failure -> serial.execute(() -> failed(Set.of(target.server()), failure)));
+            failure -> serial.execute(() -> failed(target.server(), failure)));
       }
     }
 
@@ -235,36 +228,25 @@ final class ChunkUploader {
       if (ended || !awaited.isEmpty()) {
         return;
       }
-      end();
+      ended = true;
       for (Chunk chunk : chunks) {
         queue.remove().stored.complete(new Stored(chunk.summary(), handles));
       }
       restart();
     }
 
-    private void timedOut() {
-      failed(
-          awaited,
-          new LeaseFsException(ErrorCode.TIMED_OUT, "no answer from chunkservers " + awaited));
-    }
-
-    private void failed(Set<ServerId> servers, LeaseFsException failure) {
+    private void failed(ServerId server, LeaseFsException failure) {
       if (ended) {
         return;
       }
-      end();
+      ended = true;
       // Leaving out a server that is merely busy would add repair work to the load.
       if (failure.code() != ErrorCode.BUSY) {
-        avoid.addAll(servers);
+        avoid.add(server);
       }
       handles.retire();
       handles.done(chunks.size());
       retry(failure);
-    }
-
-    private void end() {
-      ended = true;
-      timer.cancel();
     }
   }
 }

@@ -7,12 +7,14 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkTokens.Access;
 import io.leasefs.common.api.ChunkTokens.Request;
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.ServerId;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -49,6 +51,16 @@ record TokenChunkServer(ChunkApi server, TokenCache tokens, ClientEdges edges) i
         : call(
             new Request(Access.STORE, chunks.get(0).spec().handle()),
             api -> api.storeChunks(disk, chunks));
+  }
+
+  @Override
+  public CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from) {
+    return server.probe(from);
+  }
+
+  @Override
+  public long receivedBytes() {
+    return server.receivedBytes();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.leasefs.client.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.MonitoredNetwork;
 import io.leasefs.client.fake.FakeChunkServer;
 import io.leasefs.client.fake.FakeNetwork;
 import io.leasefs.client.fake.Layouts;
@@ -35,6 +36,7 @@ class HedgedReadTest {
   private final List<Asked> asked = new ArrayList<>();
   private final ByteBuffer target = ByteBuffer.allocate(4);
   private final ChunkReads reads;
+  private long receivedBytes;
 
   private record Asked(
       int server, long offset, Sink<ReadPart> sink, CompletableFuture<ReadEnd> end) {
@@ -56,6 +58,11 @@ class HedgedReadTest {
           Layouts.address(server).toString(),
           new FakeChunkServer() {
             @Override
+            public long receivedBytes() {
+              return receivedBytes;
+            }
+
+            @Override
             public CompletableFuture<ReadEnd> read(ReadRequest request, Sink<ReadPart> parts) {
               Asked read = new Asked(server, request.offset(), parts, new CompletableFuture<>());
               asked.add(read);
@@ -63,7 +70,7 @@ class HedgedReadTest {
             }
           });
     }
-    ClientEdges edges = new ClientEdges(time, time, () -> 0, network);
+    ClientEdges edges = new ClientEdges(time, time, () -> 0, new MonitoredNetwork(network, time));
     reads =
         new ChunkReads(
             edges,
@@ -117,7 +124,7 @@ class HedgedReadTest {
   @Test
   void readFailsWhenAllReplicasStaySilent() {
     CompletableFuture<ReadEnd> read = read();
-    time.pass(2_200 * MS);
+    time.pass(2_300 * MS);
     assertThat(read).isCompletedExceptionally();
     assertThat(asked).hasSize(2);
   }
@@ -132,5 +139,28 @@ class HedgedReadTest {
       assertThat(read).isCompleted();
     }
     assertThat(asked).hasSize(1);
+  }
+
+  @Test
+  void readIsNeitherHedgedNorFailedWhileBytesArrive() {
+    CompletableFuture<ReadEnd> read = read();
+    for (int i = 0; i < 2_000; i++) {
+      receivedBytes++;
+      time.pass(50 * MS);
+    }
+    assertThat(asked).hasSize(1);
+    asked.get(0).finish(new byte[4]);
+    assertThat(read).isCompleted();
+  }
+
+  @Test
+  void hedgesStopWhenTheBudgetIsSpentAndResumeAfterMoreReads() {
+    assertThat(reads.selector().hedges.trySpend(1 << 20)).isTrue();
+    assertThat(read()).isNotDone();
+    time.pass(500 * MS);
+    assertThat(asked).hasSize(1);
+    reads.selector().hedges.earn(20 << 20);
+    time.pass(101 * MS);
+    assertThat(asked).hasSize(2);
   }
 }

@@ -37,7 +37,6 @@ class SpareChunkTest {
           WriteLimits.DEFAULT,
           Optional.of(FIRST),
           Optional.empty(),
-          new ServerBacklogs(),
           0);
 
   @BeforeEach

@@ -14,7 +14,6 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.SealedChunk;
-import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.SessionId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -34,7 +33,6 @@ class WriteCoreTest {
   private final List<WriteAction<String>> asked = new ArrayList<>();
   private final List<WriteAction.Completed<String>> completed = new ArrayList<>();
   private final List<WriteAction.Failed<String>> failed = new ArrayList<>();
-  private final ServerBacklogs backlogs = new ServerBacklogs();
   private final WriteCore<String> core = core(Optional.of(chunk(0, 0, 1, 1)));
 
   private static ChunkLayout chunk(int index, long fileOffset, long version, int primary) {
@@ -47,7 +45,7 @@ class WriteCoreTest {
 
   private WriteCore<String> core(Optional<ChunkLayout> last) {
     return new WriteCore<>(
-        Layouts.FILE, SESSION, 1, 0, WriteLimits.DEFAULT, last, Optional.empty(), backlogs, now);
+        Layouts.FILE, SESSION, 1, 0, WriteLimits.DEFAULT, last, Optional.empty(), now);
   }
 
   private void take(List<WriteAction<String>> actions) {
@@ -139,40 +137,40 @@ class WriteCoreTest {
   }
 
   @Test
-  void aServerThatAnswersEarlierFramesIsNotSilent() {
-    long earlier = now - 1;
+  void frameInTheQueuesOfAWorkingChainIsNeitherResentNorTimedOut() {
     append("a", 10);
-    ServerAddress primary = sent.get(0).target();
-    for (int i = 0; i < 5; i++) {
-      pass(SECOND * 9 / 10);
-      backlogs.answered(primary, earlier, now);
+    for (int i = 0; i < 100; i++) {
+      pass(SECOND);
+      take(core.layoutArrived(chunk(0, 0, 1, 1), now));
     }
-    pass(SECOND - 1);
-    assertThat(sent).hasSize(1);
-    assertThat(asked).isEmpty();
-    pass(1);
-    assertThat(sent).hasSize(2);
-    assertThat(asked).first().isInstanceOf(WriteAction.ReportSilent.class);
-  }
-
-  @Test
-  void answersToLaterFramesOrFromOtherServersDoNotHideSilence() {
-    long sentAt = now;
-    append("a", 10);
-    pass(SECOND / 2);
-    backlogs.answered(sent.get(0).target(), sentAt + 1, now);
-    backlogs.answered(Layouts.address(2), sentAt - 1, now);
-    pass(SECOND / 2);
-    assertThat(asked).first().isInstanceOf(WriteAction.ReportSilent.class);
-  }
-
-  @Test
-  void aSlowAnswerIsSharedWithOtherFiles() {
-    long sentAt = now;
-    append("a", 10);
-    pass(SECOND / 2);
     applied(0, 1, 0);
-    assertThat(backlogs.lastAnswerAhead(sent.get(0).target(), sentAt + 1)).isEqualTo(now);
+    assertThat(sent).hasSize(1);
+    assertThat(names()).containsExactly("a");
+  }
+
+  @Test
+  void writeTimesOutWhileTheMasterCannotConfirmItsChain() {
+    append("a", 10);
+    for (int i = 0; i < 30; i++) {
+      assertThat(failed).isEmpty();
+      pass(SECOND);
+    }
+    assertThat(sent).hasSize(1);
+    assertThat(failed.get(0).failure().code()).isEqualTo(ErrorCode.OUTCOME_UNKNOWN);
+  }
+
+  @Test
+  void writeTimesOutIfEveryStreamBreaksAlthoughTheMasterSeesNoFault() {
+    append("a", 10);
+    for (int i = 0; i < 33 && failed.isEmpty(); i++) {
+      pass(SECOND);
+      take(core.layoutArrived(chunk(0, 0, 1, 1), now));
+      if (i % 3 == 1) {
+        take(core.broken(Layouts.address(1), false, now));
+      }
+    }
+    pass(SECOND);
+    assertThat(failed).hasSize(1);
   }
 
   @Test
@@ -213,7 +211,6 @@ class WriteCoreTest {
             new WriteLimits(MIB, SECOND, true, 30 * SECOND),
             Optional.of(chunk(0, 0, 1, 1)),
             Optional.empty(),
-            new ServerBacklogs(),
             now);
     ByteBuffer payload = ByteBuffer.allocate((int) MIB);
     assertThat(small.append("a", payload, Checksums.of(payload, Frame.PIECE), false, null, now))
@@ -362,7 +359,8 @@ class WriteCoreTest {
     clear();
     take(core.layoutArrived(sealedChunk(0, 2, new ChunkSeal(1, 0, 0)), now));
     assertThat(sent.get(0).target()).isEqualTo(Layouts.address(1));
-    pass(SECOND);
+    take(core.broken(Layouts.address(1), false, now));
+    pass(SECOND / 10);
     assertThat(sent.get(1).target()).isEqualTo(Layouts.address(2));
     assertThat(asked).isEmpty();
   }
@@ -425,13 +423,13 @@ class WriteCoreTest {
   }
 
   @Test
-  void aSecondOfSilenceIsReportedAndTheFirstOutstandingIsSentAgain() {
+  void aSecondOfSilenceIsReportedButNothingIsSentAgain() {
     append("a", 10);
     append("b", 10);
     clear();
     pass(SECOND);
     assertThat(asked).contains(new WriteAction.ReportSilent<>(new ChunkHandle(100), 1, false));
-    assertThat(sendings()).containsExactly("cs1 v1 #1 after 0");
+    assertThat(sent).isEmpty();
   }
 
   @Test

@@ -2,11 +2,14 @@ package io.leasefs.client.fake;
 
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.ServerId;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -50,5 +53,11 @@ public class FakeChunkServer implements ChunkApi {
   @Override
   public CompletableFuture<List<String>> fault(String command, List<String> arguments) {
     return unexpected();
+  }
+
+  /** Stays unanswered, as if the server were frozen. */
+  @Override
+  public CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from) {
+    return new CompletableFuture<>();
   }
 }

@@ -445,7 +445,9 @@ public final class ModelCluster {
         if (chance(trouble / 2)) {
           trouble(frame);
         }
-        if (!chance(trouble / 4)) {
+        if (chance(trouble / 4)) {
+          breakSoon();
+        } else {
           arrives(frame);
           if (chance(trouble)) {
             arrives(frame);
@@ -470,6 +472,9 @@ public final class ModelCluster {
         NamedAnswer named =
             new NamedAnswer(frame.chunk(), frame.session().value(), frame.sequence(), answer);
         int copies = chance(trouble / 4) ? 0 : chance(trouble) ? 2 : 1;
+        if (copies == 0) {
+          breakSoon();
+        }
         for (int i = 0; i < copies; i++) {
           time.after(
               delay(),
@@ -479,6 +484,11 @@ public final class ModelCluster {
                 }
               });
         }
+      }
+
+      /** A stream that loses a message breaks. */
+      private void breakSoon() {
+        time.after(random.nextInt(1000) * MILLI, this::end);
       }
 
       private void trouble(Frame frame) {

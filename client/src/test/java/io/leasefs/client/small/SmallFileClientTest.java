@@ -7,6 +7,7 @@ import io.leasefs.client.data.OpenFiles;
 import io.leasefs.client.data.WriteLimits;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.edge.MonitoredNetwork;
 import io.leasefs.client.fake.FakeChunkServer;
 import io.leasefs.client.fake.FakeMaster;
 import io.leasefs.client.fake.FakeNetwork;
@@ -72,7 +73,8 @@ class SmallFileClientTest {
     for (int server = 1; server <= 4; server++) {
       network.chunkServers.put(Layouts.address(server).toString(), chunkServer(server));
     }
-    ClientEdges edges = new ClientEdges(time, time, new Random(1)::nextLong, network);
+    ClientEdges edges =
+        new ClientEdges(time, time, new Random(1)::nextLong, new MonitoredNetwork(network, time));
     MasterRouter router =
         new MasterRouter(
             List.of(ServerAddress.parse("master:1")),

@@ -77,7 +77,7 @@ class OwnershipTest {
   private static final String NAME_NO_OWNED_OBJECT =
       """
       Greet Stat List Usage Trash ListTrash IsFileClosed CheckAccess GetQuota OpenLockSession
-      GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Calls ListSnapshots
+      GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Probe Calls ListSnapshots
       DiffSnapshots
       """;
 

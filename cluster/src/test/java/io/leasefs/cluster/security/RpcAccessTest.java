@@ -78,7 +78,7 @@ class RpcAccessTest {
       -acm IdentityService ListRevoked
       -a-m IdentityService SetRevoked
       --c- ClusterService Register Heartbeat Reconstruction
-      uacm ChunkService Read Sync
+      uacm ChunkService Read Sync Probe
       ua-m ChunkService Mutate Inspect StoreChunks
       --c- ChunkService Peer Copy
       -a-m ChunkService ServerEvents Fault

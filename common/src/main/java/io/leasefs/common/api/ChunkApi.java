@@ -51,6 +51,11 @@ public interface ChunkApi {
     void onReady(Runnable task);
 
     void close();
+
+    /** Ends the stream without waiting for what has not been sent yet. */
+    default void abort() {
+      close();
+    }
   }
 
   /**
@@ -188,6 +193,11 @@ public interface ChunkApi {
     void onReady(Runnable task);
 
     void close();
+
+    /** Ends the stream without waiting for what has not been sent yet. */
+    default void abort() {
+      close();
+    }
   }
 
   /** Copies a replica to a learner: first its state, then its data, then newer journal records. */
@@ -262,6 +272,24 @@ public interface ChunkApi {
    */
   default CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
     return SmallFiles.unsupported();
+  }
+
+  /**
+   * Asks whether the server and its disks work. The call never queues behind data.
+   *
+   * @param from the calling chunkserver; empty for a client
+   */
+  default CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from) {
+    return CompletableFuture.completedFuture(ProbeAnswer.UNSUPPORTED);
+  }
+
+  /**
+   * Counts the bytes that this process has received from the server in data calls and streams,
+   * including those of incomplete messages. It is 0 if the transport does not count them. Takes no
+   * lock.
+   */
+  default long receivedBytes() {
+    return 0;
   }
 
   /** Returns a view whose calls carry this access token; see {@link ChunkTokens}. */

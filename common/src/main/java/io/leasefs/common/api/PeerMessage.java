@@ -7,9 +7,9 @@ import io.leasefs.common.model.ServerId;
 import java.util.List;
 
 /**
- * A message between chunkservers about one chunk. Between two servers, the messages of a chunk
- * arrive in order or not at all: a broken stream loses those in flight. Every message is
- * idempotent.
+ * A message between chunkservers about one chunk. Between two servers, a chunk's {@link Forward}
+ * messages arrive in order, and so do its other requests. A broken stream loses those in flight.
+ * Every message is idempotent.
  */
 public sealed interface PeerMessage {
   ChunkHandle chunk();
@@ -27,8 +27,8 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * Down the chain: the commit point, sent when there is no mutation to carry it. Serial 0 probes
-   * the health of a member that was unhealthy.
+   * Down the chain: the commit point, sent when there is no mutation to carry it. Serial 0 requests
+   * a progress report.
    */
   record Committed(ChunkHandle chunk, long version, long serial) implements PeerMessage {}
 

@@ -281,7 +281,9 @@ public final class DirectReadConnection implements ConnectionPool.Member {
     if (nanos <= 0) {
       throw new SocketTimeoutException("the server is silent");
     }
-    selector.select(key -> {}, millis(nanos));
+    if (selector.select(key -> {}, millis(nanos)) > 0) {
+      deadline = Math.max(deadline, System.nanoTime() + timeoutNanos);
+    }
   }
 
   private static int millis(long nanos) {

@@ -45,7 +45,7 @@ public final class RemoteChunkServer implements ChunkRpcs {
   /**
    * Creates a client of the chunkserver that advertises this address.
    *
-   * @param timeoutNanos for each call, and for each part of a read
+   * @param timeoutNanos for calls other than data calls, which a {@code FailureDetector} must end
    */
   public RemoteChunkServer(Channels channels, ServerAddress address, long timeoutNanos) {
     Metadata callee = null;
@@ -114,6 +114,11 @@ public final class RemoteChunkServer implements ChunkRpcs {
     return new RemoteChunkServer(calls, token);
   }
 
+  @Override
+  public long receivedBytes() {
+    return calls.receivedBytes().sum();
+  }
+
   public ServerAddress address() {
     return calls.address();
   }
@@ -150,6 +155,11 @@ public final class RemoteChunkServer implements ChunkRpcs {
       @Override
       public void close() {
         stream.close();
+      }
+
+      @Override
+      public void abort() {
+        stream.abort();
       }
     };
   }
@@ -203,6 +213,11 @@ public final class RemoteChunkServer implements ChunkRpcs {
       @Override
       public void close() {
         stream.close();
+      }
+
+      @Override
+      public void abort() {
+        stream.abort();
       }
     };
   }

@@ -16,16 +16,13 @@ import io.leasefs.common.rpc.codec.StatusMapper;
 import io.leasefs.common.rpc.data.PayloadPool;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's end of a read or copy. It requests parts while the sink is ready. The timeout
- * applies to each requested part, not to the whole call.
+ * The client's end of a read or copy. It requests parts while the sink is ready, and cancels the
+ * call when the sink is closed.
  */
 final class RemoteRead<P, E, H extends MessageLite> extends ClientCall.Listener<Envelope<H>> {
   private final RemoteCalls calls;
@@ -36,8 +33,6 @@ final class RemoteRead<P, E, H extends MessageLite> extends ClientCall.Listener<
   private final Function<H, E> end;
   private final CompletableFuture<E> result = new CompletableFuture<>();
   private final AtomicBoolean due = new AtomicBoolean();
-  private volatile long lastNanos;
-  private volatile @Nullable ScheduledFuture<?> timer;
   private volatile @Nullable RuntimeException ownFailure;
   private @Nullable E ended; // Confined to the call's callbacks.
 
@@ -71,55 +66,12 @@ final class RemoteRead<P, E, H extends MessageLite> extends ClientCall.Listener<
       Function<H, E> end) {
     ClientCall<Q, Envelope<H>> call = calls.streamingCall(method, CallOptions.DEFAULT);
     RemoteRead<P, E, H> read = new RemoteRead<>(calls, Methods.name(method), call, sink, part, end);
-    read.lastNanos = System.nanoTime();
-    sink.onReady(read::pull);
     call.start(read, new Metadata());
     call.sendMessage(request);
     call.halfClose();
-    read.watch(calls.timeoutNanos());
+    sink.onReady(read::pull);
     read.pull();
     return read.result;
-  }
-
-  private void watch(long delayNanos) {
-    try {
-      timer =
-          calls.channels().timers().schedule(this::checkSilence, delayNanos, TimeUnit.NANOSECONDS);
-    } catch (RejectedExecutionException e) {
-      call.cancel("the channels are closed", e);
-    }
-    if (result.isDone()) {
-      stopTimer();
-    }
-  }
-
-  private void checkSilence() {
-    if (result.isDone()) {
-      return;
-    }
-    long left = calls.timeoutNanos() - (System.nanoTime() - lastNanos);
-    if (!due.get()) {
-      watch(calls.timeoutNanos()); // No part is requested while the sink is full.
-    } else if (left > 0) {
-      watch(left);
-    } else {
-      cancel(
-          new LeaseFsException(
-              ErrorCode.TIMED_OUT,
-              calls.address()
-                  + " sent no part of "
-                  + name
-                  + " for "
-                  + calls.timeoutNanos() / 1_000_000
-                  + " ms"));
-    }
-  }
-
-  private void stopTimer() {
-    ScheduledFuture<?> pending = timer;
-    if (pending != null) {
-      pending.cancel(false);
-    }
   }
 
   private void cancel(RuntimeException failure) {
@@ -133,14 +85,12 @@ final class RemoteRead<P, E, H extends MessageLite> extends ClientCall.Listener<
           new LeaseFsException(
               ErrorCode.OUTCOME_UNKNOWN, name + " at " + calls.address() + " was given up"));
     } else if (sink.isReady() && due.compareAndSet(false, true)) {
-      lastNanos = System.nanoTime();
       call.request(1);
     }
   }
 
   @Override
   public void onMessage(Envelope<H> message) {
-    lastNanos = System.nanoTime();
     due.set(false);
     try {
       Optional<P> found = part.apply(message);
@@ -160,7 +110,6 @@ final class RemoteRead<P, E, H extends MessageLite> extends ClientCall.Listener<
 
   @Override
   public void onClose(Status status, Metadata trailers) {
-    stopTimer();
     RuntimeException own = ownFailure;
     E value = ended;
     if (own != null) {

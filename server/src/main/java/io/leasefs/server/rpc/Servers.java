@@ -44,6 +44,9 @@ public final class Servers implements AutoCloseable {
   private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 5;
   private static final long PERMITTED_KEEP_ALIVE_SECONDS = 5;
 
+  /** A chunkserver's ping may wait behind the data of a slow reader. */
+  private static final long DATA_KEEP_ALIVE_TIMEOUT_SECONDS = 60;
+
   // Warns whenever a reader goes away early. The field keeps the logger, and so its level, alive.
   private static final Logger GRPC_LOG = Logger.getLogger("io.grpc.netty.NettyServerHandler");
 
@@ -122,7 +125,9 @@ public final class Servers implements AutoCloseable {
             .maxConcurrentCallsPerConnection(MAX_CALLS)
             .maxInboundMessageSize(service.maxMessageBytes())
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-            .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .keepAliveTimeout(
+                identity != null ? DATA_KEEP_ALIVE_TIMEOUT_SECONDS : KEEP_ALIVE_TIMEOUT_SECONDS,
+                TimeUnit.SECONDS)
             .permitKeepAliveTime(PERMITTED_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true);
     if (tls != null) {

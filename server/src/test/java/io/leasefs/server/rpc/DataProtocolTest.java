@@ -40,7 +40,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -272,15 +271,14 @@ class DataProtocolTest {
   }
 
   @Test
-  void aSyncThatPassesItsDeadlineClosesItsConnection() {
+  void aCancelledSyncClosesItsConnection() {
     Server server = fixture.start(chunks);
     write(server).close();
     Await.until("the stream ends", () -> broken.size() == 1);
     CompletableFuture<Void> late = new CompletableFuture<>();
     syncResult = () -> late;
-    RemoteChunkServer impatient =
-        new RemoteChunkServer(fixture.channels, server.address, TimeUnit.MILLISECONDS.toNanos(1));
-    assertThat(failure(sync(impatient)).code()).isEqualTo(ErrorCode.TIMED_OUT);
+    assertThat(sync(new RemoteChunkServer(fixture.channels, server.address, 1)).cancel(false))
+        .isTrue();
     Await.until("the connection is closed", () -> server.data.connections() == 0);
     late.complete(null);
     syncResult = () -> late;

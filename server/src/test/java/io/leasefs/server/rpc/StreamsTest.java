@@ -10,13 +10,17 @@ import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.fixture.RandomValues;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.peer.FailureDetector;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
 import io.leasefs.common.rpc.channel.Channels;
@@ -215,27 +219,43 @@ class StreamsTest {
   }
 
   @Test
-  void aReadOfASilentServerIsTimedOut() {
-    FakeChunks silent =
+  void aReadFromAStalledDiskIsTimedOutAndCancelled() {
+    CompletableFuture<ChunkApi.Sink<ChunkApi.ReadPart>> served = new CompletableFuture<>();
+    FakeChunks stalled =
         new FakeChunks() {
           @Override
           public CompletableFuture<ReadEnd> read(ReadRequest request, Sink<ReadPart> parts) {
             parts.accept(new ReadPart(0, Checksums.NONE, ByteBuffer.allocate(1)));
+            served.complete(parts);
             return new CompletableFuture<>();
           }
+
+          @Override
+          public CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from) {
+            return CompletableFuture.completedFuture(ProbeAnswer.DISK_STALLED);
+          }
         };
-    ServerAddress at = servers.listen(ANY, new ChunkServerEndpoint(silent, Optional.empty()));
-    // Connects first, so that the short timeout covers only the read.
-    new RemoteChunkServer(channels, at, 60 * SECOND).events(0, 1).join();
-    List<ChunkApi.ReadPart> parts = new CopyOnWriteArrayList<>();
+    ServerAddress at = servers.listen(ANY, new ChunkServerEndpoint(stalled, Optional.empty()));
+    RemoteChunkServer remote = new RemoteChunkServer(channels, at, 60 * SECOND);
+    CompletableFuture<Boolean> arrived = new CompletableFuture<>();
+    // The detector's time starts with the first part.
+    Scheduler ticks =
+        (nanos, task) -> {
+          var _ =
+              arrived.thenRun(
+                  () ->
+                      CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS).execute(task));
+          return () -> {};
+        };
+    assertThat(remote.probe(Optional.empty()).join()).isEqualTo(ProbeAnswer.DISK_STALLED);
+    assertThat(remote.receivedBytes()).isZero();
     CompletableFuture<ChunkApi.ReadEnd> end =
-        new RemoteChunkServer(channels, at, SECOND / 5).read(request(9), parts::add);
-    Await.until("given up", end::isDone);
-    assertThat(parts).hasSize(1);
-    assertThat(end)
-        .failsWithin(1, TimeUnit.SECONDS)
-        .withThrowableOfType(ExecutionException.class)
-        .withMessageContaining(at + " sent no part of Read for 200 ms");
+        new FailureDetector(ticks, Optional.empty())
+            .monitor(at, remote)
+            .read(request(9), _ -> arrived.complete(true));
+    Await.until("cancelled", () -> end.isDone() && !served.join().isOpen());
+    assertThat(remote.receivedBytes()).isPositive();
+    assertThat(end.exceptionNow()).hasMessage(at + " has a stalled disk");
   }
 
   @Test

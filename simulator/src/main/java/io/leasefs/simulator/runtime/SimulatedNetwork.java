@@ -503,6 +503,11 @@ public final class SimulatedNetwork {
           });
     }
 
+    /** Closes the client side, and discards what it has not transmitted. */
+    public void abort() {
+      cut("closed: by this side");
+    }
+
     /** Completes the stream after the server's last message. */
     public void done() {
       lines.remove(this);

@@ -200,7 +200,7 @@ public final class SimulatedClient {
    * @param random a separate random source
    */
   public void workRaw(List<RawFile> files, @Nullable RawFile own, Random random) {
-    ChunkWrites streams = new ChunkWrites(stack.uncheckedNetwork);
+    ChunkWrites streams = new ChunkWrites(stack.uncheckedNetwork, process);
     rawReader =
         new RawReader(
             loop,
@@ -220,7 +220,7 @@ public final class SimulatedClient {
               swarm,
               router,
               session::seen,
-              new ChunkWrites(stack.uncheckedNetwork),
+              new ChunkWrites(stack.uncheckedNetwork, process),
               own,
               new SplitMixRandom(random.nextLong()));
       session.whenEnded(rawWriter::sessionEnded);

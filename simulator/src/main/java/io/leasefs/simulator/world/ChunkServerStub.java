@@ -5,6 +5,7 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -122,6 +123,11 @@ final class ChunkServerStub implements ChunkApi {
       @Override
       public void close() {
         stream.line().close();
+      }
+
+      @Override
+      public void abort() {
+        stream.line().abort();
       }
     };
   }
@@ -254,6 +260,11 @@ final class ChunkServerStub implements ChunkApi {
       @Override
       public void close() {
         stream.line().close();
+      }
+
+      @Override
+      public void abort() {
+        stream.line().abort();
       }
     };
   }
@@ -429,6 +440,17 @@ final class ChunkServerStub implements ChunkApi {
     public boolean isOpen() {
       return !line.isEnded();
     }
+  }
+
+  @Override
+  public CompletableFuture<ProbeAnswer> probe(Optional<ServerId> caller) {
+    return network.call(
+        from,
+        address,
+        ChunkApi.class,
+        "probe",
+        CALL_NANOS,
+        (ChunkApi chunks) -> chunks.probe(caller));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.leasefs.simulator.world;
 
+import io.leasefs.client.edge.MonitoredNetwork;
 import io.leasefs.client.edge.Network;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
@@ -175,38 +176,40 @@ public final class SimulatedWorld {
   public Network clientNetwork(SimulatedProcess client) {
     Map<ServerAddress, MasterStub> far =
         new TreeMap<>(java.util.Comparator.comparing(a -> a.host()));
-    return new Network() {
-      private MasterStub reach(ServerAddress address) {
-        return far.computeIfAbsent(address, a -> new MasterStub(network, client, a, checks));
-      }
+    Network direct =
+        new Network() {
+          private MasterStub reach(ServerAddress address) {
+            return far.computeIfAbsent(address, a -> new MasterStub(network, client, a, checks));
+          }
 
-      @Override
-      public MasterApi master(ServerAddress address) {
-        return reach(address).clients();
-      }
+          @Override
+          public MasterApi master(ServerAddress address) {
+            return reach(address).clients();
+          }
 
-      @Override
-      public AdminApi admin(ServerAddress address) {
-        return reach(address).operators();
-      }
+          @Override
+          public AdminApi admin(ServerAddress address) {
+            return reach(address).operators();
+          }
 
-      @Override
-      public ChunkApi chunkServer(ServerAddress address) {
-        return new ChunkServerStub(
-            network,
-            client,
-            address,
-            checks,
-            () -> refusesReadOneIn > 0 && loop.random().nextInt(refusesReadOneIn) == 0,
-            request -> {
-              if (lateReads != null) {
-                lateReads.sent(request);
-              }
-            });
-      }
+          @Override
+          public ChunkApi chunkServer(ServerAddress address) {
+            return new ChunkServerStub(
+                network,
+                client,
+                address,
+                checks,
+                () -> refusesReadOneIn > 0 && loop.random().nextInt(refusesReadOneIn) == 0,
+                request -> {
+                  if (lateReads != null) {
+                    lateReads.sent(request);
+                  }
+                });
+          }
 
-      @Override
-      public void close() {}
-    };
+          @Override
+          public void close() {}
+        };
+    return new MonitoredNetwork(direct, client);
   }
 }

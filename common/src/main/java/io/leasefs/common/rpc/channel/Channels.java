@@ -1,5 +1,8 @@
 package io.leasefs.common.rpc.channel;
 
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
 import com.google.common.net.InetAddresses;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
@@ -16,14 +19,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections to other processes, one per address, and their threads. A connection opens on
- * first use. A chunkserver has a separate instance for heartbeats, so that data never delays them.
- * Thread-safe; never blocks.
+ * The connections to other processes, and their threads. Each address has one for file data and one
+ * for other calls. A connection opens on first use. A chunkserver has a separate instance for
+ * heartbeats, so that data never delays them. Thread-safe; never blocks.
  *
  * <p>Callbacks and completions run on these threads and must not block.
  */
@@ -31,6 +35,9 @@ public final class Channels implements AutoCloseable {
   private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
   private static final long KEEP_ALIVE_SECONDS = 10; // gRPC allows no less
   private static final long KEEP_ALIVE_TIMEOUT_MILLIS = 2_000;
+
+  /** A ping waits behind the data. The failure detector notices a failed server sooner. */
+  private static final long BULK_KEEP_ALIVE_TIMEOUT_MILLIS = 30_000;
 
   private static final int WINDOW_BYTES = 4 << 20;
 
@@ -49,6 +56,8 @@ public final class Channels implements AutoCloseable {
   private final boolean ownsLoops;
   private final Traffic traffic = new Traffic();
   private final Map<Target, Connection> channels = new HashMap<>();
+  private final LoadingCache<ServerAddress, LongAdder> receivedBytes =
+      CacheBuilder.newBuilder().weakValues().build(CacheLoader.from(LongAdder::new));
   private volatile @Nullable Tls tls;
   private volatile @Nullable DataClient data;
   private boolean closed;
@@ -93,20 +102,20 @@ public final class Channels implements AutoCloseable {
   }
 
   /** A TLS connection is shared only by callers that expect the same certificate. */
-  private record Target(ServerAddress address, @Nullable ExpectedPeer server) {}
+  private record Target(ServerAddress address, @Nullable ExpectedPeer server, boolean bulk) {}
 
   Connection to(ServerAddress address) {
-    return to(address, ExpectedPeer.ANY);
+    return to(address, ExpectedPeer.ANY, false);
   }
 
-  synchronized Connection to(ServerAddress address, ExpectedPeer server) {
-    Target target = new Target(address, tls == null ? null : server);
+  synchronized Connection to(ServerAddress address, ExpectedPeer server, boolean bulk) {
+    Target target = new Target(address, tls == null ? null : server, bulk);
     Connection connection = channels.get(target);
     if (connection == null) {
       if (channels.size() >= MAX_ADDRESSES) {
         forgetDisconnected();
       }
-      connection = new Connection(address, tls, () -> open(address, server));
+      connection = new Connection(address, tls, () -> open(address, server, bulk));
       channels.put(target, connection);
       if (closed) {
         connection.close();
@@ -127,7 +136,7 @@ public final class Channels implements AutoCloseable {
   }
 
   @SuppressWarnings("deprecation") // the alternative is a registry shared with the application
-  private ManagedChannel open(ServerAddress address, ExpectedPeer server) {
+  private ManagedChannel open(ServerAddress address, ExpectedPeer server, boolean bulk) {
     NettyChannelBuilder builder =
         InetAddresses.isInetAddress(address.host())
             ? NettyChannelBuilder.forAddress(
@@ -152,8 +161,15 @@ public final class Channels implements AutoCloseable {
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
         .withOption(ChannelOption.TCP_NODELAY, true)
         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-        .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+        .keepAliveTimeout(
+            bulk ? BULK_KEEP_ALIVE_TIMEOUT_MILLIS : KEEP_ALIVE_TIMEOUT_MILLIS,
+            TimeUnit.MILLISECONDS)
         .build();
+  }
+
+  /** Returns the counter of the bytes that arrive from an address in data calls. */
+  LongAdder receivedBytes(ServerAddress address) {
+    return receivedBytes.getUnchecked(address);
   }
 
   /** Returns the counters of gRPC traffic. */

@@ -72,6 +72,15 @@ public final class ClientStream<Q, R> extends ClientCall.Listener<R> {
     }
   }
 
+  /** Ends the stream, and discards the messages that have not left yet. */
+  public void abort() {
+    synchronized (lock) {
+      closing = true;
+      ownReason = "closed: by this side";
+    }
+    call.cancel("aborted", null);
+  }
+
   @Override
   public void onMessage(R message) {
     try {

@@ -18,6 +18,7 @@ import io.leasefs.common.rpc.codec.StatusMapper;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.rpc.tls.TlsFailures;
 import io.leasefs.proto.v1.BatchServiceGrpc;
+import io.leasefs.proto.v1.ChunkServiceGrpc;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -82,10 +83,7 @@ public final class Connection extends Channel {
         if (callee != null) {
           headers.merge(callee);
         }
-        super.start(
-            new Outcome<>(
-                listener, current, String.valueOf(method.getServiceName()), callee != null),
-            headers);
+        super.start(new Outcome<>(listener, current, method, callee != null), headers);
       }
     };
   }
@@ -142,13 +140,19 @@ public final class Connection extends Channel {
   private final class Outcome<R> extends SimpleForwardingClientCallListener<R> {
     private final ManagedChannel on;
     private final String service;
+    private final boolean optional;
     private final boolean namesCallee;
 
     Outcome(
-        ClientCall.Listener<R> listener, ManagedChannel on, String service, boolean namesCallee) {
+        ClientCall.Listener<R> listener,
+        ManagedChannel on,
+        MethodDescriptor<?, ?> method,
+        boolean namesCallee) {
       super(listener);
       this.on = on;
-      this.service = service;
+      this.service = String.valueOf(method.getServiceName());
+      this.optional =
+          OPTIONAL_SERVICES.contains(service) || method.equals(ChunkServiceGrpc.getProbeMethod());
       this.namesCallee = namesCallee;
     }
 
@@ -161,7 +165,7 @@ public final class Connection extends Channel {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      if (status.getCode() == Status.Code.UNIMPLEMENTED && OPTIONAL_SERVICES.contains(service)) {
+      if (status.getCode() == Status.Code.UNIMPLEMENTED && optional) {
         callEnded(on, false);
         super.onClose(status, trailers);
         return;

@@ -129,7 +129,7 @@ public final class DataClient {
         DirectReadServiceGrpc.getOfferDataMethod(),
         (offer, status, trailers) -> {
           if (offer != null) {
-            connectors.newThread(() -> done.accept(dial(slot, offer))).start();
+            connectors.newThread(() -> done.accept(dial(calls, slot, offer))).start();
           } else if (UNREACHABLE.contains(status.getCode())) {
             slot.abandon(0);
             failed.accept(status, trailers);
@@ -141,9 +141,11 @@ public final class DataClient {
   }
 
   private @Nullable DataClientConnection dial(
-      ConnectionPool<Callee, DataClientConnection>.Slot slot, DirectOffer offer) {
+      RemoteCalls calls,
+      ConnectionPool<Callee, DataClientConnection>.Slot slot,
+      DirectOffer offer) {
     try {
-      return handshake(slot, offer);
+      return handshake(calls, slot, offer);
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
       // The caller is waiting, and gRPC may work without the direct memory that is missing here.
       slot.abandon(offer.failed(e));
@@ -152,7 +154,7 @@ public final class DataClient {
   }
 
   private DataClientConnection handshake(
-      ConnectionPool<Callee, DataClientConnection>.Slot slot, DirectOffer offer)
+      RemoteCalls calls, ConnectionPool<Callee, DataClientConnection>.Slot slot, DirectOffer offer)
       throws IOException {
     DataLoop loop = loops.next();
     SocketChannel socket = SocketChannel.open();
@@ -162,7 +164,8 @@ public final class DataClient {
       connection =
           new DataConnection(socket, offer.newEngine(tls), loop, memory, PayloadPool.SHARED);
       introduce(connection, socket, offer);
-      DataClientConnection client = new DataClientConnection(connection, slot);
+      DataClientConnection client =
+          new DataClientConnection(connection, slot, calls.receivedBytes());
       slot.fill(client);
       connection.start(client);
       return client;

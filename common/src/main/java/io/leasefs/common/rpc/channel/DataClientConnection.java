@@ -18,20 +18,24 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /** The client's end of a data connection, which runs one gRPC-style call at a time. */
 final class DataClientConnection implements DataConnection.Listener, ConnectionPool.Member {
   private final DataConnection connection;
   private final ConnectionPool<?, ?>.Slot slot;
+  private final LongAdder receivedBytes;
 
   // Changed under this object's lock.
   private volatile @Nullable Call<?, ?> current;
   private volatile @Nullable Status closedWith;
 
-  DataClientConnection(DataConnection connection, ConnectionPool<?, ?>.Slot slot) {
+  DataClientConnection(
+      DataConnection connection, ConnectionPool<?, ?>.Slot slot, LongAdder receivedBytes) {
     this.connection = connection;
     this.slot = slot;
+    this.receivedBytes = receivedBytes;
   }
 
   /** Creates the next call. The caller must have the connection to itself. */
@@ -62,6 +66,11 @@ final class DataClientConnection implements DataConnection.Listener, ConnectionP
   public boolean wantsMessage() {
     Call<?, ?> call = current;
     return call == null || call.demand.get() > 0;
+  }
+
+  @Override
+  public void onBytes(int count) {
+    receivedBytes.add(count);
   }
 
   @Override

@@ -8,11 +8,13 @@ import io.grpc.Status;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.codec.DataMessages;
 import io.leasefs.common.rpc.codec.Methods;
 import io.leasefs.common.rpc.codec.StatusMapper;
 import io.leasefs.common.rpc.tls.ExpectedPeer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,7 @@ public final class RemoteCalls {
   private final @Nullable Metadata callee;
   private final ExpectedPeer server;
   private final Callee identity;
+  private volatile @Nullable LongAdder receivedBytes;
   private final BatchClient batches = new BatchClient(this);
 
   /** Sends headers that name the intended server; see {@code ServerIdentity}. */
@@ -64,7 +67,17 @@ public final class RemoteCalls {
   }
 
   public Connection connection() {
-    return channels.to(address, server);
+    return channels.to(address, server, /* bulk= */ false);
+  }
+
+  /** Counts what arrives from this address in data calls, on both transports. */
+  public LongAdder receivedBytes() {
+    LongAdder counter = receivedBytes;
+    if (counter == null) {
+      counter = channels.receivedBytes(address);
+      receivedBytes = counter;
+    }
+    return counter;
   }
 
   public long timeoutNanos() {
@@ -98,7 +111,18 @@ public final class RemoteCalls {
     call.request(2);
     call.sendMessage(request);
     call.halfClose();
+    cancelWith(result, call);
     return result;
+  }
+
+  private static void cancelWith(CompletableFuture<?> result, ClientCall<?, ?> call) {
+    var unused =
+        result.whenComplete(
+            (value, failure) -> {
+              if (result.isCancelled()) {
+                call.cancel("the caller gave up", null);
+              }
+            });
   }
 
   private static CallOptions within(long nanos) {
@@ -129,7 +153,13 @@ public final class RemoteCalls {
   /** Creates a gRPC call. */
   public <Q, R> ClientCall<Q, R> call(MethodDescriptor<Q, R> method, CallOptions options) {
     CallOptions named = callee == null ? options : options.withOption(Connection.CALLEE, callee);
-    return connection().newCall(method, named.withMaxInboundMessageSize(maxMessageBytes));
+    boolean bulk = DataMessages.isBulk(method);
+    if (bulk) {
+      named = named.withStreamTracerFactory(Traffic.receivedInto(receivedBytes()));
+    }
+    return channels
+        .to(address, server, bulk)
+        .newCall(method, named.withMaxInboundMessageSize(maxMessageBytes));
   }
 
   /** Completes a future with the reply. */

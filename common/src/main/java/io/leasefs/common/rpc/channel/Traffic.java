@@ -50,6 +50,22 @@ public final class Traffic {
     };
   }
 
+  /** Counts the bytes of one call as they arrive. */
+  static ClientStreamTracer.Factory receivedInto(LongAdder counter) {
+    return new ClientStreamTracer.Factory() {
+      @Override
+      public ClientStreamTracer newClientStreamTracer(
+          ClientStreamTracer.StreamInfo info, Metadata headers) {
+        return new ClientStreamTracer() {
+          @Override
+          public void inboundWireSize(long bytes) {
+            counter.add(bytes);
+          }
+        };
+      }
+    };
+  }
+
   private final class Tracer extends ClientStreamTracer {
     @Override
     public void inboundMessage(int number) {

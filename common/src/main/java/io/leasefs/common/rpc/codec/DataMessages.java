@@ -19,11 +19,22 @@ public final class DataMessages {
   private static final Set<String> METHODS =
       Set.of("Mutate", "Peer", "Copy", "Sync", "StoreChunks");
 
+  private static final Set<String> BULK_METHODS =
+      Set.of("Mutate", "Peer", "Copy", "Read", "StoreChunks");
+
   private DataMessages() {}
 
   public static boolean carries(MethodDescriptor<?, ?> method) {
     return ChunkServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
         && METHODS.contains(Methods.name(method));
+  }
+
+  /**
+   * Whether the method's messages may contain file data, so that others must not queue behind them.
+   */
+  public static boolean isBulk(MethodDescriptor<?, ?> method) {
+    return ChunkServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+        && BULK_METHODS.contains(Methods.name(method));
   }
 
   /** Adds a message to the connection's packets, and returns its size. */

@@ -41,6 +41,7 @@ public final class DataConnection {
   private static final int PLAIN_MEMORY_BYTES = PacketReader.BUFFER_BYTES + GATHER_BYTES;
   private static final int SECURE_MEMORY_BYTES = PLAIN_MEMORY_BYTES + 2 * TLS_BYTES;
   private static final byte[] NO_HEADER = {};
+  private static final byte[] RECEIVING = {1};
   private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
   /** Called by the loop, one call at a time. Must not block. */
@@ -346,20 +347,21 @@ public final class DataConnection {
     guarded(
         to -> {
           // While reading is paused, a peer counts as alive if it accepts what we send.
-          boolean alive = reader.bytesRead() != bytesAtTick || (paused.get() && isWritable());
+          boolean arrived = reader.bytesRead() != bytesAtTick;
+          boolean alive = arrived || (paused.get() && isWritable());
           bytesAtTick = reader.bytesRead();
           silentTicks = alive ? 0 : silentTicks + 1;
           if (silentTicks > SILENT_TICKS) {
             throw new SocketTimeoutException("keepalive failed: the peer is silent");
           }
-          pingIfDue();
+          pingIfDue(arrived && reader.isWithinPacket());
           to.onTick();
         });
   }
 
-  private synchronized void pingIfDue() {
-    if (++ticksSinceSend >= PING_TICKS && isWritable()) {
-      send(PacketType.PING, NO_HEADER);
+  private synchronized void pingIfDue(boolean receiving) {
+    if ((++ticksSinceSend >= PING_TICKS || receiving) && isWritable()) {
+      send(PacketType.PING, receiving ? RECEIVING : NO_HEADER);
       flushNow();
     }
   }

@@ -31,7 +31,10 @@ public final class DataFormat {
     END(3),
     /** The server ends the call. The header is a {@code google.rpc.Status}. */
     CLOSE(4),
-    /** Shows that the sender is alive. It has no reply. */
+    /**
+     * Shows that the sender is alive. It has no reply. With a header of one byte, it also shows
+     * that a long packet is arriving.
+     */
     PING(5);
 
     public final int code;

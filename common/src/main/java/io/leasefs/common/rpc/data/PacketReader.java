@@ -32,6 +32,9 @@ public final class PacketReader {
     /** While this is false, reading stops before the next {@link PacketType#MESSAGE}. */
     boolean wantsMessage();
 
+    /** Bytes of a packet's header or payload have arrived. */
+    default void onBytes(int count) {}
+
     /** The receiver owns the payload, even if it throws. */
     void onPacket(PacketType type, byte[] header, ByteBuffer payload) throws IOException;
   }
@@ -55,6 +58,7 @@ public final class PacketReader {
   private @Nullable PacketType type;
   private ByteBuffer header = EMPTY;
   private ByteBuffer payload = EMPTY;
+  private int reportedBytes;
 
   private boolean drained;
   private long bytesRead;
@@ -82,7 +86,7 @@ public final class PacketReader {
       if (type == null && buffer.remaining() >= DataFormat.PREFIX_BYTES && !begin(receiver)) {
         return Stop.PAUSED;
       }
-      if (type != null && copyBuffered()) {
+      if (type != null && copyBuffered(receiver)) {
         deliver(type, receiver);
       } else if (drained) {
         return Stop.DRAINED;
@@ -121,8 +125,12 @@ public final class PacketReader {
   }
 
   /** Returns whether the packet is complete. */
-  private boolean copyBuffered() {
-    return copyTo(header) && copyTo(payload);
+  private boolean copyBuffered(Receiver receiver) {
+    boolean complete = copyTo(header) && copyTo(payload);
+    int arrived = header.position() + payload.position();
+    receiver.onBytes(arrived - reportedBytes);
+    reportedBytes = complete ? 0 : arrived;
+    return complete;
   }
 
   private boolean copyTo(ByteBuffer target) {
@@ -160,6 +168,10 @@ public final class PacketReader {
     }
     bytesRead += count;
     return count > 0;
+  }
+
+  boolean isWithinPacket() {
+    return type != null;
   }
 
   long bytesRead() {

@@ -3,11 +3,14 @@ package io.leasefs.common.rpc.table;
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.peer.FailureDetector;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.ChunkCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
@@ -19,6 +22,8 @@ import io.leasefs.proto.v1.EventsResponse;
 import io.leasefs.proto.v1.FaultRequest;
 import io.leasefs.proto.v1.FaultResponse;
 import io.leasefs.proto.v1.InspectRequest;
+import io.leasefs.proto.v1.ProbeRequest;
+import io.leasefs.proto.v1.ProbeResponse;
 import io.leasefs.proto.v1.StoreChunksRequest;
 import io.leasefs.proto.v1.SyncRequest;
 import io.leasefs.proto.v1.SyncResponse;
@@ -61,7 +66,7 @@ public interface ChunkRpcs extends ChunkApi {
             .setChunk(chunk.value())
             .setVersion(version);
     seal.ifPresent(known -> request.setSeal(ProtoCodec.toProto(known)));
-    return SYNC.call(calls(), request.build());
+    return SYNC.call(calls(), request.build(), FailureDetector.MAX_WAIT_NANOS);
   }
 
   Rpc<InspectRequest, ReplicaStatus> INSPECT =
@@ -132,6 +137,33 @@ public interface ChunkRpcs extends ChunkApi {
             .setAccessToken(accessToken())
             .setDisk(disk.text())
             .addAllChunks(each(chunks, SmallFilesCodec::toProto))
-            .build());
+            .build(),
+        FailureDetector.MAX_WAIT_NANOS);
+  }
+
+  Rpc<ProbeRequest, ProbeAnswer> PROBE =
+      TABLE.add(
+          ChunkServiceGrpc.getProbeMethod(),
+          Access.EVERYONE,
+          (chunks, request) ->
+              chunks.probe(
+                  Optional.of(request.getFrom())
+                      .filter(name -> !name.isEmpty())
+                      .map(ServerId::new)),
+          answer ->
+              answer == ProbeAnswer.UNSUPPORTED
+                  ? ProbeResponse.getDefaultInstance()
+                  : ProbeResponse.newBuilder()
+                      .setDiskStalled(answer == ProbeAnswer.DISK_STALLED)
+                      .build(),
+          response ->
+              !response.hasDiskStalled()
+                  ? ProbeAnswer.UNSUPPORTED
+                  : response.getDiskStalled() ? ProbeAnswer.DISK_STALLED : ProbeAnswer.WORKING);
+
+  @Override
+  default CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from) {
+    return PROBE.call(
+        calls(), ProbeRequest.newBuilder().setFrom(from.map(ServerId::name).orElse("")).build());
   }
 }

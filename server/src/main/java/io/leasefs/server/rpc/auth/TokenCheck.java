@@ -11,6 +11,7 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.FrameHeaderProto;
 import io.leasefs.proto.v1.InspectRequest;
+import io.leasefs.proto.v1.ProbeRequest;
 import io.leasefs.proto.v1.ReadRequestProto;
 import io.leasefs.proto.v1.StoreChunksRequest;
 import io.leasefs.proto.v1.SyncRequest;
@@ -20,7 +21,7 @@ import java.util.function.Consumer;
 
 /**
  * Checks the access token in each request to a chunkserver. Requests without such a field are
- * refused to users.
+ * refused to users, except for probes.
  */
 public final class TokenCheck implements Consumer<Object> {
   private final TokenVerifier verifier;
@@ -63,7 +64,7 @@ public final class TokenCheck implements Consumer<Object> {
           ProtoCodec.each(
               store.getChunksList(),
               chunk -> new Request(Access.STORE, new ChunkHandle(chunk.getSpec().getHandle()))));
-    } else if (!caller.isSuperuser()) {
+    } else if (!(request instanceof ProbeRequest) && !caller.isSuperuser()) {
       throw denied("no access token allows a " + request.getClass().getSimpleName());
     }
   }

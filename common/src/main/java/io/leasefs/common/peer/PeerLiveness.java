@@ -1,0 +1,113 @@
+package io.leasefs.common.peer;
+
+import io.leasefs.common.api.ProbeAnswer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when to probe a chunkserver and when it has failed (protocol, section 18).
+ *
+ * <p>Time is counted in ticks, during which this process was waiting for the peer. A pause of this
+ * process therefore never counts against the peer. Single-threaded, with no clock and no I/O.
+ */
+final class PeerLiveness {
+  static final int TICKS_PER_SECOND = 10;
+
+  /** Silence begins within the tick before the first one that counts, so this is at most 1 s. */
+  private static final int SILENT_TICKS = TICKS_PER_SECOND - 1;
+
+  /** A first connection needs handshakes, and TCP repeats a lost SYN only after a second. */
+  private static final int FIRST_CONTACT_TICKS = 2 * TICKS_PER_SECOND;
+
+  private static final int MAX_ROUND_TRIP_TICKS = 4 * TICKS_PER_SECOND;
+  private static final int DECAY_TICKS = 5;
+  private static final int PROBE_TICKS = 2;
+
+  /** For a peer that cannot report on its disks. */
+  private static final int UNEXPLAINED_TICKS = 30 * TICKS_PER_SECOND;
+
+  static final int MAX_WAIT_TICKS = 600 * TICKS_PER_SECOND;
+
+  private long now;
+  private long silentFrom;
+  private long probedAt = -TICKS_PER_SECOND;
+  private long failedAt = -1;
+  private boolean contacted;
+  private ProbeAnswer answer = ProbeAnswer.WORKING;
+
+  /** The longest recent round trip of a probe. It shrinks by one every {@link #DECAY_TICKS}. */
+  private long roundTrip;
+
+  long now() {
+    return now;
+  }
+
+  /** This process begins to wait for the peer, after a time in which it did not. */
+  void resume() {
+    silentFrom = now + 1;
+    answer = ProbeAnswer.WORKING;
+  }
+
+  /** Something has arrived since the last tick. */
+  void heard() {
+    contacted = true;
+    silentFrom = now + 1;
+  }
+
+  void probeAnswered(long sentAt, ProbeAnswer received) {
+    heard();
+    answer = received;
+    if (sentAt > failedAt) {
+      // The length of an outage says nothing about the link.
+      roundTrip = Math.min(MAX_ROUND_TRIP_TICKS, Math.max(roundTrip, now - sentAt));
+    }
+  }
+
+  /** Advances time, and returns whether the peer has failed by being silent. */
+  boolean tick() {
+    now++;
+    if (roundTrip > 0 && now % DECAY_TICKS == 0) {
+      roundTrip--;
+    }
+    boolean failed =
+        now - silentFrom >= (contacted ? SILENT_TICKS : FIRST_CONTACT_TICKS) + 2 * roundTrip;
+    if (failed) {
+      failedAt = now;
+      resume();
+    }
+    return failed;
+  }
+
+  /**
+   * Returns whether to send a probe now: if the peer is silent, or if its disk may be the reason
+   * for a wait.
+   *
+   * @param oldestProgress the tick of the last progress of the request that has waited the longest
+   */
+  boolean takeProbe(long oldestProgress) {
+    boolean due =
+        (now > silentFrom && now - probedAt >= PROBE_TICKS)
+            || now - Math.max(oldestProgress, probedAt) >= TICKS_PER_SECOND / 2;
+    if (due) {
+      probedAt = now;
+    }
+    return due;
+  }
+
+  /**
+   * Returns why a request has failed although its peer is alive, or null if it may go on waiting.
+   */
+  @Nullable String stall(long progressAt) {
+    int limit =
+        switch (answer) {
+          case WORKING -> MAX_WAIT_TICKS;
+          case DISK_STALLED -> TICKS_PER_SECOND;
+          case UNSUPPORTED -> UNEXPLAINED_TICKS;
+        };
+    if (now - progressAt <= limit) {
+      return null;
+    }
+    return answer == ProbeAnswer.DISK_STALLED
+        ? "has a stalled disk"
+        : "made no progress for " + limit / TICKS_PER_SECOND + " s";
+  }
+}
