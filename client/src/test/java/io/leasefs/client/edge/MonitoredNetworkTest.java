@@ -131,4 +131,18 @@ class MonitoredNetworkTest {
     time.pass(10_000 * MS);
     assertThat(probes).isZero();
   }
+
+  @Test
+  void mistakenFailureRaisesTheLimitForAWhile() {
+    CompletableFuture<Void> first = call();
+    time.pass(1_000 * MS);
+    CompletableFuture<ProbeAnswer> late = new CompletableFuture<>();
+    answers = () -> late;
+    assertFailsBetween(first, 700, 2_000);
+    late.complete(ProbeAnswer.WORKING);
+    answers = CompletableFuture::new;
+    assertFailsBetween(call(), 2_500, 5_000);
+    time.pass(20_000 * MS);
+    assertFailsBetween(call(), 900, 1_000);
+  }
 }

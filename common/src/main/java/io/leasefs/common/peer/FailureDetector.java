@@ -37,7 +37,7 @@ public final class FailureDetector {
 
   // This object's lock guards these, and the fields of all peers and watches.
   private final Map<ServerAddress, Peer> peers = new HashMap<>();
-  private final Set<Peer> awaited = new LinkedHashSet<>();
+  private final Set<Peer> active = new LinkedHashSet<>();
 
   /** Creates the detector of this chunkserver, or of a client if {@code self} is empty. */
   public FailureDetector(Scheduler scheduler, Optional<ServerId> self) {
@@ -64,32 +64,34 @@ public final class FailureDetector {
    * connection.
    */
   public void greet(ServerAddress address, ChunkApi server) {
-    peer(address).probe(server, -1);
+    Peer peer;
+    long now;
+    synchronized (this) {
+      peer = peer(address);
+      now = peer.liveness.now();
+    }
+    peer.probe(server, now);
   }
 
-  private synchronized Peer peer(ServerAddress address) {
-    if (peers.size() > MAX_PEERS + awaited.size()) {
-      peers.values().retainAll(awaited);
+  private Peer peer(ServerAddress address) {
+    if (peers.size() > MAX_PEERS + active.size()) {
+      peers.values().retainAll(active);
     }
     return peers.computeIfAbsent(address, unused -> new Peer());
   }
 
-  private Peer await(ServerAddress address) {
-    Peer peer = peer(address);
-    if (awaited.isEmpty()) {
+  private void activate(Peer peer) {
+    if (active.isEmpty()) {
       scheduler.after(TICK_NANOS, this::tick);
     }
-    if (awaited.add(peer)) {
-      peer.liveness.resume();
-    }
-    return peer;
+    active.add(peer);
   }
 
   private void tick() {
     List<Runnable> actions = new ArrayList<>();
     synchronized (this) {
-      awaited.removeIf(peer -> !peer.tick(actions));
-      if (!awaited.isEmpty()) {
+      active.removeIf(peer -> !peer.tick(actions));
+      if (!active.isEmpty()) {
         scheduler.after(TICK_NANOS, this::tick);
       }
     }
@@ -108,11 +110,11 @@ public final class FailureDetector {
     final Set<Watch> watches = new LinkedHashSet<>();
     long receivedBytes;
 
-    /** Returns false if nothing waits for this peer any more. */
+    /** Returns false if this peer needs no more ticks. */
     boolean tick(List<Runnable> actions) {
       watches.removeIf(watch -> !watch.isWaiting(liveness.now()));
       if (watches.isEmpty()) {
-        return false;
+        return liveness.idleTick();
       }
       ChunkApi server = watches.iterator().next().server;
       long received = server.receivedBytes();
@@ -147,6 +149,7 @@ public final class FailureDetector {
                       synchronized (FailureDetector.this) {
                         liveness.probeAnswered(
                             sentAt, failure == null ? answer : ProbeAnswer.UNSUPPORTED);
+                        activate(this); // Lets the measured round trip decay.
                       }
                     }
                   });
@@ -185,7 +188,8 @@ public final class FailureDetector {
           return;
         }
         if (peer == null || !peer.watches.contains(this)) {
-          peer = await(address);
+          peer = peer(address);
+          activate(peer);
           peer.watches.add(this);
           progressAt = peer.liveness.now();
         }

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when to probe a chunkserver and when it has failed (protocol, section 18).
  *
- * <p>Time is counted in ticks, during which this process was waiting for the peer. A pause of this
- * process therefore never counts against the peer. Single-threaded, with no clock and no I/O.
+ * <p>Time is counted in the ticks of this process. A pause of this process therefore never counts
+ * against the peer. Single-threaded, with no clock and no I/O.
  */
 final class PeerLiveness {
   static final int TICKS_PER_SECOND = 10;
@@ -28,9 +28,9 @@ final class PeerLiveness {
   static final int MAX_WAIT_TICKS = 600 * TICKS_PER_SECOND;
 
   private long now;
-  private long silentFrom;
+  private long silentFrom = 1;
   private long probedAt = -TICKS_PER_SECOND;
-  private long failedAt = -1;
+  private long failedAt = -MAX_ROUND_TRIP_TICKS;
   private boolean contacted;
   private ProbeAnswer answer = ProbeAnswer.WORKING;
 
@@ -41,8 +41,7 @@ final class PeerLiveness {
     return now;
   }
 
-  /** This process begins to wait for the peer, after a time in which it did not. */
-  void resume() {
+  private void restartSilence() {
     silentFrom = now + 1;
     answer = ProbeAnswer.WORKING;
   }
@@ -56,23 +55,34 @@ final class PeerLiveness {
   void probeAnswered(long sentAt, ProbeAnswer received) {
     heard();
     answer = received;
-    if (sentAt > failedAt) {
-      // The length of an outage says nothing about the link.
-      roundTrip = Math.min(MAX_ROUND_TRIP_TICKS, Math.max(roundTrip, now - sentAt));
+    // An answer after a failure may measure an outage, but it also shows that the limit was too
+    // low.
+    long limit = sentAt > failedAt ? MAX_ROUND_TRIP_TICKS : MAX_ROUND_TRIP_TICKS / 2;
+    roundTrip = Math.max(roundTrip, Math.min(limit, now - sentAt));
+  }
+
+  /** Advances time while nothing waits. Returns false once further ticks would change nothing. */
+  boolean idleTick() {
+    advance();
+    restartSilence();
+    return roundTrip > 0 || now - failedAt < MAX_ROUND_TRIP_TICKS;
+  }
+
+  private void advance() {
+    now++;
+    if (roundTrip > 0 && now % DECAY_TICKS == 0) {
+      roundTrip--;
     }
   }
 
   /** Advances time, and returns whether the peer has failed by being silent. */
   boolean tick() {
-    now++;
-    if (roundTrip > 0 && now % DECAY_TICKS == 0) {
-      roundTrip--;
-    }
+    advance();
     boolean failed =
         now - silentFrom >= (contacted ? SILENT_TICKS : FIRST_CONTACT_TICKS) + 2 * roundTrip;
     if (failed) {
       failedAt = now;
-      resume();
+      restartSilence();
     }
     return failed;
   }
