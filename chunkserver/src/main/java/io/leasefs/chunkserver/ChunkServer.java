@@ -219,26 +219,25 @@ public final class ChunkServer implements ChunkApi {
             payloads,
             PEER_QUEUE_BYTES);
     peerService.replyThrough(peers);
-    Decoding decoding =
-        new Decoding(
-            PeerConnector.withDirectReads(
-                (server, address) ->
-                    server.equals(config.name()) ? this : toPeers.connect(server, address),
-                toPeers::directReads),
-            edges.disk,
-            edges.scheduler);
+    PeerConnector toServers =
+        PeerConnector.withDirectReads(
+            (server, address) ->
+                server.equals(config.name())
+                    ? detector.monitor(address, this)
+                    : toPeers.connect(server, address),
+            toPeers::directReads);
+    Decoding decoding = new Decoding(toServers, edges.disk, edges.scheduler);
     throttle = new CopyThrottle(edges.scheduler, edges.clock);
     copier =
         new ChunkCopier(
             new ChunkCopier.Dependencies(
-                toPeers,
-                this::copy,
+                toServers,
                 decoding,
                 new CopyReceiver(table, volumes, this::reportToMaster),
                 table::stripe,
                 throttle,
                 edges.clock));
-    repairer = new BlockRepairer(toPeers, edges.disk, edges.scheduler, edges.clock);
+    repairer = new BlockRepairer(toPeers, edges.disk, edges.clock);
     ReplicaRepair repair = new ReplicaRepair(context, table, repairer);
     MasterCommands commands =
         new MasterCommands(
@@ -282,7 +281,8 @@ public final class ChunkServer implements ChunkApi {
     BoundedExecutor readers = new BoundedExecutor(edges.disk, READ_THREADS);
     BufferPool buffers = new BufferPool(ReadService.BUFFER_BYTES, READ_THREADS);
     reads = new ReadService(table, volumes, readers, buffers, OPEN_READS);
-    degraded = new DegradedReads(config.name(), session::masterOfStripes, decoding);
+    degraded =
+        new DegradedReads(config.name(), session::masterOfStripes, session::isConnected, decoding);
     queries =
         new ReplicaQueries(
             table,

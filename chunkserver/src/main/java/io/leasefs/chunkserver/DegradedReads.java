@@ -27,6 +27,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -43,15 +44,17 @@ final class DegradedReads {
   /** Each also holds its reply until the client has received it. Further reads use gRPC. */
   private static final int MAX_DIRECT_READS = 4;
 
+  private static final int MAX_WAITING_SLICES = 1_024;
   private static final int MAX_LOOKUPS = 1_024;
 
-  /** How long a lookup may take, and how long its answer is used. */
+  /** The longest time for which the answer to a lookup is used. */
   private static final long LOOKUP_NANOS = 1_000_000_000L;
 
   private final ServerId self;
   private final Supplier<Optional<ClusterApi>> master;
+  private final BooleanSupplier leaderAnswers;
   private final Decoding decoding;
-  private final Semaphore slices = new Semaphore(MAX_SLICES);
+  private final Slots slices = new Slots(MAX_SLICES, MAX_WAITING_SLICES);
   private final Semaphore directReads = new Semaphore(MAX_DIRECT_READS);
   private final BufferPool replies =
       BufferPool.direct(DirectReadFormat.MAX_LENGTH, MAX_DIRECT_READS);
@@ -61,7 +64,12 @@ final class DegradedReads {
   /**
    * @param master the leader, if the cluster uses erasure coding
    */
-  DegradedReads(ServerId self, Supplier<Optional<ClusterApi>> master, Decoding decoding) {
+  DegradedReads(
+      ServerId self,
+      Supplier<Optional<ClusterApi>> master,
+      BooleanSupplier leaderAnswers,
+      Decoding decoding) {
+    this.leaderAnswers = leaderAnswers;
     this.self = self;
     this.master = master;
     this.decoding = decoding;
@@ -159,7 +167,12 @@ final class DegradedReads {
           lookups.remove(chunk, lookup);
           lookup.complete(Optional.empty());
         };
-    var _ = decoding.scheduler().after(LOOKUP_NANOS, end);
+    expire(
+        () ->
+            !lookup.isDone()
+                && leaderAnswers.getAsBoolean()
+                && master.get().equals(Optional.of(leader)),
+        end);
     var _ =
         leader
             .reconstruction(chunk, self)
@@ -172,6 +185,21 @@ final class DegradedReads {
                                 Optional.of(new StripeDecoder(decoding, member, () -> true))),
                         end));
     return lookup;
+  }
+
+  private void expire(BooleanSupplier awaited, Runnable end) {
+    var _ =
+        decoding
+            .scheduler()
+            .after(
+                LOOKUP_NANOS,
+                () -> {
+                  if (awaited.getAsBoolean()) {
+                    expire(awaited, end);
+                  } else {
+                    end.run();
+                  }
+                });
   }
 
   /** Passes the parts of one read on, and knows where to continue it. */
@@ -210,17 +238,16 @@ final class DegradedReads {
         result.completeExceptionally(
             new LeaseFsException(ErrorCode.UNREACHABLE, "the reader has gone"));
       } else if (parts.isReady()) {
-        decode(decoder, end, mailbox);
+        decodes = true;
+        if (!slices.acquire(() -> decode(decoder, end, mailbox))) {
+          result.completeExceptionally(
+              new LeaseFsException(ErrorCode.BUSY, self + " is reconstructing too many chunks"));
+        }
       }
     }
 
     private void decode(StripeDecoder decoder, long end, Executor mailbox) {
-      if (!slices.tryAcquire()) {
-        result.completeExceptionally(
-            new LeaseFsException(ErrorCode.BUSY, self + " is reconstructing too many chunks"));
-        return;
-      }
-      decodes = true;
+
       var _ =
           decoder
               .read(offset, end)

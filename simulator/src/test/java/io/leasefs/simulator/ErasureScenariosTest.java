@@ -28,12 +28,14 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.replicated.Checkpoint;
 import io.leasefs.master.state.MetadataState;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.runtime.Rates;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.world.ChunkNode;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -174,6 +176,32 @@ class ErasureScenariosTest {
     kill(holder(1));
     script.pass(5 * SECOND);
     assertThat(holder(0)).isNotSameAs(lost);
+  }
+
+  @Test
+  void aMemberIsRebuiltOverSlowLinksWithoutRepeatedReads() {
+    convert(6);
+    Rates slow = new Rates(100_000, SECOND / 50, 1L << 30, 0);
+    script.world.hosts().forEach(host -> host.setRates(slow));
+    ChunkNode lost = holder(0);
+    kill(lost);
+    script.until(
+        90 * SECOND,
+        "both stripes",
+        () ->
+            script.chunks().stream()
+                .allMatch(chunk -> chunk.active().memberAt(lost.id()).isEmpty()));
+    assertThat(Collections.max(script.world.network().links().sentBytes().values()))
+        .isLessThan(2L * SCHEME.data() * length(5) * 11 / 10);
+  }
+
+  @Test
+  void aDegradedReadPassesAFrozenSource() {
+    convert(5);
+    kill(holder(0));
+    script.pass(SECOND);
+    holder(1).host().freeze();
+    assertThat(read(path(0))).isEqualTo(files.get(path(0)));
   }
 
   @Test

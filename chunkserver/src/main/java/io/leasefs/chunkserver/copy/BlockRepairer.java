@@ -9,7 +9,6 @@ import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.Heartbeat.RepairCommand;
 import io.leasefs.common.api.Heartbeat.Target;
 import io.leasefs.common.edge.Clock;
-import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.model.ChunkHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,9 +41,6 @@ public final class BlockRepairer {
   /** The maximum number of concurrent repairs. Each reads its whole replica twice. */
   private static final int MAX_RUNNING = 4;
 
-  /** How long to wait for a block before trying the next source. */
-  private static final long FETCH_TIMEOUT_NANOS = 2_000_000_000L;
-
   private static final long MAX_BACKOFF_NANOS = 300_000_000_000L;
 
   /** Returns a repaired replica to service. */
@@ -61,7 +57,6 @@ public final class BlockRepairer {
 
   private final PeerConnector peers;
   private final Executor disk;
-  private final Scheduler scheduler;
   private final Clock clock;
 
   // Guarded by this.
@@ -70,10 +65,9 @@ public final class BlockRepairer {
   private final Map<ChunkHandle, Repair> running = new LinkedHashMap<>();
 
   /** Creates a repairer whose blocking disk work runs on {@code disk}. */
-  public BlockRepairer(PeerConnector peers, Executor disk, Scheduler scheduler, Clock clock) {
+  public BlockRepairer(PeerConnector peers, Executor disk, Clock clock) {
     this.peers = peers;
     this.disk = disk;
-    this.scheduler = scheduler;
     this.clock = clock;
   }
 
@@ -203,18 +197,7 @@ public final class BlockRepairer {
       int asked = (first + tried) % command.sources().size();
       Target source = command.sources().get(asked);
       Block bytes = new Block(block * BLOCK, stored.blockLength(block));
-      Once<ByteBuffer> arrived =
-          new Once<>(
-              whole ->
-                  step(
-                      () -> {
-                        if (whole == null) {
-                          fetch(at, tried + 1);
-                        } else {
-                          putBack(at, tried, asked, whole);
-                        }
-                      }));
-      var _ = scheduler.after(FETCH_TIMEOUT_NANOS, () -> arrived.deliver(null));
+
       var _ =
           peers
               .connect(source.member().server(), source.address())
@@ -227,10 +210,14 @@ public final class BlockRepairer {
                       bytes.wanted(),
                       ReadMode.STALE_OK),
                   bytes)
-              .whenComplete((end, failure) -> arrived.deliver(bytes.whole()));
+              .whenComplete((_, _) -> step(() -> putBack(at, tried, asked, bytes.whole())));
     }
 
-    private void putBack(int at, int tried, int asked, ByteBuffer whole) {
+    private void putBack(int at, int tried, int asked, @Nullable ByteBuffer whole) {
+      if (whole == null) {
+        fetch(at, tried + 1);
+        return;
+      }
       var _ =
           stored
               .putBack(bad.get(at), whole)
@@ -254,26 +241,6 @@ public final class BlockRepairer {
       logger.warn(
           "block repair failed chunk={} blocks={} reason=\"{}\"", command.chunk(), bad, reason);
       finished(this, false);
-    }
-  }
-
-  /** Delivers only the first of several results. */
-  private static final class Once<T> {
-    private final Consumer<@Nullable T> receiver;
-    private boolean delivered;
-
-    Once(Consumer<@Nullable T> receiver) {
-      this.receiver = receiver;
-    }
-
-    void deliver(@Nullable T answer) {
-      synchronized (this) {
-        if (delivered) {
-          return;
-        }
-        delivered = true;
-      }
-      receiver.accept(answer);
     }
   }
 

@@ -1,10 +1,6 @@
 package io.leasefs.chunkserver.copy;
 
 import io.leasefs.chunkserver.pipeline.PeerConnector;
-import io.leasefs.common.api.ChunkApi.CopyEnd;
-import io.leasefs.common.api.ChunkApi.CopyPart;
-import io.leasefs.common.api.ChunkApi.CopyRequest;
-import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.edge.Clock;
@@ -14,7 +10,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -39,19 +34,14 @@ public final class ChunkCopier {
   /** The master withdraws a command by no longer repeating it. */
   private static final int WITHDRAWN_SECONDS = 120;
 
-  /** Reads this server's own replicas, as a peer would. */
-  public interface LocalReplicas {
-    CompletableFuture<CopyEnd> copy(CopyRequest request, Sink<CopyPart> parts);
-  }
-
   /**
    * What copies are made with.
    *
+   * @param servers connects to peers, and to this server for a copy on write
    * @param executors supplies the serial executor of a chunk, whose tasks may block on the disk
    */
   public record Dependencies(
-      PeerConnector peers,
-      LocalReplicas local,
+      PeerConnector servers,
       Decoding decoding,
       CopyTarget.Factory targets,
       Function<ChunkHandle, Executor> executors,

@@ -172,12 +172,9 @@ final class CopyTask {
             rangeBytes == 0 ? 0 : target.length(),
             rangeBytes);
     CompletableFuture<CopyEnd> pull =
-        command.original().isPresent()
-                && command.source().server().equals(command.learner().server())
-            ? with.local().copy(request, sink)
-            : with.peers()
-                .connect(command.source().server(), command.sourceAddress())
-                .copy(request, sink);
+        with.servers()
+            .connect(command.source().server(), command.sourceAddress())
+            .copy(request, sink);
     var _ = pull.whenComplete((end, failure) -> executor.execute(() -> pulled(sink, end, failure)));
   }
 

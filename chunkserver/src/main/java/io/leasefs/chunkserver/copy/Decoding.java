@@ -4,6 +4,7 @@ import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.common.checksum.ReedSolomon;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.peer.HedgeBudget;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.concurrent.Executor;
@@ -14,6 +15,7 @@ public final class Decoding {
 
   final PeerConnector servers;
   final MemberReader members;
+  final HedgeBudget hedges = new HedgeBudget();
   private final Executor executor;
   private final Scheduler scheduler;
   private final BufferPool buffers = new BufferPool(StripeDecoder.SLICE_BYTES, MAX_IDLE_BUFFERS);

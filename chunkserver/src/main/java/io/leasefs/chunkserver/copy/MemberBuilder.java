@@ -7,7 +7,6 @@ import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.VersionStart;
 import io.leasefs.common.checksum.Checksums;
-import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSeal;
@@ -31,7 +30,6 @@ import java.util.zip.CRC32C;
  * the first is decoded from it again.
  */
 final class MemberBuilder {
-  private static final long SYNC_TIMEOUT_NANOS = 30_000_000_000L;
 
   private final Decoding context;
   private final Erasure.Rebuild rebuild;
@@ -116,17 +114,7 @@ final class MemberBuilder {
       ChunkApi server = context.servers.connect(source.server(), source.address());
       syncs.add(server.sync(source.chunk(), source.version(), Optional.of(source.seal())));
     }
-    CompletableFuture<Void> synced =
-        CompletableFuture.allOf(syncs.toArray(CompletableFuture<?>[]::new));
-    Scheduler.Cancellable timer =
-        context
-            .scheduler()
-            .after(
-                SYNC_TIMEOUT_NANOS,
-                () ->
-                    synced.completeExceptionally(
-                        new LeaseFsException(ErrorCode.TIMED_OUT, "a data chunk was not synced")));
-    return synced.whenComplete((_, _) -> timer.cancel());
+    return CompletableFuture.allOf(syncs.toArray(CompletableFuture<?>[]::new));
   }
 
   private Snapshot state(long version) {

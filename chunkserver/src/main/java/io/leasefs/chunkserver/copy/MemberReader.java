@@ -14,13 +14,14 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 
 /**
- * Reads the stored members of stripes. Like a client, it prefers the direct port and repeats a
+ * Reads the stored members of stripes. Like a client, it prefers the direct port and continues a
  * failed read over gRPC, which reports the cause. Thread-safe; never blocks.
  */
 final class MemberReader {
   /** Each occupies a thread of the executor. Further reads use gRPC. */
   private static final int MAX_DIRECT_READS = 12;
 
+  /** After this long without a byte, the read continues over gRPC, under the failure detector. */
   private static final long SILENCE_NANOS = 500_000_000L;
 
   private final PeerConnector servers;
@@ -47,7 +48,7 @@ final class MemberReader {
         .thenCompose(
             _ ->
                 target.hasRemaining()
-                    ? readOverGrpc(source, offset, target.rewind()).thenRun(() -> {})
+                    ? readOverGrpc(source, offset, target).thenRun(() -> {})
                     : CompletableFuture.allOf());
   }
 
@@ -61,7 +62,7 @@ final class MemberReader {
         reader.read(target, 0);
       }
     } catch (IOException ignored) {
-      // The target is not full, so the read is repeated.
+      // The target is not full, so the read continues over gRPC.
     } finally {
       directReads.release();
     }
@@ -73,7 +74,7 @@ final class MemberReader {
             source.chunk(),
             source.version(),
             Optional.of(source.seal()),
-            offset,
+            offset + target.position(),
             target.remaining(),
             ReadMode.DEFAULT,
             /* findsData= */ false,

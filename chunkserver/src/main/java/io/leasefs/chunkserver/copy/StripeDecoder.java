@@ -23,15 +23,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes ranges of one member of a stripe from the others. When a source fails or is slow,
- * another is asked. Thread-safe; never blocks.
+ * Computes ranges of one member of a stripe from the others. When a source fails, another is asked.
+ * An urgent read also hedges against slow ones. Thread-safe; never blocks.
  */
 public final class StripeDecoder {
   /** Whole blocks, and too small for the garbage collector's special handling of large arrays. */
   public static final int SLICE_BYTES = 7 * Frame.PIECE;
 
   private static final long HEDGE_NANOS = 500_000_000L;
-  private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
   /** A computed range and the members that it came from, which count as zeros beyond their ends. */
   public record Slice(ByteBuffer payload, SortedMap<Integer, byte[]> inputs) {}
@@ -84,7 +83,7 @@ public final class StripeDecoder {
     private final List<Erasure.Source> awaited = new ArrayList<>();
     private final SortedMap<Integer, byte[]> inputs = new TreeMap<>();
     private Scheduler.Cancellable timer = () -> {};
-    private boolean hedges;
+    private int hedges;
     private ErrorCode failure = ErrorCode.CORRUPT;
 
     Gathering(long offset, int length) {
@@ -94,15 +93,20 @@ public final class StripeDecoder {
 
     void begin() {
       unasked.addAll(sources);
-      timer = context.scheduler().after(HEDGE_NANOS, () -> mailbox.execute(this::hedge));
+      if (urgent.getAsBoolean()) {
+        timer = context.scheduler().after(HEDGE_NANOS, () -> mailbox.execute(this::hedge));
+      }
       advance();
     }
 
+    /** If there are more slow sources than spare ones, this server's link is probably the limit. */
     private void hedge() {
-      if (!result.isDone()) {
-        hedges = true;
-        awaited.forEach(sources::addLast);
-        timer = context.scheduler().after(TIMEOUT_NANOS, () -> fail(ErrorCode.UNREACHABLE));
+      if (result.isDone() || awaited.size() > unasked.stream().filter(this::isNeeded).count()) {
+        return;
+      }
+      awaited.forEach(sources::addLast);
+      if (context.hedges.trySpend((long) length * awaited.size())) {
+        hedges = awaited.size();
         advance();
       }
     }
@@ -110,7 +114,7 @@ public final class StripeDecoder {
     private void advance() {
       int missing = member.scheme().data() - inputs.size();
       for (Erasure.Source source : List.copyOf(unasked)) {
-        if (missing > 0 && (hedges || awaited.size() < missing) && isNeeded(source)) {
+        if (missing > 0 && awaited.size() < missing + hedges && isNeeded(source)) {
           ask(source);
         }
       }
@@ -120,7 +124,7 @@ public final class StripeDecoder {
         result.complete(new Slice(ByteBuffer.wrap(output, 0, length), inputs));
       } else if (awaited.isEmpty()) {
         timer.cancel();
-        fail(failure);
+        fail();
       }
     }
 
@@ -158,6 +162,7 @@ public final class StripeDecoder {
       awaited.remove(source);
       if (input != null) {
         inputs.put(source.index(), input);
+        context.hedges.earn(length);
       } else {
         sources.addLast(source);
         failure = hasCode(thrown, ErrorCode.CORRUPT) ? failure : ErrorCode.UNREACHABLE;
@@ -165,10 +170,10 @@ public final class StripeDecoder {
       advance();
     }
 
-    private void fail(ErrorCode code) {
+    private void fail() {
       result.completeExceptionally(
           new LeaseFsException(
-              code,
+              failure,
               "too few members of its "
                   + member.scheme()
                   + " stripe can be read at offset "
