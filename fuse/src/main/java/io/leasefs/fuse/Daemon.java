@@ -43,10 +43,12 @@ final class Daemon {
   /** Starts the child and waits until it has mounted or failed. Returns the exit code. */
   static int start(Path mountPoint, Streams streams) throws IOException, InterruptedException {
     Path log = logFile(mountPoint, streams.environment());
+    // The log may be the only record of what an earlier mount has lost.
+    long earlierBytes = log.toFile().length();
     ProcessBuilder builder =
         new ProcessBuilder(command())
             .redirectInput(new File("/dev/null"))
-            .redirectError(log.toFile());
+            .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
     builder.environment().put(MARKER, "1");
     builder.environment().remove("LEASEFS_TERMINAL");
     Process child = builder.start();
@@ -59,7 +61,10 @@ final class Daemon {
       streams.out().write(next);
     }
     int exitCode = child.waitFor();
-    streams.err().print(new String(Files.readAllBytes(log), UTF_8));
+    try (InputStream lines = Files.newInputStream(log)) {
+      lines.skipNBytes(earlierBytes);
+      streams.err().print(new String(lines.readAllBytes(), UTF_8));
+    }
     return exitCode;
   }
 

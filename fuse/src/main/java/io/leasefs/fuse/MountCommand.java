@@ -19,6 +19,7 @@ import io.leasefs.fuse.kernel.ReadAhead;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -93,6 +94,7 @@ final class MountCommand extends BaseCommand {
       } catch (InterruptedException signalled) {
         // A signal is a regular way to unmount. The open files are still to be flushed.
       } finally {
+        finishUninterrupted();
         session.unmount();
       }
     }
@@ -172,8 +174,9 @@ final class MountCommand extends BaseCommand {
     return true;
   }
 
+  /** The last flush takes as long as the link needs, and fails by itself without progress. */
   @Override
   protected Duration cleanUpLimit() {
-    return Duration.ofMinutes(1);
+    return ChronoUnit.FOREVER.getDuration();
   }
 }

@@ -117,6 +117,11 @@ public abstract class BaseCommand implements Callable<Integer> {
     return false;
   }
 
+  /** Keeps signals and the deadline from interrupting the rest of {@link #run}. */
+  protected final void finishUninterrupted() {
+    Objects.requireNonNull(cancellation).finishUninterrupted();
+  }
+
   /** How long a signalled process waits for {@link #run} to clean up and report. */
   protected Duration cleanUpLimit() {
     return Duration.ofSeconds(5);

@@ -16,6 +16,7 @@ final class Cancellation implements AutoCloseable {
   private final Thread hook = new Thread(this::onSignal, "signal");
   private final Duration cleanUpLimit;
   private volatile boolean signalled;
+  private boolean finishing;
   private @Nullable LeaseFsException reason;
 
   Cancellation(Duration cleanUpLimit) {
@@ -49,10 +50,17 @@ final class Cancellation implements AutoCloseable {
   }
 
   private synchronized void cancel(LeaseFsException why) {
-    if (closed.getCount() > 0) {
+    if (closed.getCount() > 0 && !finishing) {
       reason = why;
       runner.interrupt();
     }
+  }
+
+  /** Called by the command's thread, which is not interrupted from now on. */
+  synchronized void finishUninterrupted() {
+    finishing = true;
+    reason = null;
+    boolean _ = Thread.interrupted();
   }
 
   synchronized Optional<LeaseFsException> reason() {
