@@ -20,6 +20,10 @@
  *   END_NOT_LOGGED      others proceed as soon as the leader has decided on the expiry
  *   FORGETFUL_LEADER    a new leader does not wait for the sessions in its log
  *   DEPOSED_RENEWS      a former leader answers a renewal without confirming its leadership
+ *   RENEWAL_RELEASES    the master takes a renewal during a flush for the acknowledgement
+ *
+ * The holder renews at any time, also during a recall. The master may ignore any renewal, which
+ * covers the limit on a flush. A new leader extends the session without telling the holder.
  *
  * Left out: trees and paths, shared leases, locks, a second holder or session, failing changes.
  */
@@ -137,6 +141,10 @@ active proctype Master() {
   :: d_step { delegated && !ending && acknowledgement == grant -> delegated = false }
   :: d_step { renewal == SENT && session && !inherited && !ending ->
        masterLeft = TTL; renewal = ANSWERED }
+  :: d_step { renewal == SENT && inherited && !ending -> masterLeft = TTL }
+#ifdef RENEWAL_RELEASES
+  :: d_step { renewal == SENT && delegated && recallSeen == grant -> delegated = false }
+#endif
 #ifdef DEPOSED_RENEWS
   :: d_step { renewal == SENT && failovers > 0 -> renewal = ANSWERED }
 #endif

@@ -15,6 +15,7 @@ import io.leasefs.common.model.Xattrs;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
@@ -204,6 +205,14 @@ public final class Delegations {
   /** After this call, {@link RangeLocks#isValid} also speaks for the locks granted here. */
   public void confirmLocks() {
     Waits.join(client.confirmLocks());
+  }
+
+  /**
+   * Completes when the session's locks, including those granted here, are not in doubt. Unless
+   * {@link RangeLocks#isLost}, they are then held. Dependent actions must not block.
+   */
+  public CompletableFuture<Void> whenLocksAreCertain(RangeLocks locks) {
+    return client.whenLocksAreCertain(locks.session());
   }
 
   /** Sends all delayed changes and stops using delegations. Fails if changes are lost. */

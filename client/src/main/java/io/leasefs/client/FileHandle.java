@@ -94,6 +94,14 @@ public final class FileHandle implements AutoCloseable {
   }
 
   /**
+   * Delays the bytes that are due until a future from this source completes. Only then is the
+   * condition of {@link #writeOnlyWhile} checked. The source must not block, nor its futures fail.
+   */
+  public void writeOnlyAfter(Supplier<CompletableFuture<Void>> gate) {
+    file.writeOnlyAfter(gate);
+  }
+
+  /**
    * Opens the file for writing at the master now, and keeps it open until {@link #close}. Otherwise
    * that happens when bytes are sent, and lasts for some seconds. Call it before any write.
    */

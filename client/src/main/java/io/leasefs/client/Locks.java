@@ -118,6 +118,15 @@ public final class Locks {
     return new RangeLocks(Waits.join(client.openRanges(settings(options, false))));
   }
 
+  /**
+   * Like {@link #openRanges}, but the session outlasts an outage of the masters. If it cannot be
+   * renewed in time, it is in doubt for up to five minutes, and becomes valid again if the master
+   * still has it. Meanwhile {@link RangeLocks#trySet} waits, and the locks must not be relied on.
+   */
+  public RangeLocks openResumableRanges(LockOptions options) {
+    return new RangeLocks(Waits.join(client.openResumableRanges(settings(options, false))));
+  }
+
   /** Returns the election that uses the lock of this name, with the default options. */
   public Election election(String name) {
     return election(name, LockOptions.DEFAULT);

@@ -52,6 +52,20 @@ public final class RangeLocks implements AutoCloseable {
     return session.isValid();
   }
 
+  /**
+   * Whether the locks are gone for good. A {@linkplain Locks#openResumableRanges resumable} session
+   * that is neither valid nor lost is in doubt.
+   */
+  public boolean isLost() {
+    return session.isLost();
+  }
+
+  /** Waits while the session is in doubt, and returns whether its locks are held. */
+  public boolean awaitValid() {
+    Waits.join(session.whenCertain());
+    return !session.isLost();
+  }
+
   /** Releases all locks, without waiting for the master. */
   @Override
   public void close() {

@@ -4,6 +4,7 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import java.net.UnknownHostException;
@@ -26,6 +27,7 @@ final class MasterWait implements Patience {
   private final @Nullable String hint;
   private final Consumer<String> note;
   private boolean told;
+  private boolean toldOfDelegation;
   private boolean answered;
 
   /**
@@ -40,6 +42,13 @@ final class MasterWait implements Patience {
   @Override
   public synchronized Optional<LeaseFsException> after(
       ServerAddress asked, LeaseFsException failure, long waitedNanos, long leftNanos) {
+    if (failure.reason() == ErrorReason.WAITING_FOR_DELEGATION) {
+      if (!toldOfDelegation) {
+        toldOfDelegation = true;
+        note.accept("leasefs: " + failure.getMessage());
+      }
+      return Optional.empty();
+    }
     if (isUnknownHost(failure)) {
       unknown.add(asked);
       if (unknown.containsAll(masters)) {

@@ -49,6 +49,17 @@ final class DelegatedContent implements DelegatedFiles {
   }
 
   @Override
+  public CompletableFuture<Void> awaitRoom() {
+    return monitor.call(
+        () -> {
+          DelegationSession session = sessions.latest();
+          return session != null && session.contents.commitIfExcessive()
+              ? session.flushed()
+              : CompletableFuture.completedFuture(null);
+        });
+  }
+
+  @Override
   public boolean resize(FileId file, long length, Resize direction) {
     return underLock(
         file,
@@ -113,7 +124,7 @@ final class DelegatedContent implements DelegatedFiles {
           DelegationSession session = sessions.current();
           Node node = session == null ? null : session.trees.known(file);
           if (session == null || node == null) {
-            return holder.returning.copy();
+            return holder.flushing.copy();
           }
           session.contents.commit(node, false);
           boolean waits = !holder.settings.writeBack() || session.journal.isFull();
@@ -148,7 +159,7 @@ final class DelegatedContent implements DelegatedFiles {
           DelegationSession session = sessions.current();
           Node node = session == null ? null : session.trees.known(file);
           if (session == null || node == null) {
-            return holder.returning.thenApply(returned -> false);
+            return holder.flushing.thenApply(returned -> false);
           }
           session.contents.commit(node, false);
           return session.journal.flush(node.sequence).handle((sent, failure) -> failure == null);
@@ -174,8 +185,8 @@ final class DelegatedContent implements DelegatedFiles {
   CompletableFuture<Void> allSent() {
     DelegationSession session = sessions.current();
     return session == null
-        ? holder.returning.copy()
-        : CompletableFuture.allOf(holder.returning, session.flushed());
+        ? holder.flushing.copy()
+        : CompletableFuture.allOf(holder.flushing, session.flushed());
   }
 
   @Override

@@ -291,6 +291,13 @@ public final class DelegationClient {
     return returning.isDone() ? returning.copy() : returning.thenCompose(done -> confirmLocks());
   }
 
+  /** Completes when the session's locks, whoever has granted them, are certainly held or lost. */
+  public CompletableFuture<Void> whenLocksAreCertain(RangeSession locks) {
+    CompletableFuture<Void> certain = CompletableFuture.allOf(confirmLocks(), locks.whenCertain());
+    // While one of the two is awaited, the other may fall into doubt.
+    return certain.isDone() ? certain : certain.thenCompose(done -> whenLocksAreCertain(locks));
+  }
+
   /** Sends all changes. Fails, once, if a delayed change in or below this directory was lost. */
   public CompletableFuture<Void> syncDirectory(FileId id, FilePath path) {
     return monitor
@@ -327,7 +334,10 @@ public final class DelegationClient {
         };
     return new Call<>(Optional.of(lastPath.parent()), false, set)
         .attempt()
-        .thenCompose(local -> local.orElseGet(() -> locks.set(name, range)));
+        .thenCompose(
+            local ->
+                local.orElseGet(
+                    () -> confirmLocks().thenCompose(recorded -> locks.set(name, range))));
   }
 
   /** While the master has locks of the name, which may be this client's, it goes on deciding. */
@@ -391,7 +401,12 @@ public final class DelegationClient {
           return changed.thenCompose(woken -> lockConflict(locks, file, name, range, 0));
         };
     return lookUp(test)
-        .thenCompose(local -> local.orElseGet(() -> locks.conflict(name, range, waitNanos)));
+        .thenCompose(
+            local ->
+                local.orElseGet(
+                    () ->
+                        confirmLocks()
+                            .thenCompose(recorded -> locks.conflict(name, range, waitNanos))));
   }
 
   /** Sends all changes and returns all delegations. Fails if changes are lost meanwhile. */
@@ -518,7 +533,7 @@ public final class DelegationClient {
 
     /** An ordinary change must not overtake the delayed ones. */
     private Supplier<CompletableFuture<Optional<T>>> leaveToCaller() {
-      CompletableFuture<Void> ready = changes ? content.allSent() : holder.returning;
+      CompletableFuture<Void> ready = changes ? content.allSent() : holder.flushing;
       return () -> ready.thenApply(done -> Optional.empty());
     }
 

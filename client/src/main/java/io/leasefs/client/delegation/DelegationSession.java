@@ -19,7 +19,8 @@ import java.util.function.Function;
 
 /**
  * One session and its delegations. It renews them, and returns one by sending its changes and locks
- * before it acknowledges the recall. Guarded by the monitor.
+ * before it acknowledges the recall. Renewals go on meanwhile, also after the session has ended, so
+ * that a slow flush is not fenced. Guarded by the monitor.
  */
 final class DelegationSession {
   private static final long IDLE_NANOS = 10_000_000_000L;
@@ -47,7 +48,18 @@ final class DelegationSession {
   private final Monitor monitor;
   private final Map<FileId, NameLoans> loansByRoot = new HashMap<>();
   private Time renewed;
+
+  /** The recalls that have arrived, and those of them whose delegations have been returned. */
   private long revocations;
+
+  private long acknowledged;
+
+  /** Ends the pause between two renewals early. */
+  private CompletableFuture<Void> renewalDue = CompletableFuture.completedFuture(null);
+
+  /** Whether it has ended and has nothing left to send. */
+  private boolean drained;
+
   private long usedNanos;
   private boolean ended;
   private boolean commitScheduled;
@@ -68,7 +80,11 @@ final class DelegationSession {
     this.trees = new DelegatedTrees(holder.settings.identity());
     this.journal =
         new Journal(
-            monitor, drafts -> holder.smallFiles.commitInOrder(id.id(), drafts), this::lost);
+            monitor,
+            holder::now,
+            holder.journalLimit,
+            drafts -> holder.smallFiles.commitInOrder(id.id(), drafts),
+            this::lost);
     this.contents = new FileContents(journal);
     this.changes = new TreeChanges(trees, contents, locks, journal, defaults, session.firstId());
   }
@@ -131,19 +147,22 @@ final class DelegationSession {
     if (holder.writing.isEmpty() && holder.now() - usedNanos > IDLE_NANOS) {
       end();
     }
-    if (ended) {
+    if (drained) {
       return;
     }
-    long acknowledged = revocations;
+    long reported = acknowledged;
     monitor.send(
         () ->
             timed(
                 holder,
                 "renewal of delegations",
                 id.pollNanos(),
-                master -> master.renewCacheSession(id, acknowledged)),
-        reply -> renewed(reply.getKey(), reply.getValue()),
-        failure -> end());
+                master -> master.renewCacheSession(id, reported)),
+        reply -> renewed(reply.getKey(), reported, reply.getValue()),
+        failure -> {
+          end();
+          renewAfterPause();
+        });
   }
 
   /** Pairs a reply with the time at which the successful attempt was sent. */
@@ -161,21 +180,44 @@ final class DelegationSession {
         });
   }
 
-  private void renewed(Caching.Renewal reply, Time requested) {
+  private void renewed(Caching.Renewal reply, long reported, Time requested) {
     if (reply.ended() || ended) {
       end();
+      renewAfterPause();
       return;
     }
     if (reply.renewed()) {
       renewed = requested;
     }
-    if (reply.revoked().isEmpty()) {
-      renew();
-      return;
+    List<FilePath> recalls = reply.revoked().stream().skip(revocations - reported).toList();
+    if (!recalls.isEmpty()) {
+      revocations += recalls.size();
+      long count = revocations;
+      recalls.forEach(path -> trees.rootsWithin(path).forEach(this::giveUp));
+      whenReturned(() -> acknowledge(count));
     }
-    revocations += reply.revoked().size();
-    reply.revoked().forEach(path -> trees.rootsWithin(path).forEach(this::giveUp));
-    whenReturned(this::renew);
+    if (reply.revoked().isEmpty() || acknowledged > reported) {
+      renew();
+    } else {
+      renewAfterPause();
+    }
+  }
+
+  /** After a loss a batch may still be under way, and only closing the session fences it. */
+  private void acknowledge(long count) {
+    if (!ended) {
+      acknowledged = Math.max(acknowledged, count);
+      CompletableFuture<Void> due = renewalDue;
+      monitor.later(() -> due.complete(null));
+    }
+  }
+
+  /** The master answers at once while it waits for this holder, so the holder sets the pace. */
+  private void renewAfterPause() {
+    CompletableFuture<Void> due = new CompletableFuture<>();
+    renewalDue = due;
+    holder.edges.scheduler().after(id.pollNanos(), () -> due.complete(null));
+    monitor.send(() -> due, over -> renew(), failure -> renew());
   }
 
   /** Returns a delegation that is contended, or under which the master must decide something. */
@@ -199,8 +241,9 @@ final class DelegationSession {
     monitor.later(() -> holder.dropListeners.forEach(listener -> listener.accept(ids)));
     lockChanged();
 
+    holder.flushing = CompletableFuture.allOf(holder.flushing, flushed());
     CompletableFuture<Void> before =
-        CompletableFuture.allOf(holder.returning, lockRequests, flushed());
+        CompletableFuture.allOf(holder.returning, lockRequests, holder.flushing);
     CompletableFuture<Void> others = CompletableFuture.allOf(usersDone, endLoans(root));
     CompletableFuture<Void> returned = new CompletableFuture<>();
     CompletableFuture<Void> finished = new CompletableFuture<>();
@@ -232,7 +275,7 @@ final class DelegationSession {
     }
     LocalLocks.Held lock = held.get(index);
     CompletableFuture<Boolean> recorded =
-        lock.session().isValid()
+        !lock.session().isLost()
             ? lock.session()
                 .setDelegated(id.id(), lock.name(), lock.range())
                 .handle((conflict, failure) -> failure == null && conflict.isEmpty())
@@ -269,15 +312,17 @@ final class DelegationSession {
     }
     ended = true;
     trees.rootsWithin(FilePath.ROOT).forEach(this::drop);
-    whenReturned(
+    whenReturned(this::closeAtMaster);
+  }
+
+  private void closeAtMaster() {
+    drained = true;
+    monitor.later(
         () ->
-            monitor.later(
-                () ->
-                    Futures.onDone(
-                        holder.router.ask(
-                            "release of delegations", master -> master.closeCacheSession(id)),
-                        closed::complete,
-                        expires -> closed.complete(null))));
+            Futures.onDone(
+                holder.router.ask("release of delegations", master -> master.closeCacheSession(id)),
+                closed::complete,
+                expires -> closed.complete(null)));
   }
 
   /** The trees show changes that the cluster lacks, so nothing in them can be used or sent. */

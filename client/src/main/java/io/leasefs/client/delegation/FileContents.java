@@ -28,6 +28,9 @@ final class FileContents {
   private static final int MAX_DIRTY_FILES = 1_024;
   private static final int MAX_REWRITE_BYTES = 64 << 10;
 
+  /** How far the files that are still being written may exceed the journal's limit. */
+  private static final int MAX_EXCESS_BYTES = 4 << 20;
+
   /** A file that has been stored this much continues with ordinary writes. */
   private static final long MAX_STORED_BYTES = 2L << 20;
 
@@ -175,6 +178,19 @@ final class FileContents {
       }
     }
     return !dirty.isEmpty();
+  }
+
+  /** Commits the dirty files if they are too much for one flush. Returns whether they were. */
+  boolean commitIfExcessive() {
+    long dirtyBytes = 0;
+    for (Node file : dirty.keySet()) {
+      dirtyBytes += file.length;
+    }
+    boolean excessive = dirtyBytes > journal.freeBytes() + MAX_EXCESS_BYTES;
+    if (excessive) {
+      dirtyFiles().forEach(file -> commit(file, false));
+    }
+    return excessive;
   }
 
   /** Commits the dirty files at or below a node. */

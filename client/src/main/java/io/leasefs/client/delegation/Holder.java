@@ -28,6 +28,7 @@ final class Holder {
   final OpenFileTable openFiles;
   final Monitor monitor;
   final RequestPolicy policy = new RequestPolicy();
+  final JournalLimit journalLimit = new JournalLimit();
   final LateErrors lateErrors = new LateErrors();
   final List<Consumer<List<FileId>>> dropListeners = new CopyOnWriteArrayList<>();
   final List<ObjIntConsumer<LeaseFsException>> lossListeners = new CopyOnWriteArrayList<>();
@@ -38,7 +39,10 @@ final class Holder {
   /** For each lookup in flight, the files whose writers have closed since it began. */
   final Set<Set<FileId>> closedDuringLookups = Sets.newIdentityHashSet();
 
-  /** Completes when the changes and locks of all dropped trees are at the master, or lost. */
+  /** Completes when the changes of all dropped trees are at the master, or lost. */
+  CompletableFuture<Void> flushing = CompletableFuture.completedFuture(null);
+
+  /** The same for their locks too, which wait for a master beyond the client's timeout. */
   CompletableFuture<Void> returning = CompletableFuture.completedFuture(null);
 
   /** The latest loss. */

@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,10 +22,7 @@ import org.jspecify.annotations.Nullable;
  * one batch at a time. After one has failed, no later one is sent. Guarded by the {@link Monitor}.
  */
 final class Journal {
-  /** A recall must be able to send a full journal well within a lease. */
   private static final int MAX_ENTRIES = 2_048;
-
-  private static final int MAX_BYTES = 16 << 20;
   private static final int BATCH_BYTES = 4 << 20;
 
   /** How long a change waits for others to share its batch, unless a caller waits for it. */
@@ -39,6 +37,8 @@ final class Journal {
   record Entry(Draft draft, Subject subject, List<FileId> affected, Optional<FileId> written) {}
 
   private final Monitor monitor;
+  private final LongSupplier clockNanos;
+  private final JournalLimit limit;
   private final Function<List<Draft>, CompletableFuture<Void>> sender;
   private final BiConsumer<List<Entry>, LeaseFsException> onFailure;
 
@@ -58,9 +58,13 @@ final class Journal {
    */
   Journal(
       Monitor monitor,
+      LongSupplier clockNanos,
+      JournalLimit limit,
       Function<List<Draft>, CompletableFuture<Void>> sender,
       BiConsumer<List<Entry>, LeaseFsException> onFailure) {
     this.monitor = monitor;
+    this.clockNanos = clockNanos;
+    this.limit = limit;
     this.sender = sender;
     this.onFailure = onFailure;
   }
@@ -71,7 +75,12 @@ final class Journal {
   }
 
   boolean isFull() {
-    return entries.size() >= MAX_ENTRIES || bytes >= MAX_BYTES;
+    return entries.size() >= MAX_ENTRIES || freeBytes() <= 0;
+  }
+
+  /** Negative if the journal is over its limit. */
+  long freeBytes() {
+    return limit.bytes() - bytes;
   }
 
   /** Returns the entry's number. */
@@ -82,7 +91,7 @@ final class Journal {
       timerSet = true;
       monitor.after(DELAY_NANOS, this::delayEnded);
     }
-    if (entries.size() - inFlight >= SmallFiles.MAX_BATCH || bytes >= MAX_BYTES / 2) {
+    if (entries.size() - inFlight >= SmallFiles.MAX_BATCH || bytes >= limit.bytes() / 2) {
       send();
     }
     return last();
@@ -136,10 +145,13 @@ final class Journal {
     }
     inFlight = batch.size();
     overdue = entries.size() > inFlight;
-    monitor.send(() -> sender.apply(batch), done -> sent(), this::failed);
+    long contentBytes = content;
+    long startNanos = clockNanos.getAsLong();
+    monitor.send(() -> sender.apply(batch), done -> sent(contentBytes, startNanos), this::failed);
   }
 
-  private void sent() {
+  private void sent(long contentBytes, long startNanos) {
+    limit.batchApplied(contentBytes, clockNanos.getAsLong() - startNanos);
     acknowledgeApplied();
     if (overdue || !waiters.isEmpty()) {
       send();

@@ -58,7 +58,7 @@ final class LocalLocks {
   Optional<LockRange> conflict(Node file, Held wanted) {
     List<Held> held = Objects.requireNonNull(files.get(file)).held;
     int before = held.size();
-    held.removeIf(one -> !one.session.isValid());
+    held.removeIf(one -> one.session.isLost());
     ranges -= before - held.size();
     return held.stream()
         .filter(one -> one.name.equals(wanted.name) && !hasOwnerOf(one, wanted))

@@ -70,7 +70,9 @@ final class Sessions {
   }
 
   private boolean mayAsk() {
-    return !disabled && !closed;
+    // A request would wait for those locks, and make its callers wait as long.
+    boolean recordsLocks = holder.flushing.isDone() && !holder.returning.isDone();
+    return !disabled && !closed && !recordsLocks;
   }
 
   private void ask(Optional<FilePath> directory) {

@@ -33,6 +33,11 @@ public interface DelegatedFiles {
     return false;
   }
 
+  /** Completes when more may be written in memory. */
+  default CompletableFuture<Void> awaitRoom() {
+    return Steps.done();
+  }
+
   /** Changes the length in memory, or returns false. */
   default boolean resize(FileId file, long length, Resize direction) {
     return false;

@@ -35,6 +35,9 @@ final class FileWriters {
     /** Whether one of them wants the master to show the file as open all the time. */
     boolean keepsOpen();
 
+    /** Completes when {@link #checkMayWrite} knows its answer. Never fails. */
+    CompletableFuture<Void> writeGate();
+
     /** Fails if no more bytes may be sent. */
     void checkMayWrite();
 
@@ -73,6 +76,7 @@ final class FileWriters {
     this.overwrites =
         new OverwritePipeline(
             (long) context.framesInFlight() * Frame.MAX_PAYLOAD,
+            users::writeGate,
             this::claim,
             this::grow,
             users::requestSettle);
@@ -143,7 +147,13 @@ final class FileWriters {
   }
 
   private CompletableFuture<Void> sendThrough(AppendPipeline pipeline, Extent extent) {
-    return claim(extent) ? pipeline.send(extent) : Steps.done();
+    return users
+        .writeGate()
+        .thenCompose(passed -> claim(extent) ? pipeline.send(extent) : Steps.done());
+  }
+
+  private <T> CompletableFuture<T> afterWriteGate(T value) {
+    return users.writeGate().thenApply(passed -> value);
   }
 
   private boolean claim(Extent extent) {
@@ -192,6 +202,7 @@ final class FileWriters {
     return endStream(null)
         .thenCompose(ended -> settle())
         .thenCompose(settled -> length())
+        .thenCompose(this::afterWriteGate)
         .thenCompose(
             length -> {
               if (!direction.changes(length, wanted)) {
@@ -227,6 +238,7 @@ final class FileWriters {
     return endStream(null)
         .thenCompose(ended -> settle())
         .thenCompose(settled -> editor(true))
+        .thenCompose(this::afterWriteGate)
         .thenCompose(
             open -> {
               users.checkMayWrite();
@@ -346,6 +358,10 @@ final class FileWriters {
     }
     if (closing == null) {
       return Steps.done();
+    }
+    CompletableFuture<Void> gate = last == null ? Steps.done() : users.writeGate();
+    if (!gate.isDone()) {
+      return gate.thenCompose(passed -> endStream(last));
     }
     stream.set(null);
     othersUnsynced = true;

@@ -69,6 +69,7 @@ public final class OpenFile {
   private final AtomicBoolean losing = new AtomicBoolean();
 
   private volatile BooleanSupplier mayWrite = () -> true;
+  private volatile Supplier<CompletableFuture<Void>> writeGate = Steps::done;
   private volatile int keepers;
 
   // Guarded by this.
@@ -116,6 +117,11 @@ public final class OpenFile {
               }
 
               @Override
+              public CompletableFuture<Void> writeGate() {
+                return writeGate.get();
+              }
+
+              @Override
               public void checkMayWrite() {
                 if (!mayWrite.getAsBoolean()) {
                   throw new LeaseFsException(ErrorCode.FENCED, path + ": its lock has been lost");
@@ -151,6 +157,11 @@ public final class OpenFile {
   /** Bytes that are due to be sent while the condition is false are lost. */
   public void writeOnlyWhile(BooleanSupplier condition) {
     mayWrite = condition;
+  }
+
+  /** Bytes that are due wait for a future from this source, before that condition is checked. */
+  public void writeOnlyAfter(Supplier<CompletableFuture<Void>> gate) {
+    writeGate = gate;
   }
 
   /** Completes when all earlier writes are visible to readers, or lost. */
@@ -257,7 +268,7 @@ public final class OpenFile {
    * @return completes when the descriptor may write again
    */
   CompletableFuture<Void> write(Descriptor writer, long offset, ByteBuffer source) {
-    CompletableFuture<Void> room = Steps.done();
+    CompletableFuture<Void> room = null;
     synchronized (this) {
       writer.beforeWrite();
       if (!writeInMemory(writer, offset, source, false)) {
@@ -265,7 +276,7 @@ public final class OpenFile {
       }
     }
     steps.run();
-    return room;
+    return room != null ? room : delegated.awaitRoom();
   }
 
   private CompletableFuture<Void> addToBuffer(Descriptor writer, long offset, ByteBuffer source) {
@@ -453,7 +464,11 @@ public final class OpenFile {
 
   /** Uses the writers once the changes that a delegation has delayed are in the cluster. */
   private CompletableFuture<Void> inOrder(Supplier<CompletableFuture<Void>> step) {
-    return delegated.beforeWriters(id).thenCompose(sent -> step.get());
+    // The gate also precedes opening a writer, which would time out during a long outage.
+    return delegated
+        .beforeWriters(id)
+        .thenCompose(sent -> writeGate.get())
+        .thenCompose(passed -> step.get());
   }
 
   private Extent newExtent(long offset, int bytes, boolean expectsMore) {

@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OverwritePipeline {
   private final long maxBytes;
+  private final Supplier<CompletableFuture<Void>> gate;
   private final Predicate<Extent> claim;
   private final LongFunction<CompletableFuture<Void>> grow;
   private final Runnable requestSettle;
@@ -35,16 +37,19 @@ final class OverwritePipeline {
   private volatile boolean failed;
 
   /**
+   * @param gate completes when {@code claim} can decide
    * @param claim decides whether an extent is still to be sent
    * @param grow extends the file to a length; it is called while no write is in flight
    * @param requestSettle has {@link #settle} called soon; it runs on any thread
    */
   OverwritePipeline(
       long maxBytes,
+      Supplier<CompletableFuture<Void>> gate,
       Predicate<Extent> claim,
       LongFunction<CompletableFuture<Void>> grow,
       Runnable requestSettle) {
     this.maxBytes = maxBytes;
+    this.gate = gate;
     this.claim = claim;
     this.grow = grow;
     this.requestSettle = requestSettle;
@@ -59,6 +64,10 @@ final class OverwritePipeline {
     }
     if (awaited != null) {
       return awaited.ended.thenCompose(ended -> send(editor, extent));
+    }
+    CompletableFuture<Void> decidable = gate.get();
+    if (!decidable.isDone()) {
+      return decidable.thenCompose(passed -> send(editor, extent));
     }
     if (claim.test(extent)) {
       Write write = new Write(editor, extent);

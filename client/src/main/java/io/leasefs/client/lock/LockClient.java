@@ -33,6 +33,9 @@ public final class LockClient {
 
   static final long RETRY_NANOS = 100_000_000;
 
+  /** How long a resumable session waits for a master after its TTL. */
+  private static final long MAX_DOUBT_NANOS = 300_000_000_000L;
+
   /** Waiting requests must leave room for renewals among the calls of one connection. */
   private static final int MAX_WAITING = 500;
 
@@ -73,10 +76,19 @@ public final class LockClient {
 
   /** Opens a session for range locks, which is renewed until it is closed or lost. */
   public CompletableFuture<RangeSession> openRanges(Settings settings) {
+    return open(settings, 0);
+  }
+
+  /** Like {@link #openRanges}, but a session that is not renewed in time is in doubt at first. */
+  public CompletableFuture<RangeSession> openResumableRanges(Settings settings) {
+    return open(settings, MAX_DOUBT_NANOS);
+  }
+
+  private CompletableFuture<RangeSession> open(Settings settings, long maxDoubtNanos) {
     CompletableFuture<RangeSession> result = new CompletableFuture<>();
     executor.execute(
         () -> {
-          LockSession session = new LockSession(this, settings);
+          LockSession session = new LockSession(this, settings, maxDoubtNanos);
           sessions.add(session);
           Futures.onDone(
               session.pin(),
@@ -164,7 +176,7 @@ public final class LockClient {
   LockSession sessionFor(Settings settings) {
     LockSession session = shared.get(settings);
     if (session == null) {
-      session = new LockSession(this, settings);
+      session = new LockSession(this, settings, 0);
       sessions.add(session);
       if (!settings.detached()) {
         shared.put(settings, session);

@@ -15,15 +15,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The holder's side of a lock session.
  *
  * <p>The holder counts the TTL from when it sent a renewal, and the master from when it received
  * it. The holder also stops a tenth of the TTL early, which gives the application that much notice
- * before anyone else can be granted. A session that has been invalid never becomes valid again.
+ * before anyone else can be granted.
+ *
+ * <p>An ordinary session is then lost. A resumable one is in doubt, and goes on renewing. The
+ * master frees locks only by ending their session, so a successful renewal proves that they were
+ * held throughout.
  */
 final class LockSession {
+  private static final Logger log = LoggerFactory.getLogger(LockSession.class);
+
   private static final long MAX_RENEWAL_INTERVAL_NANOS = 10_000_000_000L;
   private static final int MAX_IDLE_RENEWALS = 10;
 
@@ -34,10 +42,15 @@ final class LockSession {
 
   private final LockClient client;
   private final LockClient.Settings settings;
+  private final long maxDoubtNanos;
   private final NavigableMap<Long, LockClaim> claims = new TreeMap<>();
   private final CompletableFuture<SessionId> opened = new CompletableFuture<>();
   private @Nullable SessionId id;
   private boolean pinned;
+
+  /** Present while somebody waits for a doubt to end. */
+  private @Nullable CompletableFuture<Void> doubt;
+
   private Scheduler.@Nullable Cancellable expiryTimer;
   private long lastNumber;
   private int idleRenewals;
@@ -46,7 +59,11 @@ final class LockSession {
   // Guarded by this.
   private long validUntil = Long.MAX_VALUE;
 
-  LockSession(LockClient client, LockClient.Settings settings) {
+  /**
+   * @param maxDoubtNanos how long it may be in doubt; 0 unless it is resumable
+   */
+  LockSession(LockClient client, LockClient.Settings settings, long maxDoubtNanos) {
+    this.maxDoubtNanos = maxDoubtNanos;
     this.client = client;
     this.settings = settings;
   }
@@ -54,6 +71,47 @@ final class LockSession {
   /** Thread-safe. */
   synchronized boolean isValid() {
     return !ended && client.now() < validUntil;
+  }
+
+  /** Whether it will never be valid again. Thread-safe. */
+  synchronized boolean isLost() {
+    return ended || client.now() - maxDoubtNanos >= validUntil;
+  }
+
+  /** Whether to repeat a request that has been unanswered since this time. Thread-safe. */
+  boolean mayRepeat(long sinceNanos) {
+    return !isLost() && client.now() - sinceNanos < maxDoubtNanos;
+  }
+
+  /** Completes when the session is valid or lost. Thread-safe. */
+  CompletableFuture<Void> whenCertain() {
+    if (!isInDoubt()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<Void> certain = new CompletableFuture<>();
+    client.executor.execute(
+        () -> {
+          if (doubt == null) {
+            log.warn("locks are in doubt; their users wait for a master session={}", id);
+            doubt = new CompletableFuture<>();
+          }
+          Futures.pass(doubt, certain);
+          endDoubt();
+        });
+    return certain;
+  }
+
+  private boolean isInDoubt() {
+    return !isValid() && !isLost();
+  }
+
+  private void endDoubt() {
+    CompletableFuture<Void> awaited = doubt;
+    if (awaited != null && !isInDoubt()) {
+      log.warn("locks are no longer in doubt session={} held={}", id, !isLost());
+      doubt = null;
+      awaited.complete(null);
+    }
   }
 
   long noticeNanos() {
@@ -122,6 +180,9 @@ final class LockSession {
   /** Notifies the claims first, and frees their locks only after the notice period. */
   void lose(String reason) {
     if (!ended) {
+      if (maxDoubtNanos > 0) {
+        log.warn("lock session lost session={}: {}", id, reason);
+      }
       end().forEach(claim -> claim.sessionEnded(reason));
       client.after(noticeNanos(), () -> Futures.ignore(closeAtMaster()));
     }
@@ -137,6 +198,7 @@ final class LockSession {
     cancelExpiryTimer();
     List<LockClaim> left = List.copyOf(claims.values());
     claims.clear();
+    endDoubt();
     return left;
   }
 
@@ -152,7 +214,7 @@ final class LockSession {
   }
 
   private void renew() {
-    if (!isValid()) {
+    if (isLost()) {
       expire();
     } else if (!pinned && claims.isEmpty() && ++idleRenewals > MAX_IDLE_RENEWALS) {
       Futures.ignore(close());
@@ -167,7 +229,7 @@ final class LockSession {
         "renew locks",
         SHORT_ATTEMPT,
         master -> {
-          if (!isValid()) {
+          if (isLost()) {
             throw new LeaseFsException(
                 ErrorCode.UNKNOWN_SESSION, "it was not renewed within its TTL");
           }
@@ -188,7 +250,8 @@ final class LockSession {
   }
 
   private void renewalFailed(LeaseFsException failure) {
-    if (failure.code() == ErrorCode.UNKNOWN_SESSION) {
+    if (failure.code() == ErrorCode.UNKNOWN_SESSION
+        || (isInDoubt() && !LockClient.isTransient(failure))) {
       lose(String.valueOf(failure.getMessage()));
     } else {
       client.after(LockClient.RETRY_NANOS, this::renew);
@@ -198,16 +261,17 @@ final class LockSession {
   private boolean extend(long sentNanos) {
     long until = sentNanos + settings.ttlNanos() - noticeNanos();
     synchronized (this) {
-      if (isValid()) {
+      if (!isLost()) {
         validUntil = until;
       }
     }
-    if (!isValid()) {
+    if (isLost()) {
       expire();
       return false;
     }
     cancelExpiryTimer();
-    expiryTimer = client.after(Math.max(0, until - client.now()), this::expire);
+    expiryTimer = client.after(Math.max(0, until + maxDoubtNanos - client.now()), this::expire);
+    endDoubt();
     return true;
   }
 

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /** A lock session that holds range locks. Thread-safe and non-blocking. */
 public final class RangeSession {
@@ -32,6 +33,16 @@ public final class RangeSession {
     return !abandoned && session.isValid();
   }
 
+  /** Whether they are gone for good. A session that is neither valid nor lost is in doubt. */
+  public boolean isLost() {
+    return abandoned || session.isLost();
+  }
+
+  /** Completes when the session is valid or lost. */
+  public CompletableFuture<Void> whenCertain() {
+    return session.whenCertain();
+  }
+
   /** Sets a range, or completes with a conflicting one. One call at a time for each owner. */
   public CompletableFuture<Optional<LockRange>> set(String name, LockRange range) {
     return set(name, range, MasterApi::setRangeLock);
@@ -50,10 +61,8 @@ public final class RangeSession {
       BiFunction<MasterApi, RangeRequest, CompletableFuture<Optional<LockRange>>> call) {
     RangeRequest request =
         new RangeRequest(new ClaimId(id, numbers.incrementAndGet()), name, range);
-    return client
-        .router
-        .ask("lock " + name, master -> call.apply(master, request))
-        .thenApply(this::whileValid)
+    return send(name, master -> call.apply(master, request), client.now())
+        .thenCompose(answer -> whenCertain().thenApply(certain -> unlessLost(answer)))
         .exceptionallyCompose(
             thrown -> {
               LeaseFsException failure = Futures.failureOf(thrown);
@@ -65,6 +74,26 @@ public final class RangeSession {
                 client.executor.execute(() -> session.lose(String.valueOf(failure.getMessage())));
               }
               throw failure;
+            });
+  }
+
+  /** A resumable session repeats the request through an outage, to learn its outcome. */
+  private <T> CompletableFuture<T> send(
+      String name, Function<MasterApi, CompletableFuture<T>> request, long startNanos) {
+    return client
+        .router
+        .ask("lock " + name, request)
+        .exceptionallyCompose(
+            thrown -> {
+              if (!LockClient.isTransient(Futures.failureOf(thrown))
+                  || !session.mayRepeat(startNanos)) {
+                return CompletableFuture.failedFuture(thrown);
+              }
+              CompletableFuture<T> repeated = new CompletableFuture<>();
+              client.after(
+                  LockClient.RETRY_NANOS,
+                  () -> Futures.pass(send(name, request, startNanos), repeated));
+              return repeated;
             });
   }
 
@@ -94,8 +123,8 @@ public final class RangeSession {
     client.executor.execute(() -> Futures.ignore(session.close()));
   }
 
-  private <T> T whileValid(T answer) {
-    if (!isValid()) {
+  private <T> T unlessLost(T answer) {
+    if (isLost()) {
       throw new LeaseFsException(ErrorCode.UNKNOWN_SESSION, "the lock session has ended");
     }
     return answer;

@@ -335,7 +335,7 @@ public final class MasterRouter {
     private final Function<ServerAddress, CompletableFuture<T>> attempt;
     private final CompletableFuture<T> result = new CompletableFuture<>();
     private final long begun = edges.clock().nanos();
-    private final long deadline;
+    private long deadline;
     private long attemptBegun;
     private int failures;
     private int refusals;
@@ -443,6 +443,10 @@ public final class MasterRouter {
           return;
         }
       }
+      if (failure.reason() == ErrorReason.WAITING_FOR_DELEGATION) {
+        keepWaiting(asked, failure);
+        return;
+      }
       boolean elsewhere = failure.code().reaction() == ErrorCode.Reaction.RETRY;
       if (!elsewhere) {
         current = asked;
@@ -482,6 +486,17 @@ public final class MasterRouter {
       } else {
         edges.scheduler().after(pause, this::next);
       }
+    }
+
+    /** The leader has reported progress, so the timeout starts again. */
+    private void keepWaiting(ServerAddress leader, LeaseFsException answer) {
+      long now = edges.clock().nanos();
+      current = leader;
+      deadline = now + waitNanos + timeoutNanos;
+      patience
+          .after(leader, answer, now - begun, deadline - now)
+          .ifPresentOrElse(
+              this::fail, () -> edges.scheduler().after(policy.firstPauseNanos(), this::next));
     }
 
     private void fail(LeaseFsException failure) {

@@ -67,7 +67,12 @@ public enum ErrorReason {
   CLONE_LIMIT(
       ErrorCode.QUOTA_EXCEEDED, " clones and snapshots; copy its data instead", String::endsWith),
   /** The file has as many names as it may have. */
-  LINK_LIMIT(ErrorCode.QUOTA_EXCEEDED, ": has too many hard links", String::endsWith);
+  LINK_LIMIT(ErrorCode.QUOTA_EXCEEDED, ": has too many hard links", String::endsWith),
+  /**
+   * The request waits for a live holder to return a delegation. The master bounds that wait, so the
+   * client's timeout starts again. It is carried only by name.
+   */
+  WAITING_FOR_DELEGATION;
 
   /** The text with which older masters report {@link #NO_SUCH_PATH}. */
   private static final String OLD_NO_SUCH_PATH = ": no such file or folder";

@@ -316,6 +316,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   @Override
   public void close() {
     try (pages;
+        locks;
         openFiles.holds) {
       fs.handles().flushAll();
     } finally {

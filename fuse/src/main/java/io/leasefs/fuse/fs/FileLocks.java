@@ -5,6 +5,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LockOptions;
 import io.leasefs.client.RangeLocks;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.FileLock;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * buffered bytes are flushed before a lock changes, and cached bytes are discarded after one is
  * granted, so a holder sees all that earlier holders wrote.
  */
-final class FileLocks {
+final class FileLocks implements AutoCloseable {
   /** How often a waiter checks whether it has been interrupted. */
   private static final Duration POLL = Duration.ofMillis(250);
 
@@ -31,7 +32,7 @@ final class FileLocks {
   private final LeaseFs fs;
   private final Delegations delegations;
   private final PageInvalidator pages;
-  private @Nullable RangeLocks session;
+  private volatile @Nullable RangeLocks session;
 
   FileLocks(LeaseFs fs, Delegations delegations, PageInvalidator pages) {
     this.fs = fs;
@@ -170,8 +171,14 @@ final class FileLocks {
   /** Unlocking needs no request once the session has ended. */
   private static Optional<LockRange> call(
       RangeLocks locks, boolean unlocks, Supplier<Optional<LockRange>> request) {
-    if (locks.isValid()) {
-      return Errors.mapping(ErrorCode.NO_SPACE, Errno.ENOLCK, request);
+    try {
+      if (locks.awaitValid()) {
+        return Errors.mapping(ErrorCode.NO_SPACE, Errno.ENOLCK, request);
+      }
+    } catch (LeaseFsException failure) {
+      if (failure.code() != ErrorCode.UNKNOWN_SESSION && !locks.isLost()) {
+        throw failure;
+      }
     }
     if (unlocks) {
       return Optional.empty();
@@ -180,10 +187,21 @@ final class FileLocks {
   }
 
   private synchronized RangeLocks session() {
-    if (session == null || !session.isValid()) {
-      session = fs.locks().openRanges(LockOptions.DEFAULT);
+    RangeLocks current = session;
+    if (current == null || !current.awaitValid()) {
+      current = fs.locks().openResumableRanges(LockOptions.DEFAULT);
+      session = current;
     }
-    return session;
+    return current;
+  }
+
+  /** Releases all locks, so that returning the delegations need not record any. */
+  @Override
+  public void close() {
+    RangeLocks current = session;
+    if (current != null) {
+      current.close();
+    }
   }
 
   private static String familyOf(FileLock lock) {

@@ -73,6 +73,6 @@ final class HeldLocks {
   /** Whether an owner believes that it holds a lock whose session has ended. */
   boolean areLost() {
     return !byOwner.isEmpty()
-        && byOwner.values().stream().anyMatch(holding -> !holding.session().isValid());
+        && byOwner.values().stream().anyMatch(holding -> holding.session().isLost());
   }
 }

@@ -69,10 +69,11 @@ final class OpenFileTable {
   private OpenHandle add(Inode inode, FileHandle data, boolean direct) {
     OpenInode file;
     synchronized (this) {
-      file = files.computeIfAbsent(inode.id, _ -> new OpenInode(inode, delegations::confirmLocks));
+      file = files.computeIfAbsent(inode.id, _ -> new OpenInode(inode, delegations));
       file.handles++;
     }
     data.readWith(() -> lookups.reader(inode));
+    data.writeOnlyAfter(file::whenLocksAreCertain);
     data.writeOnlyWhile(() -> !file.locks.areLost());
     OpenHandle handle = new OpenHandle(numbers.incrementAndGet(), file, data, direct, pages);
     handles.put(handle.number, handle);

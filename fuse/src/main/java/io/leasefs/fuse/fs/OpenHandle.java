@@ -160,7 +160,7 @@ final class OpenHandle {
     }
   }
 
-  /** Fails while a process believes that it holds a lock that the mount has lost. */
+  /** Waits while a lock on the file is in doubt, and fails while a process holds a lost one. */
   void checkLocks() {
     if (file.hasLostLocks()) {
       throw Errno.EIO.exception();

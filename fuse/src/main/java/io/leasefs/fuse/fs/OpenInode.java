@@ -1,5 +1,7 @@
 package io.leasefs.fuse.fs;
 
+import io.leasefs.client.Delegations;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** What the mount keeps for a file while the kernel has it open, besides the client's handles. */
@@ -7,7 +9,7 @@ final class OpenInode {
   final Inode inode;
   final HeldLocks locks = new HeldLocks();
   final long openedNanos = System.nanoTime();
-  private final Runnable confirmLocks;
+  private final Delegations delegations;
 
   /** The number of handles. Guarded by {@link OpenFileTable}. */
   int handles;
@@ -21,19 +23,25 @@ final class OpenInode {
   // Guarded by this.
   private long writes;
 
-  OpenInode(Inode inode, Runnable confirmLocks) {
+  OpenInode(Inode inode, Delegations delegations) {
     this.inode = inode;
-    this.confirmLocks = confirmLocks;
+    this.delegations = delegations;
   }
 
-  /**
-   * Whether a lock has been lost. May wait until the master has those granted under a delegation.
-   */
+  /** Whether a lock has been lost. Waits while that is in doubt. */
   boolean hasLostLocks() {
-    if (!locks.byOwner.isEmpty()) {
-      confirmLocks.run();
-    }
+    whenLocksAreCertain().join();
     return locks.areLost();
+  }
+
+  /** The mount opens a lock session only after it has lost the last, so at most one is in doubt. */
+  CompletableFuture<Void> whenLocksAreCertain() {
+    for (HeldLocks.Holding holding : locks.byOwner.values()) {
+      if (!holding.session().isLost()) {
+        return delegations.whenLocksAreCertain(holding.session());
+      }
+    }
+    return CompletableFuture.completedFuture(null);
   }
 
   synchronized long writes() {

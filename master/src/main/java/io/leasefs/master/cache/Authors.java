@@ -38,6 +38,13 @@ final class Authors {
             .isPresent();
   }
 
+  /** Whether a client awaits this change of the namespace, and would repeat it if told to. */
+  static boolean isFromClient(Operation operation) {
+    return operation instanceof Operation.NamespaceOperation
+        || operation instanceof Operation.WriteFiles
+        || (operation instanceof Operation.EmptyTrash empty && empty.call().isPresent());
+  }
+
   /** The call of an operation that only opens, truncates or closes a file. */
   private static Optional<Operation.ClientCall> writerCall(Operation operation) {
     return switch (operation) {

@@ -4,6 +4,7 @@ import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileLayout;
@@ -57,9 +58,13 @@ public final class CacheLeases implements ProposalGate {
    * An operation or another request at the gate.
    *
    * @param blocker revokes what is in its way, and returns a holder to wait for, or null
+   * @param refuse fails it instead; empty for the master's own work, which no client would repeat
    */
   private record Waiter(
-      Supplier<@Nullable Holder> blocker, Runnable proceed, CompletableFuture<?> result) {}
+      Supplier<@Nullable Holder> blocker,
+      Runnable proceed,
+      Optional<Consumer<LeaseFsException>> refuse,
+      CompletableFuture<?> result) {}
 
   /** A renewal whose reply waits for revocations. */
   private record Poll(
@@ -141,6 +146,11 @@ public final class CacheLeases implements ProposalGate {
         new Waiter(
             () -> blocker(operation, writes),
             () -> appendPending(writes, append.apply(operation), result),
+            Authors.isFromClient(operation)
+                ? Optional.of(
+                    failure ->
+                        appendPending(writes, CompletableFuture.failedFuture(failure), result))
+                : Optional.empty(),
             result));
     return result;
   }
@@ -290,7 +300,7 @@ public final class CacheLeases implements ProposalGate {
             LeaderCheck.refuse(context, reply, failure);
           }
         };
-    enter(new Waiter(blocker, guarded, reply));
+    enter(new Waiter(blocker, guarded, Optional.of(reply::completeExceptionally), reply));
   }
 
   /** Operations need no such check, because their proposers bound them. */
@@ -327,6 +337,31 @@ public final class CacheLeases implements ProposalGate {
       waitingChanges -= waiters.size();
       waiters.forEach(this::proceedOrWait);
     }
+  }
+
+  /**
+   * A live holder may take longer than its waiters' timeouts. They are told to ask again, which
+   * also discards the attempts that their clients have given up.
+   */
+  private void reportSlowReturn(Holder holder) {
+    if (!holder.session().delegates()
+        || table.returningNanos(holder, context.clock.nanos()) < holder.session().ttlNanos() / 2) {
+      return;
+    }
+    List<Waiter> waiters = waiting.get(holder);
+    if (waiters == null) {
+      return;
+    }
+    var refusals = waiters.stream().flatMap(waiter -> waiter.refuse().stream()).toList();
+    waiters.removeIf(waiter -> waiter.refuse().isPresent());
+    waitingChanges -= refusals.size();
+    LeaseFsException slow =
+        new LeaseFsException(
+            ErrorCode.TIMED_OUT,
+            ErrorReason.WAITING_FOR_DELEGATION,
+            "waiting for a mount to send its delayed changes; 'leasefs why PATH' names it");
+    refusals.forEach(refuse -> refuse.accept(slow));
+    publish();
   }
 
   /** Whether others may be waiting for this client to send its delayed changes. */
@@ -440,7 +475,13 @@ public final class CacheLeases implements ProposalGate {
       Caching.Session session, long acknowledged, CompletableFuture<Caching.Renewal> reply) {
     Holder holder = findActive(session);
     if (holder == null) {
-      LeaderCheck.answer(context, reply, () -> reply.complete(Caching.Renewal.ENDED));
+      LeaderCheck.answer(
+          context,
+          reply,
+          () -> {
+            renewInherited(session);
+            reply.complete(Caching.Renewal.ENDED);
+          });
       return;
     }
     Poll poll =
@@ -455,8 +496,17 @@ public final class CacheLeases implements ProposalGate {
             reply.complete(Caching.Renewal.ENDED);
           } else {
             park(holder, poll, session.pollNanos());
+            reportSlowReturn(holder);
           }
         });
+  }
+
+  private void renewInherited(Caching.Session session) {
+    Holder holder = find(session);
+    if (holder != null && table.isInherited(holder) && !holder.isEnding()) {
+      table.renewInherited(holder, context.clock.nanos());
+      reportSlowReturn(holder);
+    }
   }
 
   private void park(Holder holder, Poll poll, long nanos) {
@@ -480,7 +530,10 @@ public final class CacheLeases implements ProposalGate {
     if (poll != null) {
       poll.reply()
           .complete(
-              new Caching.Renewal(false, poll.renewed(), table.send(holder, poll.acknowledged())));
+              new Caching.Renewal(
+                  false,
+                  poll.renewed(),
+                  table.send(holder, poll.acknowledged(), context.clock.nanos())));
     }
   }
 

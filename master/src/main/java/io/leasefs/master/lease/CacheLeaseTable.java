@@ -9,6 +9,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.CacheSessionEntry;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -34,6 +35,12 @@ import org.jspecify.annotations.Nullable;
  * revocation, closed its session or expired. Reads no clock.
  */
 public final class CacheLeaseTable {
+  /** How long after a recall its holder may renew without having returned the delegation. */
+  public static final long MAX_RETURN_NANOS = 120_000_000_000L;
+
+  /** The same after a change of leader. It is shorter because every other client waits. */
+  public static final long MAX_INHERITED_RETURN_NANOS = 30_000_000_000L;
+
   /** The most revocations in one reply. */
   static final int PAGE = 256;
 
@@ -77,6 +84,10 @@ public final class CacheLeaseTable {
     /** Revocations that are not acknowledged, in order. */
     private final LinkedHashSet<FilePath> revoked = new LinkedHashSet<>();
 
+    /** When each unacknowledged revocation was first sent, in order. */
+    private final ArrayDeque<Long> sentNanos = new ArrayDeque<>();
+
+    private long openedNanos;
     private long acknowledged;
     private long sent;
     private long releases;
@@ -143,6 +154,7 @@ public final class CacheLeaseTable {
 
   public Holder open(CacheSessionEntry session, int maxLeases, long now) {
     Holder holder = new Holder(session, maxLeases);
+    holder.openedNanos = now;
     extend(holder, now);
     holders.put(session.session(), holder);
     return holder;
@@ -363,7 +375,8 @@ public final class CacheLeaseTable {
 
   /**
    * Drops the acknowledged leases, and extends the session if that is all the holder was sent. A
-   * holder therefore keeps a change waiting only while it makes progress.
+   * holder of shared leases therefore keeps a change waiting only while it makes progress. A holder
+   * of delegations has changes to send first, for which it gets {@link #MAX_RETURN_NANOS}.
    */
   public boolean renew(Holder holder, long acknowledged, long now) {
     if (acknowledged < 0 || acknowledged > holder.sent) {
@@ -373,12 +386,30 @@ public final class CacheLeaseTable {
     }
     for (; holder.acknowledged < acknowledged; holder.acknowledged++) {
       drop(holder, holder.revoked.removeFirst());
+      holder.sentNanos.remove();
     }
-    if (acknowledged < holder.sent) {
+    if (holder.session.delegates()
+        ? returningNanos(holder, now) > MAX_RETURN_NANOS
+        : acknowledged < holder.sent) {
       return false;
     }
     extend(holder, now);
     return true;
+  }
+
+  /** Gives an inherited session more time to send its changes, though not to use delegations. */
+  public void renewInherited(Holder holder, long now) {
+    if (holder.session.delegates() && returningNanos(holder, now) <= MAX_INHERITED_RETURN_NANOS) {
+      extend(holder, now);
+    }
+  }
+
+  /** For how long the holder has had something to return; 0 if it has nothing. */
+  public long returningNanos(Holder holder, long now) {
+    if (isInherited(holder)) {
+      return now - holder.openedNanos;
+    }
+    return holder.sentNanos.isEmpty() ? 0 : now - holder.sentNanos.element();
   }
 
   /** Ends leases that their holder has dropped, unless a later request has overtaken this one. */
@@ -390,12 +421,14 @@ public final class CacheLeaseTable {
   }
 
   /** The revocations for the reply to a renewal; none if a later renewal has overtaken it. */
-  public List<FilePath> send(Holder holder, long acknowledged) {
+  public List<FilePath> send(Holder holder, long acknowledged, long now) {
     if (acknowledged != holder.acknowledged) {
       return List.of();
     }
     List<FilePath> page = holder.revoked.stream().limit(PAGE).toList();
-    holder.sent = acknowledged + page.size();
+    for (; holder.sent < acknowledged + page.size(); holder.sent++) {
+      holder.sentNanos.add(now);
+    }
     return page;
   }
 

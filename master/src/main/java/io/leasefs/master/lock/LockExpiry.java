@@ -84,15 +84,23 @@ final class LockExpiry {
     return leases.knows(id) ? Math.max(0, leases.endOf(id) - now) : 0;
   }
 
-  /** Returns the changes to log now. Sessions that end here cannot be renewed any more. */
-  List<LockChange> due(long now) {
+  /**
+   * Returns the changes to log now. Sessions that end here cannot be renewed any more.
+   *
+   * @param excusedNanos the silence that a pause of the master itself explains
+   */
+  List<LockChange> due(long now, long excusedNanos) {
     if (now < nextDeadline) {
       return List.of();
     }
     List<LockChange> changes = new ArrayList<>();
-    for (SessionId id : leases.expire(now)) {
+    for (SessionId id : leases.expire(now - excusedNanos)) {
       remove(id);
       changes.add(new LockChange.EndSession(id));
+    }
+    if (excusedNanos > 0) {
+      nextDeadline = now + terms.heartbeatNanos() / 2;
+      return changes;
     }
     nextDeadline = Long.MAX_VALUE;
     sessions.forEach(

@@ -341,7 +341,8 @@ public final class LockManager {
     List<Pending> requests = List.copyOf(batch);
     batch.clear();
     flushDeadline = Long.MAX_VALUE;
-    propose(requests, expiry.due(context.clock.nanos()));
+    long now = context.clock.nanos();
+    propose(requests, expiry.due(now, context.pauses.excusedNanos(now)));
   }
 
   private void propose(List<Pending> requests, List<LockChange> due) {

@@ -14,6 +14,8 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -21,6 +23,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.master.lease.CacheLeaseTable;
 import io.leasefs.master.log.Operation;
 import java.util.ArrayList;
 import java.util.List;
@@ -362,15 +365,63 @@ class DelegationScenariosTest {
   }
 
   @Test
-  void renewalsDoNotExtendASessionThatIgnoresARecall() {
+  void renewalsExtendARecalledSessionUpToALimit() {
     DelegationHolder holder = holder(1).holding("/top/d");
-    CompletableFuture<FileStatus> stat = master.stat(FILE);
-    for (int i = 0; i < 10; i++) {
-      assertThat(holder.recalls()).containsExactly("/top/d");
-      world.pass(validity / 10 + MILLIS);
+    var _ = master.stat(FILE);
+
+    assertFencedOnlyAfter(holder, CacheLeaseTable.MAX_RETURN_NANOS);
+  }
+
+  @Test
+  void renewalsExtendAnInheritedSessionUpToALimit() {
+    DelegationHolder holder = holder(1).holding("/top/d");
+    failOver();
+
+    assertFencedOnlyAfter(holder, CacheLeaseTable.MAX_INHERITED_RETURN_NANOS);
+  }
+
+  private void assertFencedOnlyAfter(DelegationHolder holder, long limitNanos) {
+    renewFor(holder, limitNanos);
+    assertThat(holder.flush(holder.mkdir("/top/d/in time"))).containsExactly("OK");
+
+    renewFor(holder, validity);
+    assertThat(holder.flush(holder.mkdir("/top/d/late"))).containsExactly("FENCED");
+    assertThat(world.get(master.stat(FILE)).lengthBytes()).isOne();
+  }
+
+  private void renewFor(DelegationHolder holder, long nanos) {
+    for (long end = world.now + nanos; world.now < end; world.pass(SECOND)) {
+      world.get(holder.renew());
     }
+  }
+
+  @Test
+  void holderThatFallsSilentDuringItsFlushExpiresInTheUsualTime() {
+    DelegationHolder holder = holder(1).holding("/top/d");
+    var _ = master.stat(FILE);
+    renewFor(holder, 2 * validity);
+
+    CompletableFuture<FileStatus> stat = master.stat(FILE);
+    world.pass(validity - SECOND);
 
     assertThat(stat).isCompleted();
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("recalling")
+  void accessThatWaitsForASlowFlushIsToldToAskAgain(
+      String name, Function<World, CompletableFuture<?>> access) {
+    DelegationHolder holder = holder(1).holding("/top/d");
+    CompletableFuture<?> reply = access.apply(world);
+
+    renewFor(holder, validity);
+
+    assertThat(reply.exceptionNow())
+        .isInstanceOfSatisfying(
+            LeaseFsException.class,
+            failure -> assertThat(failure.reason()).isEqualTo(ErrorReason.WAITING_FOR_DELEGATION));
+    holder.giveBack();
+    assertThat(holder.obtains("/top/d")).as("nothing is left pending").isTrue();
   }
 
   @Test

@@ -71,6 +71,20 @@ class RangeLockScenariosTest {
   }
 
   @Test
+  void pauseOfTheMasterEndsOnlyTheSessionsThatStaySilent() {
+    SessionId live = session(10);
+    SessionId dead = session(10);
+
+    world.stall(30 * SECOND);
+    world.pass(SECOND / 10);
+    world.get(master.renewLockSession(live));
+    world.pass(9 * SECOND);
+
+    assertThat(world.state.locks().session(live)).isPresent();
+    assertThat(world.state.locks().session(dead)).isEmpty();
+  }
+
+  @Test
   void delayedCopyOfARefusedRequestTakesNothing() {
     SessionId holder = session(600);
     set(holder, range(EXCLUSIVE, 0, 9));

@@ -27,7 +27,7 @@ class CacheLeaseTableTest {
     List.of("/", "/a", "/a.b", "/a/b", "/a0")
         .forEach(path -> table.grant(holder, new FilePath(path)));
     table.revoke(new Scope(A, true));
-    assertThat(table.send(holder, 0)).containsExactly(A, A.child("b"));
+    assertThat(table.send(holder, 0, 0)).containsExactly(A, A.child("b"));
   }
 
   @Test
@@ -35,7 +35,7 @@ class CacheLeaseTableTest {
     Holder holder = open(1, 10);
     table.grant(holder, A);
     table.revoke(new Scope(A, false));
-    table.send(holder, 0);
+    table.send(holder, 0, 0);
     assertThat(table.renew(holder, 0, TTL / 2)).isFalse();
     assertThatThrownBy(() -> table.renew(holder, 2, TTL / 2)).hasMessageContaining("1 were sent");
     assertThat(table.expired(TERMS.grantorValidityNanos() - 1)).isEmpty();
@@ -50,7 +50,7 @@ class CacheLeaseTableTest {
       assertThat(table.grant(large, A.child("" + i))).isTrue();
     }
     assertThat(table.grant(small, A)).isFalse();
-    assertThat(table.send(large, 0)).containsExactly(A.child("0"));
+    assertThat(table.send(large, 0, 0)).containsExactly(A.child("0"));
     table.renew(large, 1, 0);
     assertThat(table.grant(small, A)).isTrue();
     table.remove(large);
@@ -64,7 +64,7 @@ class CacheLeaseTableTest {
       table.grant(holder, A.child("" + i));
     }
     assertThat(table.leaseCount()).isEqualTo(4);
-    assertThat(table.send(holder, 0)).containsExactly(A.child("0"), A.child("1"));
+    assertThat(table.send(holder, 0, 0)).containsExactly(A.child("0"), A.child("1"));
   }
 
   @Test

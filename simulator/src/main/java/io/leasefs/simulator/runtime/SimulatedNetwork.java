@@ -401,7 +401,8 @@ public final class SimulatedNetwork {
       loop.mix(known.code().name().hashCode());
       loop.remember(
           () -> at + " answers " + what + " with " + known.code() + ": " + known.getMessage());
-      return new LeaseFsException(known.code(), String.valueOf(known.getMessage()), known.hint());
+      return new LeaseFsException(
+          known.code(), known.reason(), String.valueOf(known.getMessage()), known.hint(), null);
     }
     loop.violated("BUG", at + " answered " + what + " with " + cause);
     return new LeaseFsException(ErrorCode.INTERNAL, String.valueOf(cause));

@@ -12,6 +12,7 @@ import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -40,7 +42,8 @@ final class DelegatingClient {
   private final Map<FilePath, Long> loanEndByRoot = new HashMap<>();
   private int drops;
 
-  DelegatingClient(ClientStack stack, DelegationWorkload.Mode mode, Runnable onLoss) {
+  DelegatingClient(
+      ClientStack stack, DelegationWorkload.Mode mode, Consumer<LeaseFsException> onLoss) {
     this.stack = stack;
     this.mode = mode;
     this.smallFiles = stack.newSmallFileClient();
@@ -59,7 +62,7 @@ final class DelegatingClient {
           client.whenLost(
               (cause, changes) -> {
                 stack.process.host().loop().note(this + " loses " + changes + " changes: " + cause);
-                onLoss.run();
+                onLoss.accept(cause);
               });
         });
   }
@@ -225,8 +228,8 @@ final class DelegatingClient {
         .orElseGet(() -> locks.set(name, range));
   }
 
-  CompletableFuture<?> confirmLocks() {
-    return ifDelegating(DelegationClient::confirmLocks);
+  CompletableFuture<?> confirmLocks(RangeSession locks) {
+    return ifDelegating(client -> client.whenLocksAreCertain(locks));
   }
 
   /** Unmounts. Its session then expires, which closes whatever a failed call has left open. */

@@ -80,6 +80,10 @@ public final class DelegationWorkload extends SteppedWorkload {
       Mode mode,
       Random random) {
     FaultyNetwork network = new FaultyNetwork(process, world.clientNetwork(process));
+    // A paused task may be the one that renews.
+    if (!swarm.faults().contains(Swarm.Fault.PAUSE_INSIDE)) {
+      network.observe(new FlushRenewalRules(process));
+    }
     // The checks ask the holder from other tasks, and it reads the clock under its lock.
     HostClock clock = new HostClock(process);
     return new DelegationWorkload(
@@ -111,7 +115,7 @@ public final class DelegationWorkload extends SteppedWorkload {
     this.rules = rules;
     this.network = network;
     this.clock = clock;
-    this.mount = new DelegatingClient(client, mode, this::lost);
+    this.mount = new DelegatingClient(client, mode, _ -> lost());
     this.lockClient = new LockClient(client.edges, client.router);
     rules.clients.removeIf(other -> !other.isAlive());
     rules.clients.add(mount);
@@ -273,7 +277,13 @@ public final class DelegationWorkload extends SteppedWorkload {
     if (random.nextInt(25) == 0 && !mount.delegated().isEmpty()) {
       network.refuseSpace(500 * MILLI);
     }
-    if (clogs || random.nextInt(8) == 0) {
+    boolean slows =
+        random.nextInt(15) == 0 && world.isInjectingFaults() && !mount.delegated().isEmpty();
+    if (slows) {
+      loop.note(mount + " stores content slowly");
+      network.delayContent(random.nextLong(2 * client.swarm.ttlNanos()));
+    }
+    if (clogs || slows || random.nextInt(8) == 0) {
       DelegatingClient reader = pick(rules.clients);
       FilePath path = model.newest;
       long delay = random.nextBoolean() ? 0 : random.nextLong(300 * MILLI);
@@ -317,10 +327,10 @@ public final class DelegationWorkload extends SteppedWorkload {
     if (file == null) {
       return findLockedFile().thenCompose(_ -> lock());
     }
-    if (session == null || !session.isValid()) {
+    if (session == null || session.isLost()) {
       held = null;
       return lockClient
-          .openRanges(new LockClient.Settings(mount.toString(), 4_000 * MILLI, false))
+          .openResumableRanges(new LockClient.Settings(mount.toString(), 4_000 * MILLI, false))
           .thenAccept(opened -> locks = opened)
           .thenCompose(_ -> lock());
     }
@@ -368,7 +378,7 @@ public final class DelegationWorkload extends SteppedWorkload {
       return CompletableFuture.completedFuture(true);
     }
     return mount
-        .confirmLocks()
+        .confirmLocks(session)
         .thenRun(
             () -> {
               if (session.isValid() && clock.isReliable()) {

@@ -14,15 +14,22 @@ import java.lang.reflect.Proxy;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /** One client's network, with faults that affect no other client. */
 final class FaultyNetwork implements Network {
+  /** Sees each call when the client makes it. */
+  interface Observer {
+    void called(String method, Object[] arguments, Object result);
+  }
+
   private static final Set<String> NEED_SPACE = Set.of("reserveChunks", "storeChunks");
 
   private final SimulatedProcess process;
   private final Network network;
   private CompletableFuture<Boolean> open = CompletableFuture.completedFuture(true);
+  private CompletableFuture<Boolean> storing = CompletableFuture.completedFuture(true);
+  private Observer observer = (_, _, _) -> {};
   private long fullUntil = Long.MIN_VALUE;
 
   FaultyNetwork(SimulatedProcess process, Network network) {
@@ -30,10 +37,21 @@ final class FaultyNetwork implements Network {
     this.network = network;
   }
 
+  void observe(Observer calls) {
+    observer = calls;
+  }
+
   /** Holds new requests to the masters until this time has passed. */
   void clog(long nanos) {
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     open = over;
+    var _ = process.after(nanos, () -> over.complete(true));
+  }
+
+  /** Holds new content of small files until this time has passed, as a full link would. */
+  void delayContent(long nanos) {
+    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    storing = over;
     var _ = process.after(nanos, () -> over.complete(true));
   }
 
@@ -44,16 +62,19 @@ final class FaultyNetwork implements Network {
 
   @Override
   public MasterApi master(ServerAddress address) {
-    return proxy(MasterApi.class, network.master(address), () -> open);
+    return proxy(MasterApi.class, network.master(address), _ -> open);
   }
 
   @Override
   public ChunkApi chunkServer(ServerAddress address) {
     ChunkApi server = network.chunkServer(address);
-    return proxy(ChunkApi.class, server, () -> CompletableFuture.completedFuture(true));
+    return proxy(
+        ChunkApi.class,
+        server,
+        name -> name.equals("storeChunks") ? storing : CompletableFuture.completedFuture(true));
   }
 
-  private <T> T proxy(Class<T> api, T target, Supplier<CompletableFuture<Boolean>> gate) {
+  private <T> T proxy(Class<T> api, T target, Function<String, CompletableFuture<Boolean>> gates) {
     return api.cast(
         Proxy.newProxyInstance(
             api.getClassLoader(),
@@ -64,10 +85,14 @@ final class FaultyNetwork implements Network {
                 return CompletableFuture.failedFuture(
                     new LeaseFsException(ErrorCode.NO_SPACE, "no space for small files"));
               }
-              return gate.get().isDone()
-                  ? call(target, method, arguments)
-                  : gate.get()
-                      .thenCompose(_ -> (CompletableFuture<?>) call(target, method, arguments));
+              CompletableFuture<Boolean> gate = gates.apply(method.getName());
+              Object result =
+                  gate.isDone()
+                      ? call(target, method, arguments)
+                      : gate.thenCompose(
+                          _ -> (CompletableFuture<?>) call(target, method, arguments));
+              observer.called(method.getName(), arguments, result);
+              return result;
             }));
   }
 

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that no two owners believe at one instant that they hold conflicting ranges. It keeps a
@@ -25,11 +26,12 @@ final class RangeLockRules {
   /**
    * Adds an owner that holds nothing.
    *
-   * @param valid whether the owner may rely on its locks; once false, it stays false
+   * @param valid whether the owner may rely on its locks
+   * @param lost whether it never may again
    */
-  Belief newOwner(String name, BooleanSupplier valid) {
-    beliefs.removeIf(belief -> !belief.valid.getAsBoolean());
-    Belief belief = new Belief(name, valid);
+  Belief newOwner(String name, BooleanSupplier valid, BooleanSupplier lost) {
+    beliefs.removeIf(belief -> belief.lost.getAsBoolean());
+    Belief belief = new Belief(name, valid, lost);
     beliefs.add(belief);
     return belief;
   }
@@ -38,10 +40,13 @@ final class RangeLockRules {
   final class Belief {
     private final String name;
     private final BooleanSupplier valid;
+    private final BooleanSupplier lost;
     private final Mode[] confirmed = new Mode[OFFSETS];
     private Mode[] usable;
+    private @Nullable String overtaken;
 
-    private Belief(String name, BooleanSupplier valid) {
+    private Belief(String name, BooleanSupplier valid, BooleanSupplier lost) {
+      this.lost = lost;
       this.name = name;
       this.valid = valid;
       Arrays.fill(confirmed, Mode.UNLOCKED);
@@ -64,9 +69,19 @@ final class RangeLockRules {
         Arrays.fill(confirmed, (int) range.first(), (int) range.last() + 1, range.mode());
       }
       usable = confirmed;
-      // A belief grows only here, so no conflict can begin at another time.
+      check();
+    }
+
+    /** An owner in doubt may be overtaken by others, but must then never resume. */
+    void check() {
+      if (!valid.getAsBoolean()) {
+        return;
+      }
+      if (overtaken != null) {
+        loop.violated("I1", name + " has resumed after this: " + overtaken);
+      }
       for (Belief other : beliefs) {
-        if (other != this && valid.getAsBoolean() && other.valid.getAsBoolean()) {
+        if (other != this) {
           checkAgainst(other);
         }
       }
@@ -79,10 +94,12 @@ final class RangeLockRules {
         if (mine != Mode.UNLOCKED
             && theirs != Mode.UNLOCKED
             && (mine == Mode.EXCLUSIVE || theirs == Mode.EXCLUSIVE)) {
-          loop.violated(
-              "I1",
+          other.overtaken =
               "%s holds offset %d %s while %s holds it %s"
-                  .formatted(name, offset, mine, other.name, theirs));
+                  .formatted(name, offset, mine, other.name, theirs);
+          if (other.valid.getAsBoolean()) {
+            loop.violated("I1", other.overtaken);
+          }
         }
       }
     }

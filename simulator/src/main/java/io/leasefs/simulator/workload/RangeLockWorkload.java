@@ -99,8 +99,9 @@ public final class RangeLockWorkload {
 
     void open() {
       long ttlNanos = 1_000 * MILLI + upTo(2_000);
+      var settings = new LockClient.Settings(process.host().name(), ttlNanos, false);
       await(
-          client.openRanges(new LockClient.Settings(process.host().name(), ttlNanos, false)),
+          random.nextBoolean() ? client.openResumableRanges(settings) : client.openRanges(settings),
           session -> {
             for (int id = 0; id < OWNERS; id++) {
               new Owner(session, id).pause();
@@ -139,7 +140,10 @@ public final class RangeLockWorkload {
         this.id = id;
         name = "owner " + id + " on " + process.host();
         belief =
-            rules.newOwner(name, () -> clocksInBound && clock.isReliable() && session.isValid());
+            rules.newOwner(
+                name,
+                () -> clocksInBound && clock.isReliable() && session.isValid(),
+                session::isLost);
       }
 
       /** Some pauses are 0, so that the requests of a session overtake each other. */
@@ -151,6 +155,7 @@ public final class RangeLockWorkload {
         if (replaced) {
           return;
         }
+        belief.check(); // The session may have resumed.
         if (finishing) {
           set(whole(Mode.UNLOCKED), _ -> takeWholeRange());
           return;

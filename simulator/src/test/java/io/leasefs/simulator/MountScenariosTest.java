@@ -1,0 +1,204 @@
+package io.leasefs.simulator;
+
+import static io.leasefs.simulator.Script.MILLI;
+import static io.leasefs.simulator.Script.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.client.file.Descriptor;
+import io.leasefs.client.lock.RangeSession;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.simulator.workload.ScriptedMount;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A live mount keeps its changes and locks. Delegations last 2 s, locks 4 s and timeouts 20 s. */
+class MountScenariosTest {
+  private final Script script = new Script(1, 3);
+  private final ScriptedMount holder = mount(1);
+  private final ScriptedMount other = mount(2);
+  private final FileStatus directory = await(holder.mkdir(new FilePath("/d")));
+
+  @BeforeEach
+  void obtainDelegation() {
+    await(save("first", 1));
+    await(save("second", 1));
+    script.pass(SECOND);
+    assertThat(holder.delegated()).containsExactly(directory.path());
+  }
+
+  @AfterEach
+  void stop() {
+    script.close();
+  }
+
+  @Test
+  void recallWaitsForAFlushThatOutlastsTheLeaseAndTheWaitersTimeout() {
+    holder.delayContent(15 * SECOND);
+    await(save("early", 10));
+    script.pass(SECOND);
+    await(save("late", 20));
+    CompletableFuture<FileStatus> lookup = other.stat(directory, "late");
+    CompletableFuture<FileStatus> change = other.mkdir(new FilePath("/d/new"));
+    script.pass(13_650 * MILLI);
+    holder.delayContent(15 * SECOND); // for the second batch
+    script.pass(10 * SECOND);
+    assertThat(lookup).isNotDone();
+
+    assertThat(await(lookup).lengthBytes()).isEqualTo(20);
+    assertThat(await(change).isDirectory()).isTrue();
+    assertThat(holder.losses).isEmpty();
+  }
+
+  @Test
+  void unmountFinishesASlowFlush() {
+    holder.delayContent(10 * SECOND);
+    await(save("late", 20));
+
+    await(holder.unmount());
+
+    assertThat(await(other.stat(directory, "late")).lengthBytes()).isEqualTo(20);
+  }
+
+  @Test
+  void slowFlushContinuesAtANewLeader() {
+    holder.delayContent(10 * SECOND);
+    await(save("late", 20));
+    script.world.kill(script.world.masters().first());
+    script.restartMaster();
+
+    assertThat(await(other.stat(directory, "late")).lengthBytes()).isEqualTo(20);
+    assertThat(holder.losses).isEmpty();
+  }
+
+  @Test
+  void closesBlockAfterAMebibyteUntilTheRateIsKnown() {
+    assertThat(callsUntilBlocked(number -> save("f" + number, 200_000))).isEqualTo(5);
+  }
+
+  @Test
+  void filesThatStayOpenCountTowardsTheLimit() {
+    assertThat(callsUntilBlocked(number -> holder.create(directory, "f" + number, 200_000)))
+        .isEqualTo(26);
+  }
+
+  private int callsUntilBlocked(IntFunction<CompletableFuture<?>> call) {
+    holder.delayContent(SECOND);
+    for (int number = 0; ; number++) {
+      CompletableFuture<?> result = call.apply(number);
+      script.pass(10 * MILLI);
+      if (!result.isDone()) {
+        await(result);
+        return number;
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void lockOutlastsAnOutageOfTheMaster(boolean delegated) {
+    FileStatus file = await((delegated ? holder : other).stat(directory, "second"));
+    RangeSession locks = lock(holder, file);
+    script.world.kill(script.world.masters().first());
+    script.pass(5 * SECOND);
+    CompletableFuture<Void> certain = holder.whenLocksAreCertain(locks);
+    script.pass(60 * SECOND);
+    assertThat(certain).isNotDone();
+    assertThat(locks.isValid()).isFalse();
+
+    script.restartMaster();
+    await(certain);
+
+    assertThat(locks.isValid()).isTrue();
+    assertThat(await(other.tryLock(await(other.openLocks()), file))).isFalse();
+  }
+
+  @Test
+  void callsThatNeedNoLockDoNotWaitForTheDoubtToEnd() {
+    FileStatus file = await(holder.stat(directory, "second"));
+    RangeSession locks = lock(holder, file);
+    Descriptor open = await(holder.openLocked(locks, file));
+    script.world.kill(script.world.masters().first());
+    script.pass(5 * SECOND);
+
+    await(open.close());
+    await(open.file().share());
+    CompletableFuture<FileStatus> lookup = holder.stat(directory, "first");
+    script.pass(25 * SECOND);
+
+    assertThat(lookup).isCompletedExceptionally();
+    assertThat(locks.isLost()).isFalse();
+  }
+
+  @Test
+  void doubtEndsAfterFiveMinutes() {
+    RangeSession locks = lock(holder, await(holder.stat(directory, "second")));
+    script.world.kill(script.world.masters().first());
+    script.pass(295 * SECOND);
+    assertThat(locks.isLost()).isFalse();
+
+    await(holder.whenLocksAreCertain(locks));
+
+    assertThat(locks.isLost()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, Descriptor.APPEND})
+  void writeThatIsDueInDoubtIsSentIfTheLockWasKept(long offset) {
+    FileStatus file = await(other.stat(directory, "second"));
+    Descriptor open = await(holder.openLocked(lock(holder, file), file));
+    script.world.kill(script.world.masters().first());
+    script.pass(5 * SECOND);
+    await(open.write(offset, ByteBuffer.wrap(new byte[] {7})));
+    script.pass(40 * SECOND);
+    script.restartMaster();
+
+    await(open.release());
+
+    assertThat(await(other.read(file)).array()).endsWith(7);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, Descriptor.APPEND})
+  void writeThatIsDueInDoubtIsDiscardedIfTheLockHasPassedOn(long offset) {
+    FileStatus file = await(other.stat(directory, "second"));
+    RangeSession locks = lock(holder, file);
+    Descriptor open = await(holder.openLocked(locks, file));
+    await(open.writeThrough(offset, ByteBuffer.allocate(1)));
+    holder.cutOffFromMasters(8 * SECOND);
+    script.pass(5 * SECOND);
+    lock(other, file);
+
+    CompletableFuture<Void> late = open.writeThrough(offset, ByteBuffer.wrap(new byte[] {7}));
+    script.pass(5 * SECOND);
+
+    assertThat(late).isCompletedExceptionally();
+    assertThat(locks.isLost()).isTrue();
+    assertThat(await(other.read(file)).array()).containsOnly(0);
+  }
+
+  private RangeSession lock(ScriptedMount mount, FileStatus file) {
+    RangeSession locks = await(mount.openLocks());
+    assertThat(await(mount.tryLock(locks, file))).isTrue();
+    return locks;
+  }
+
+  private CompletableFuture<Void> save(String name, int bytes) {
+    return holder.create(directory, name, bytes).thenCompose(Descriptor::release);
+  }
+
+  private ScriptedMount mount(int host) {
+    return new ScriptedMount(script.world, script.clientHost(host).begin(this), script.swarm);
+  }
+
+  private <T> T await(CompletableFuture<T> future) {
+    script.until(40 * SECOND, "an answer", future::isDone);
+    return future.join();
+  }
+}

@@ -1,0 +1,94 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.client.file.Descriptor;
+import io.leasefs.client.lock.LockClient;
+import io.leasefs.client.lock.RangeSession;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.LockRange;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.runtime.Swarm;
+import io.leasefs.simulator.world.SimulatedWorld;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** A write-back mount that does only what a test tells it to do. */
+public final class ScriptedMount {
+  public final List<LeaseFsException> losses = new ArrayList<>();
+
+  private final FaultyNetwork network;
+  private final ClientStack stack;
+  private final DelegatingClient client;
+
+  public ScriptedMount(SimulatedWorld world, SimulatedProcess process, Swarm swarm) {
+    network = new FaultyNetwork(process, world.clientNetwork(process));
+    stack = new ClientStack(world, process, swarm, network, new HostClock(process));
+    client = new DelegatingClient(stack, DelegationWorkload.Mode.WRITE_BACK, losses::add);
+  }
+
+  public void delayContent(long nanos) {
+    network.delayContent(nanos);
+  }
+
+  public void cutOffFromMasters(long nanos) {
+    network.clog(nanos);
+  }
+
+  public List<FilePath> delegated() {
+    return client.delegated();
+  }
+
+  public CompletableFuture<FileStatus> mkdir(FilePath path) {
+    return stack.mkdirs(path);
+  }
+
+  public CompletableFuture<FileStatus> stat(FileStatus directory, String name) {
+    return client.entry(directory, name).thenApply(Optional::orElseThrow);
+  }
+
+  public CompletableFuture<ByteBuffer> read(FileStatus file) {
+    return client.read(file);
+  }
+
+  /** Creates a file of zeros, and leaves it open. */
+  public CompletableFuture<Descriptor> create(FileStatus directory, String name, int bytes) {
+    return client
+        .createFile(directory, name)
+        .thenCompose(file -> file.write(0, ByteBuffer.allocate(bytes)).thenApply(_ -> file));
+  }
+
+  public CompletableFuture<RangeSession> openLocks() {
+    return new LockClient(stack.edges, stack.router)
+        .openResumableRanges(new LockClient.Settings("mount", 4_000_000_000L, false));
+  }
+
+  public CompletableFuture<Boolean> tryLock(RangeSession locks, FileStatus file) {
+    return client
+        .setLock(locks, file, new LockRange(1, 0, LockRange.Mode.EXCLUSIVE, 0, 0))
+        .thenApply(Optional::isEmpty);
+  }
+
+  public CompletableFuture<Void> whenLocksAreCertain(RangeSession locks) {
+    return CompletableFuture.allOf(client.confirmLocks(locks));
+  }
+
+  /** Opens a file whose writes depend on these locks. */
+  public CompletableFuture<Descriptor> openLocked(RangeSession locks, FileStatus file) {
+    return client
+        .openForWrite(file)
+        .thenApply(
+            open -> {
+              open.file().writeOnlyAfter(() -> whenLocksAreCertain(locks));
+              open.file().writeOnlyWhile(() -> !locks.isLost());
+              return open;
+            });
+  }
+
+  public CompletableFuture<?> unmount() {
+    return client.close();
+  }
+}
