@@ -184,6 +184,11 @@ public final class Reconfiguration {
   private boolean expectsPromises;
 
   /**
+   * Whether an earlier leader began the recovery. Targets that reported to it do not report again.
+   */
+  private boolean inherited;
+
+  /**
    * How often each member, as the seed of this change, has reached no target. Seeds after the first
    * such one get the full time, in case all are slow.
    */
@@ -538,7 +543,7 @@ public final class Reconfiguration {
   }
 
   private boolean works(ServerId server, Servers servers) {
-    return !unreachableTargets.contains(server) && !servers.stalled(server);
+    return !inherited && !unreachableTargets.contains(server) && !servers.stalled(server);
   }
 
   /** Members and learners that have promised this version and can catch up from the seed. */
@@ -616,6 +621,7 @@ public final class Reconfiguration {
       ChunkEntry chunk, Pending pending, Servers servers, Settings settings, long now) {
     if (recoveringSince == null) {
       recoveringSince = now;
+      inherited = answers.isEmpty();
     }
     Seed seed = pending.seed().orElseThrow();
     if (lostSeed(chunk, seed, servers)) {

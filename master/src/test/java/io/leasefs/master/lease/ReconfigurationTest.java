@@ -403,7 +403,8 @@ class ReconfigurationTest {
   }
 
   @Test
-  void joiningCopyIsWaitedForLongerThanAMember() {
+  void slowJoiningCopyIsWaitedFor() {
+    sealed("p", 4, 10);
     ChunkEntry chunk = withLease(recovering(ChangeReason.MEMBER_JOINS, "p", "x", "y"), "p", false);
     started("p", 11);
     started("x", 11);
@@ -534,7 +535,6 @@ class ReconfigurationTest {
     ChunkEntry chunk = recovering(ChangeReason.MEMBER_FAILED, "p", "x", "y");
     started("p", 11);
     assertThat(plan(chunk, 0).proposal()).isEmpty();
-    servers.stalled.add(id("p"));
     assertThat(plan(chunk, 1_900_000_000L).proposal()).isEmpty();
     assertThat(plan(chunk, 2_000_000_000L).proposal().orElseThrow())
         .isInstanceOf(BeginChange.class);
@@ -593,6 +593,7 @@ class ReconfigurationTest {
   @Test
   @Tag("F47")
   void recoveryThatStandsStillBeginsAnewWithoutTheLaggard() {
+    sealed("x", 4, 10);
     change.blame(id("x")); // it was passed over already, and nobody else did better
     ChunkEntry chunk = recovering(ChangeReason.PRIMARY_LOST, "x", "y");
     started("x", 11);
