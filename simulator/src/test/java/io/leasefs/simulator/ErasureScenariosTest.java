@@ -196,6 +196,19 @@ class ErasureScenariosTest {
   }
 
   @Test
+  void anOverwriteOutlastsItsTimeoutWhileItsCopyProgresses() {
+    convert(6);
+    Rates slow = new Rates(length(5) / 8, SECOND / 50, 1L << 30, 0);
+    script.world.hosts().forEach(host -> host.setRates(slow));
+    AsyncEditor editor = await(AsyncEditor.open(edges, router, path(5), 0, 10 * SECOND));
+    CompletableFuture<?> written = editor.write(0, ByteBuffer.allocate(1));
+    script.pass(12 * SECOND);
+    assertThat(written).isNotDone();
+    script.until(90 * SECOND, "the write", written::isDone);
+    assertThat(written).isCompleted();
+  }
+
+  @Test
   void aDegradedReadPassesAFrozenSource() {
     convert(5);
     kill(holder(0));

@@ -534,6 +534,10 @@ public final class AsyncEditor {
     }
 
     private void located(FileLayout layout, long requestedAt) {
+      if (now() - requestedAt >= timeoutNanos) {
+        deadline.queued(
+            now()); // A request outlasts the timeout only while the master reports progress.
+      }
       ChunkLayout chunk = layout.chunks().isEmpty() ? null : layout.chunks().get(0);
       long end = chunk == null ? 0 : WritableChunks.end(chunk);
       knownLength.accumulateAndGet(layout.status().lengthBytes(), Math::max);

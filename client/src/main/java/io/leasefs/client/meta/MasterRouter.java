@@ -443,7 +443,8 @@ public final class MasterRouter {
           return;
         }
       }
-      if (failure.reason() == ErrorReason.WAITING_FOR_DELEGATION) {
+      if (failure.reason() == ErrorReason.WAITING_FOR_DELEGATION
+          || failure.reason() == ErrorReason.WAITING_FOR_COPY) {
         keepWaiting(asked, failure);
         return;
       }

@@ -72,7 +72,9 @@ public enum ErrorReason {
    * The request waits for a live holder to return a delegation. The master bounds that wait, so the
    * client's timeout starts again. It is carried only by name.
    */
-  WAITING_FOR_DELEGATION;
+  WAITING_FOR_DELEGATION,
+  /** Like {@link #WAITING_FOR_DELEGATION}, for a copy on write that makes progress. */
+  WAITING_FOR_COPY;
 
   /** The text with which older masters report {@link #NO_SUCH_PATH}. */
   private static final String OLD_NO_SUCH_PATH = ": no such file or folder";
@@ -93,7 +95,7 @@ public enum ErrorReason {
     this.matches = matches;
   }
 
-  /** Returns the part of a message that identifies this reason; empty if it is never sent. */
+  /** Returns the part of a message that identifies this reason; empty if it has none. */
   public String text() {
     return text;
   }

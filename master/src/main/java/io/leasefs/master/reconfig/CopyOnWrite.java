@@ -5,6 +5,7 @@ import io.leasefs.common.api.Heartbeat.Command;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
@@ -199,11 +200,27 @@ final class CopyOnWrite {
     due.forEach(one -> one.then.accept(!isInPlace(one.hole)));
   }
 
-  /** Why the latest copy of the chunk failed, unless another is under way. */
+  /** Why the latest copy of the chunk failed, or that its first is slow but makes progress. */
   Optional<LeaseFsException> failure(ChunkEntry source) {
     return running.contains(source.owner())
-        ? Optional.empty()
+        ? progress(source)
         : Optional.ofNullable(failures.get(source.handle())).map(Failure::reason);
+  }
+
+  private Optional<LeaseFsException> progress(ChunkEntry source) {
+    return ordered.values().stream()
+        .filter(copy -> copy.source.owner().equals(source.owner()))
+        .filter(
+            copy ->
+                copy.progressNanos - copy.begunNanos > GRACE_NANOS
+                    && !failures.containsKey(source.handle()))
+        .findFirst()
+        .map(
+            copy ->
+                new LeaseFsException(
+                    ErrorCode.TIMED_OUT,
+                    ErrorReason.WAITING_FOR_COPY,
+                    "a copy on write is in progress on " + names(copy.servers())));
   }
 
   /** What the writers of a shared chunk are waiting for, if anything. */

@@ -174,7 +174,9 @@ public final class FileEdits {
     afterChange(busy.getLast(), deadline, () -> prepareHoles(file, change, deadline, then), then);
   }
 
-  /** Why the chunk with the byte at this offset is still shared, if its copy has failed. */
+  /**
+   * Why the chunk with the byte at this offset is still shared, if its copy has failed or is slow.
+   */
   public Optional<LeaseFsException> copyFailureAt(FileId file, long offset) {
     return context
         .read(

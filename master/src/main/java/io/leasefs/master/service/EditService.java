@@ -59,13 +59,16 @@ final class EditService {
         });
   }
 
-  /** Waiting does not help a copy on write for which no servers have room. */
+  /** Tells the writer if a copy on write has no room, or is worth waiting for. */
   private static void prepared(
       LeaderState leader, FileId file, long offset, CompletableFuture<Void> reply) {
     leader
         .edits()
         .copyFailureAt(file, offset)
-        .filter(failure -> failure.code() == ErrorCode.NO_SPACE)
+        .filter(
+            failure ->
+                failure.code() == ErrorCode.NO_SPACE
+                    || failure.reason() == ErrorReason.WAITING_FOR_COPY)
         .ifPresentOrElse(reply::completeExceptionally, () -> reply.complete(null));
   }
 

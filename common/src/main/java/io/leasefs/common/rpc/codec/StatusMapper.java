@@ -106,8 +106,8 @@ public final class StatusMapper {
       @Nullable String hint,
       String request) {
     ErrorInfo.Builder info = ErrorInfo.newBuilder().setReason(code.name()).setDomain(DOMAIN);
-    // A reason without a text describes the process that raised it, not this call.
-    if (!reason.text().isEmpty()) {
+    // MASTER_UNANSWERED describes the process that raised it, not this call.
+    if (reason != ErrorReason.UNSPECIFIED && reason != ErrorReason.MASTER_UNANSWERED) {
       info.putMetadata(REASON, reason.name());
     }
     if (path != null && path.codePoints().map(StatusMapper::weight).sum() <= MAX_PATH_WEIGHT) {

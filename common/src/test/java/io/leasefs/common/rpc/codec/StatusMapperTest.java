@@ -44,4 +44,10 @@ class StatusMapperTest {
     assertThat(received(ErrorCode.TIMED_OUT, ErrorReason.MASTER_UNANSWERED, "late"))
         .isEqualTo(ErrorReason.UNSPECIFIED);
   }
+
+  @Test
+  void reasonWithoutATextTravelsByName() {
+    assertThat(received(ErrorCode.TIMED_OUT, ErrorReason.WAITING_FOR_DELEGATION, "waiting"))
+        .isEqualTo(ErrorReason.WAITING_FOR_DELEGATION);
+  }
 }
