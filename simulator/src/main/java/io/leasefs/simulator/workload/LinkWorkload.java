@@ -62,8 +62,8 @@ public final class LinkWorkload extends SteppedWorkload {
             world, process, client.swarm, world.clientNetwork(process), new HostClock(process));
     this.mount =
         new DelegatingClient(
-            own, pick(List.of(DelegationWorkload.Mode.values())), () -> uncertain = true);
-    this.observer = new DelegatingClient(client, DelegationWorkload.Mode.PLAIN, () -> {});
+            own, pick(List.of(DelegationWorkload.Mode.values())), _ -> uncertain = true);
+    this.observer = new DelegatingClient(client, DelegationWorkload.Mode.PLAIN, _ -> {});
     this.leasesHold = rules.leasesHold;
   }
 
