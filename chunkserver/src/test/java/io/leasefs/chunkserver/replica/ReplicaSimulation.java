@@ -1039,14 +1039,14 @@ final class ReplicaSimulation {
 
     /** Aborts the last sequence; from then on only the abort is sent, under one sequence. */
     private Frame abort(Frame frame, long version) {
-      long own = aborting.computeIfAbsent(frame.sequence(), s -> 1000 + s);
+      long own = aborting.computeIfAbsent(frame.sequence(), s -> OPERATIONS + s);
       return new Frame(
           FILE,
           CHUNK,
           version,
           0,
           frame.session(),
-          floor() + Math.min(own, Frame.WINDOW - 1L),
+          own,
           floor(),
           0,
           MutationKind.ABORT,
@@ -1094,7 +1094,7 @@ final class ReplicaSimulation {
     private void dropAfter(long sequence) {
       Frame frame = outstanding.get(sequence);
       if (frame != null && !outstanding.containsKey(frame.after())) {
-        aborting.putIfAbsent(sequence, 1000 + sequence);
+        aborting.putIfAbsent(sequence, OPERATIONS + sequence);
       }
     }
 
