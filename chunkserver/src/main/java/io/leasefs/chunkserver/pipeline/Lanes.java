@@ -10,13 +10,15 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Assigns each message to one of the streams to a peer, and counts the bytes that wait for them.
  *
- * <p>Control and recovery messages have a lane of their own, so they never queue behind forwarded
- * mutations. A mutation's lane is the number of members that have yet to receive it. A server stops
- * reading lane n while too much waits for its own lanes n - 1. Lane 1 depends only on the disk, so
- * this back-pressure cannot deadlock, however the chains overlap. Thread-safe.
+ * <p>Control messages have a lane of their own, so they never queue behind data, and so have the
+ * records of recoveries. A forwarded mutation's lane is the number of members that have yet to
+ * receive it. A server stops reading lane n while too much waits for its own lanes n - 1. Lane 1
+ * depends only on the disk, so this back-pressure cannot deadlock, however the chains overlap.
+ * Thread-safe.
  */
 final class Lanes {
   static final int CONTROL = 0;
+  static final int RECOVERY = -1;
 
   private final long limitBytes;
   private final Map<Integer, FlightBudget> queued = new ConcurrentHashMap<>();
@@ -26,6 +28,10 @@ final class Lanes {
   }
 
   static int of(PeerMessage message, ServerId receiver) {
+    if (message instanceof PeerMessage.Recovery recovery) {
+      // The version start is all that a target without a gap needs.
+      return recovery.mutation().version() == recovery.version() ? CONTROL : RECOVERY;
+    }
     if (!(message instanceof PeerMessage.Forward forward)) {
       return CONTROL;
     }

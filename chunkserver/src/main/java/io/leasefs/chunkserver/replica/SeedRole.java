@@ -183,6 +183,10 @@ final class SeedRole {
       targets.remove(message.target());
     } else if (target.reconciled && message.lastSerial() > target.acknowledged) {
       target.acknowledged = message.lastSerial();
+      if (target.acknowledged == end - 1) {
+        // The version start is a control message, so it may have overtaken the other records.
+        target.sent = target.acknowledged;
+      }
       target.askedAt = replica.now();
       pump(target);
     }

@@ -85,6 +85,14 @@ class InboundStreamsTest {
   }
 
   @Test
+  void recoveredRecordsStayOutOfTheControlLane() {
+    Mutation record = ((PeerMessage.Forward) forward("a", "b")).mutation();
+
+    assertThat(Lanes.of(new PeerMessage.Recovery(CHUNK, 2, A, record), A))
+        .isNotEqualTo(Lanes.of(CONTROL, A));
+  }
+
+  @Test
   void eachLaneWaitsOnlyForWhatItsMessagesNeed() {
     List<ChunkApi.PeerStream> all =
         List.of(

@@ -75,6 +75,19 @@ class RecoveryTest {
         .isInstanceOfSatisfying(Refused.class, r -> assertThat(r.code()).isEqualTo(code));
   }
 
+  @Test
+  void versionStartThatOvertakesTheRecordsIsRepeatedWithoutATimer() {
+    chain.append("a", 1, 5, 1, "x");
+    chain.network.clear();
+    chain.seal(2, "a", "b");
+    chain.recover("a", 2, false, false, "b");
+    while (!chain.network.isEmpty()) {
+      chain.deliver(chain.network.removeLast());
+    }
+
+    assertThat(started(b)).isPresent();
+  }
+
   // ---- seal --------------------------------------------------------------------------------
 
   @Test
