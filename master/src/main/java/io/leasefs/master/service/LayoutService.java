@@ -142,7 +142,7 @@ final class LayoutService {
   private CompletableFuture<ChunkLayout> currentLayout(
       ChunkHandle chunk, Optional<Identity> caller) {
     return requests.lookUp(
-        view -> layouts.byHandle(view, find(view, chunk, caller), loop.unreachable()));
+        view -> layouts.forWaitingWriter(view, find(view, chunk, caller), loop.unreachable()));
   }
 
   private static ChunkEntry find(LeaderState leader, ChunkHandle chunk, Optional<Identity> caller) {

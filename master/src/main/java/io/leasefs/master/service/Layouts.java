@@ -6,6 +6,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
@@ -51,6 +52,31 @@ public final class Layouts {
         .origin(entry)
         .map(kept -> chunk(view, entry.at(kept.from()), kept.offset(), unreachable))
         .orElseGet(() -> chunk(view, entry, unreachable));
+  }
+
+  /**
+   * Like {@link #byHandle}, for a writer that awaits a new version. A primary that keeps its lease
+   * during a recovery is left out, because it would refuse every frame that is sent again.
+   */
+  ChunkLayout forWaitingWriter(StateView view, ChunkEntry entry, Set<ServerId> unreachable) {
+    ChunkLayout layout = byHandle(view, entry, unreachable);
+    if (layout.seal().isPresent()
+        || entry
+            .pending()
+            .filter(change -> change.step() == ChunkEntry.Step.RECOVERING)
+            .isEmpty()) {
+      return layout;
+    }
+    Configuration active = layout.configuration();
+    return new ChunkLayout(
+        layout.spec(),
+        layout.index(),
+        layout.fileOffset(),
+        new Configuration(
+            active.version(), Optional.empty(), active.members(), active.firstSerial()),
+        layout.locations(),
+        layout.seal(),
+        0);
   }
 
   /** A chunk at a position that it has or had in a file. One file can hold a chunk twice. */
