@@ -354,6 +354,9 @@ public final class Simulation {
       @Nullable Consumer<String> trace,
       int maxFaults,
       long maxEvents) {
+    if (workloads.contains(Workload.OVERLOAD)) {
+      return new OverloadRun(seed, trace, maxEvents).run();
+    }
     Simulation simulation = new Simulation(seed, workloads, trace, maxFaults, maxEvents);
     try {
       return simulation.run();

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -66,7 +67,8 @@ record PlantedBug(
           Workload.DELEGATIONS,
           Workload.LINKS,
           Workload.STREAMS,
-          Workload.LIMITED_RATES);
+          Workload.LIMITED_RATES,
+          Workload.OVERLOAD);
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
 
@@ -164,13 +166,16 @@ record PlantedBug(
   }
 
   /**
-   * Runs one seed with this bug in the loaded classes, which is faster than {@link #plant}. An
+   * Runs a search with this bug in the loaded classes, which is faster than {@link #plant}. An
    * empty result proves nothing, because {@link HotSwap} cannot apply every change.
    */
-  Optional<String> tryInPlace(Path folder, long seed) throws Exception {
+  <T> Optional<T> inPlace(Path folder, Function<LongFunction<Optional<String>>, Optional<T>> search)
+      throws Exception {
     return HotSwap.run(
         compiled(folder),
-        () -> Simulation.runWithout(seed, omitted()).violation().map(Object::toString));
+        () ->
+            search.apply(
+                seed -> Simulation.runWithout(seed, omitted()).violation().map(Object::toString)));
   }
 
   private Path compiled(Path folder) {

@@ -59,29 +59,54 @@ class SimulationTest {
   void sameSeedIsTheSameRunEventForEvent() {
     List<String> first = new ArrayList<>();
     List<String> second = new ArrayList<>();
-    Outcome one = Simulation.run(2, first::add);
-    Outcome other = Simulation.run(2, second::add);
+    Outcome one = Simulation.run(3, first::add);
+    Outcome other = Simulation.run(3, second::add);
     assertThat(second).isEqualTo(first);
     assertThat(other.digest()).isEqualTo(one.digest());
-    assertThat(Simulation.run(3).digest()).isNotEqualTo(one.digest());
+    assertThat(Simulation.run(7).digest()).isNotEqualTo(one.digest());
   }
 
   @Test
   void traceEndsAtTheTimeThatTheOutcomeTells() {
     List<String> trace = new ArrayList<>();
-    Outcome outcome = Simulation.run(2, trace::add, 0, 500);
+    Outcome outcome = Simulation.run(3, trace::add, 0, 500);
     assertThat(trace.getLast())
         .startsWith(String.format(Locale.ROOT, "%11.6f", outcome.simulatedNanos() / 1e9));
   }
 
   static LongStream seeds() {
-    return LongStream.of(1, 4, 6, 7, 8, 9, 10, 11, 12, 15, 16, 19, 20, 21, 23, 25, 27, 28, 29, 38);
+    return LongStream.of(1, 4, 6, 7, 8, 9, 10, 11, 12, 15, 16, 19, 21, 23, 25, 27, 28, 29, 38);
+  }
+
+  static LongStream overloadSeeds() {
+    return LongStream.iterate(1, seed -> seed + 1).filter(SimulationTest::isOverload).limit(12);
+  }
+
+  private static boolean isOverload(long seed) {
+    return Workload.draw(seed).contains(Workload.OVERLOAD);
+  }
+
+  @ParameterizedTest
+  @MethodSource("overloadSeeds")
+  void overloadedClusterSlowsDownWithoutFailing(long seed) {
+    Outcome outcome = Simulation.run(seed);
+
+    assertPassed(outcome);
+    assertThat(outcome.workloads()).containsExactly("OVERLOAD");
+    assertThat(outcome.acknowledged()).isPositive();
+  }
+
+  @Test
+  void sameSeedIsTheSameOverloadRun() {
+    long seed = overloadSeeds().findFirst().orElseThrow();
+
+    assertThat(Simulation.run(seed)).isEqualTo(Simulation.run(seed));
   }
 
   @Test
   void theseSeedsRunEveryWorkload() {
     assertThat(seeds().boxed().flatMap(seed -> Workload.draw(seed).stream()))
-        .contains(Workload.values());
+        .hasSameElementsAs(EnumSet.complementOf(EnumSet.of(Workload.OVERLOAD)));
   }
 
   @ParameterizedTest
@@ -103,8 +128,8 @@ class SimulationTest {
   void runThatIsCutOffIsTheBeginningOfTheWholeRun() {
     List<String> whole = new ArrayList<>();
     List<String> beginning = new ArrayList<>();
-    Simulation.run(2, whole::add);
-    Outcome cut = Simulation.run(2, beginning::add, Integer.MAX_VALUE, 3_000);
+    Simulation.run(3, whole::add);
+    Outcome cut = Simulation.run(3, beginning::add, Integer.MAX_VALUE, 3_000);
     assertThat(cut.events()).isEqualTo(3_000);
     assertThat(cut.violation()).isEmpty();
     int healed = beginning.size();
@@ -120,15 +145,15 @@ class SimulationTest {
   @Tag("nightly")
   void failureIsCutDownToItsSmallestPrefixAndThenToFewerFaults() {
     // What is looked for need not be a bug: here it is so many records, and then so many faults.
-    Outcome whole = Simulation.run(2);
+    Outcome whole = Simulation.run(3);
     Outcome records = Simulation.shortest(whole, outcome -> outcome.acknowledged() >= 100);
     int all = Integer.MAX_VALUE;
     assertThat(records.acknowledged()).isEqualTo(100);
-    assertThat(Simulation.run(2, null, all, records.events()).digest()).isEqualTo(records.digest());
-    assertThat(Simulation.run(2, null, all, records.events() - 1).acknowledged()).isEqualTo(99);
+    assertThat(Simulation.run(3, null, all, records.events()).digest()).isEqualTo(records.digest());
+    assertThat(Simulation.run(3, null, all, records.events() - 1).acknowledged()).isEqualTo(99);
     Outcome faults = Simulation.shortest(whole, outcome -> outcome.faults() >= 2);
     assertThat(faults.faults()).isEqualTo(2);
-    assertThat(Simulation.run(2, null, all, faults.events() - 1).faults()).isEqualTo(1);
+    assertThat(Simulation.run(3, null, all, faults.events() - 1).faults()).isEqualTo(1);
     assertThat(Simulation.simpler(faults, outcome -> outcome.faults() >= 1))
         .hasValueSatisfying(
             simpler -> {
@@ -144,7 +169,7 @@ class SimulationTest {
     int withThree = 0;
     int elections = 0;
     for (long seed = 33; withThree < 4; seed++) {
-      if (SimulatedGroup.size(seed) != 3) {
+      if (SimulatedGroup.size(seed) != 3 || isOverload(seed)) {
         continue;
       }
       withThree++;

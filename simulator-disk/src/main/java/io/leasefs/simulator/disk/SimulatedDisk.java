@@ -55,6 +55,11 @@ public final class SimulatedDisk implements Disk {
     /** Called with the size of each successful read or write. */
     default void transferred(int bytes) {}
 
+    /** Adds to {@link Disk#completedRequests}, for progress that depends only on time. */
+    default long completedRequests() {
+      return 0;
+    }
+
     /**
      * Called when an injected fsync failure occurs. Runs under the disk's lock and must not block.
      */
@@ -409,7 +414,7 @@ public final class SimulatedDisk implements Disk {
 
   @Override
   public long completedRequests() {
-    return completedRequests.get();
+    return completedRequests.get() + hook.completedRequests();
   }
 
   @Override

@@ -238,6 +238,7 @@ public final class Checks implements MessageObserver {
   @Override
   public void arrives(Frame frame) {
     acknowledgements.arrives(frame);
+    load.arrives(frame);
   }
 
   @Override
@@ -264,6 +265,7 @@ public final class Checks implements MessageObserver {
   @Override
   public void arrives(ServerId at, PeerMessage message) {
     reads.arrives(at, message);
+    load.arrives(at, message);
   }
 
   @Override

@@ -1,16 +1,24 @@
 package io.leasefs.simulator.rules;
 
+import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
+import com.google.common.collect.SetMultimap;
 import com.google.common.collect.TreeRangeSet;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
@@ -28,18 +36,27 @@ public final class LoadRules {
           EventKind.SERVER_SILENT,
           EventKind.SESSION_ENDED,
           EventKind.LEASE_EXPIRED,
-          EventKind.HOLDER_REFUSED_LATE,
           EventKind.CHUNK_UNAVAILABLE,
           EventKind.DISK_FAILED);
 
   private record Fetch(Host server, ChunkHandle chunk) {}
 
+  /** Identified by its content, because a repeated overwrite has a new sequence. */
+  private record Write(ChunkHandle chunk, SessionId session, Checksums content) {}
+
+  private record Recovered(ServerId target, ChunkHandle chunk, long version, long serial) {}
+
   private final EventLoop loop;
+  private final SetMultimap<Write, Long> versions = HashMultimap.create();
+  private final Set<Recovered> recovered = new HashSet<>();
   private final Map<Fetch, RangeSet<Long>> fetched = new HashMap<>();
   private boolean enforced;
   private int replication;
   private long writtenBytes;
   private long readBytes;
+
+  /** A drain starts new versions, each of which needs the unacknowledged data once more. */
+  private long newVersionBytes;
 
   LoadRules(EventLoop loop) {
     this.loop = loop;
@@ -61,6 +78,8 @@ public final class LoadRules {
     return switch (operation) {
       case Operation.BeginChange change -> FAILURE_REASONS.contains(change.reason());
       case Operation.Activate activate -> activate.members().size() < replication;
+      case Operation.SealChunk seal ->
+          !seal.members().isEmpty() && seal.members().size() < replication;
       case Operation.EndSessions _ -> true;
       default -> false;
     };
@@ -91,6 +110,25 @@ public final class LoadRules {
     }
   }
 
+  void arrives(Frame frame) {
+    if (enforced) {
+      Write write = new Write(frame.chunk(), frame.session(), frame.checksums());
+      if (versions.put(write, frame.version()) && versions.get(write).size() > 1) {
+        newVersionBytes += frame.payload().remaining();
+      }
+    }
+  }
+
+  void arrives(ServerId at, PeerMessage message) {
+    if (enforced
+        && message instanceof PeerMessage.Recovery recovery
+        && recovered.add(
+            new Recovered(
+                at, recovery.chunk(), recovery.version(), recovery.mutation().serial()))) {
+      newVersionBytes += recovery.mutation().payload().remaining();
+    }
+  }
+
   /** Compares the payload that was sent, by message name, with what was necessary. */
   public void checkTraffic(Map<String, Long> sentBytes) {
     long sent = sentBytes.values().stream().mapToLong(Long::longValue).sum();
@@ -99,10 +137,11 @@ public final class LoadRules {
             .flatMap(ranges -> ranges.asRanges().stream())
             .mapToLong(range -> range.upperEndpoint() - range.lowerEndpoint())
             .sum();
-    long necessary = replication * writtenBytes + readBytes + background;
+    long necessary = replication * writtenBytes + readBytes + background + newVersionBytes;
     String traffic =
-        "%s bytes were sent %s, and %s were necessary {written=%s, read=%s, background=%s}"
-            .formatted(sent, sentBytes, necessary, writtenBytes, readBytes, background);
+        "%s bytes were sent %s, and %s were necessary {written=%s, read=%s, copied=%s, again=%s}"
+            .formatted(
+                sent, sentBytes, necessary, writtenBytes, readBytes, background, newVersionBytes);
     loop.note("TRAFFIC " + traffic);
     if (sent > MAX_SENT_PER_NECESSARY * necessary) {
       loop.violated(NAME, traffic);

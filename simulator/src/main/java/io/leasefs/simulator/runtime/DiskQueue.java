@@ -7,12 +7,15 @@ import java.util.ArrayDeque;
  * the tasks behind it.
  */
 public final class DiskQueue {
+  private static final long REQUEST_NANOS = 10_000_000;
+
   private final SimulatedProcess process;
   private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
 
   /** The true time at which the I/O of all earlier tasks is done. */
   private long busyUntil;
 
+  private long totalBusyNanos;
   private boolean inTask;
 
   DiskQueue(SimulatedProcess process) {
@@ -23,7 +26,7 @@ public final class DiskQueue {
   public void transferred(int bytes) {
     Rates rates = process.host().rates();
     if (rates != null && inTask) {
-      busyUntil += bytes * 1_000_000_000L / rates.diskBytesPerSecond();
+      occupy(bytes * 1_000_000_000L / rates.diskBytesPerSecond());
     }
   }
 
@@ -31,8 +34,18 @@ public final class DiskQueue {
   public void forced() {
     Rates rates = process.host().rates();
     if (rates != null && inTask) {
-      busyUntil += rates.forceNanos();
+      occupy(rates.forceNanos());
     }
+  }
+
+  private void occupy(long nanos) {
+    busyUntil += nanos;
+    totalBusyNanos += nanos;
+  }
+
+  /** Returns the device's counter, which also grows during a long task. */
+  public long completedRequests() {
+    return (totalBusyNanos - Math.max(0, busyUntil - process.host().loop().now())) / REQUEST_NANOS;
   }
 
   /** Runs the task now if the disk is idle, and otherwise in its turn. */

@@ -82,6 +82,18 @@ public final class Links {
     return transfers.isEmpty() ? loop.now() - advancedAt : 0;
   }
 
+  /** Returns the payload that one host has transmitted of its unfinished messages to another. */
+  long partialBytes(Host from, Host to) {
+    List<Link> path = path(from, to);
+    double bytes = 0;
+    for (Transfer transfer : transfers) {
+      if (transfer.path.equals(path)) {
+        bytes += transfer.bytes - transfer.left + transfer.bytesPerNano * (loop.now() - advancedAt);
+      }
+    }
+    return (long) bytes;
+  }
+
   static boolean areLimited(Host from, Host to) {
     return from != to && from.rates() != null && to.rates() != null;
   }

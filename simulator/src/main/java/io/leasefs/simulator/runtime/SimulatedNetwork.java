@@ -53,6 +53,9 @@ public final class SimulatedNetwork {
   /** The messages held on each clogged link, in arrival order. */
   private final Map<Pair, List<Runnable>> clogged = new LinkedHashMap<>();
 
+  /** The payload that servers' streams have delivered to their clients. */
+  private final Map<Pair, Long> delivered = new LinkedHashMap<>();
+
   private final List<Line> lines = new ArrayList<>();
 
   /** The probability that a call's message is lost. A stream only stalls. */
@@ -133,6 +136,13 @@ public final class SimulatedNetwork {
 
   public long messages() {
     return messages;
+  }
+
+  /** Returns a count that changes while payload arrives from a server, also within a message. */
+  public long receivedBytes(Host at, ServerAddress server) {
+    Pair way = new Pair(host(server), at);
+    boolean flows = passes(way.from(), at) && !clogged.containsKey(way);
+    return delivered.getOrDefault(way, 0L) + (flows ? links.partialBytes(way.from(), at) : 0);
   }
 
   /** The host at an address. */
@@ -681,6 +691,9 @@ public final class SimulatedNetwork {
       loop.mix(message.what().hashCode());
       if (!queue.isEmpty()) {
         pump(queue.getFirst().due() - loop.now());
+      }
+      if (this == line.up && message.bytes() > 0) {
+        delivered.merge(new Pair(from, to), (long) message.bytes(), Long::sum);
       }
       unsent.consumed(message.bytes());
       message.task().run();

@@ -43,7 +43,9 @@ public enum Workload {
   /** Streams that cross chunk boundaries while another client interferes. */
   STREAMS(4),
   /** Links and disks have moderate rates, which differ between hosts. */
-  LIMITED_RATES(4);
+  LIMITED_RATES(4),
+  /** More load than slow links and disks can carry. It replaces all faults and other workloads. */
+  OVERLOAD(12);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

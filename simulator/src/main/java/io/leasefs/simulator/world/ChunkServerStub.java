@@ -443,6 +443,11 @@ final class ChunkServerStub implements ChunkApi {
   }
 
   @Override
+  public long receivedBytes() {
+    return network.receivedBytes(from.host(), address);
+  }
+
+  @Override
   public CompletableFuture<ProbeAnswer> probe(Optional<ServerId> caller) {
     return network.call(
         from,

@@ -297,6 +297,11 @@ public final class SimulatedChunkServers {
       }
     }
 
+    @Override
+    public long completedRequests() {
+      return diskQueue().map(DiskQueue::completedRequests).orElse(0L);
+    }
+
     private Optional<DiskQueue> diskQueue() {
       return Optional.ofNullable(node.host.process()).map(SimulatedProcess::diskQueue);
     }

@@ -100,6 +100,17 @@ class RatesTest {
     assertThat(seconds).isEqualTo(Map.of("third", 3));
   }
 
+  @Test
+  void progressShowsWithinOneMessageAndOneDiskTask() {
+    connect(a, b).toClient().put("part", 5 * MEGABYTE, () -> {});
+    a.diskQueue().run(() -> a.diskQueue().transferred(5 * MEGABYTE));
+    assertThat(a.diskQueue().completedRequests()).isZero();
+    pass(1);
+
+    assertThat(network.receivedBytes(a.host(), new ServerAddress("b", 1))).isEqualTo(MEGABYTE);
+    assertThat(a.diskQueue().completedRequests()).isPositive();
+  }
+
   private SimulatedProcess start(String name) {
     Host host = new Host(name, Host.Role.CHUNKSERVER, loop, 0, 0);
     host.setRates(RATES);
