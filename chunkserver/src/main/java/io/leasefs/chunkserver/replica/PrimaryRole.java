@@ -520,9 +520,7 @@ final class PrimaryRole {
     if (!ended && replica.disk.isStalled()) {
       releaseLease();
     }
-    if (!ended
-        && now - usedAt >= IDLE_NANOS
-        && replica.log.committedSerial() == replica.log.lastSerial()) {
+    if (now >= idleAt()) {
       releaseLease();
     }
   }
@@ -535,8 +533,15 @@ final class PrimaryRole {
   }
 
   long wakeAt() {
-    long idleAt = ended ? Long.MAX_VALUE : usedAt + IDLE_NANOS;
+    long idleAt = idleAt();
     return link == null ? idleAt : Math.min(idleAt, link.commitMessageDueAt());
+  }
+
+  /** When the unused lease is released. That is never while a mutation is uncommitted. */
+  private long idleAt() {
+    return ended || replica.log.committedSerial() < replica.log.lastSerial()
+        ? Long.MAX_VALUE
+        : usedAt + IDLE_NANOS;
   }
 
   private void refuse(long ticket, ErrorCode code, String message) {

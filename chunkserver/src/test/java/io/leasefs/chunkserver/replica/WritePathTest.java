@@ -50,6 +50,15 @@ class WritePathTest {
   }
 
   @Test
+  void primaryDoesNotSpinWhileAMutationIsQueuedForLongerThanTheIdleTime() {
+    chain.append("a", 1, 5, 1, "x");
+    chain.now += 300_000 * TestChain.MILLI;
+    a.step(new ReplicaEvent.Tick());
+
+    assertThat(a.core.wakeAt()).isGreaterThan(chain.now);
+  }
+
+  @Test
   void appendIsAnsweredOnceAllMembersHaveIt() {
     c.diskRuns = false;
     long ticket = chain.append("a", 1, 5, 1, "hello");
