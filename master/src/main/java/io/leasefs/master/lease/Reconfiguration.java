@@ -493,12 +493,19 @@ public final class Reconfiguration {
       }
     }
     targets.addAll(draining);
-    int maxTargets = Math.max(settings.goal(), settings.minReplicas()) - 1;
+    // A learner may fail to catch up, so the draining member that it replaces takes part too.
+    long learners =
+        targets.stream().filter(one -> !chunk.active().members().contains(one.member())).count();
+    int maxTargets = maxMembers(settings) - 1 + (int) Math.min(learners, draining.size());
     return new RecoverChange(
         chunk.handle(),
         pending.version(),
         seed,
         List.copyOf(targets.subList(0, Math.min(maxTargets, targets.size()))));
+  }
+
+  private static int maxMembers(Settings settings) {
+    return Math.max(settings.goal(), settings.minReplicas());
   }
 
   private Plan seedNamedByBegin(
@@ -695,6 +702,15 @@ public final class Reconfiguration {
     }
     if (enoughSince == null) {
       enoughSince = now;
+    }
+    if (started.size() >= maxMembers(settings)) {
+      awaited.removeIf(servers::draining);
+    }
+    for (Participant participant : pending.targets()) {
+      if (started.size() > maxMembers(settings)
+          && servers.draining(participant.member().server())) {
+        started.remove(participant);
+      }
     }
     awaited.removeAll(unreachableTargets); // still retried, but not waited for
     if (!awaited.isEmpty() && now < enoughSince + patience(awaited, servers)) {

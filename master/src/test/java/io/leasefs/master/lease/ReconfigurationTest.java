@@ -428,6 +428,24 @@ class ReconfigurationTest {
   }
 
   @Test
+  void drainingTargetStaysOnlyIfItsReplacementDoesNotStart() {
+    ChunkEntry chunk = withLease(recovering(ChangeReason.MEMBER_JOINS, "p", "x", "y"), "p", false);
+    Settings goalOfTwo = new Settings(2, 2, 0, Set.of());
+    long late = Reconfiguration.SLOW_MEMBER_NANOS;
+    servers.draining.add(id("y"));
+    started("p", 11);
+    started("y", 11);
+    assertThat(change.plan(chunk, servers, goalOfTwo, 0).proposal()).isEmpty();
+
+    var without = (Activate) change.plan(chunk, servers, goalOfTwo, late).proposal().orElseThrow();
+    started("x", 11);
+    var with = (Activate) change.plan(chunk, servers, goalOfTwo, late).proposal().orElseThrow();
+
+    assertThat(without.members()).extracting("member").containsExactly(P, Y);
+    assertThat(with.members()).extracting("member").containsExactly(P, X);
+  }
+
+  @Test
   void samePrimaryGoesOnWithoutWaiting() {
     ChunkEntry chunk = withLease(recovering(ChangeReason.MEMBER_FAILED, "p", "x"), "p", false);
     started("p", 11);
