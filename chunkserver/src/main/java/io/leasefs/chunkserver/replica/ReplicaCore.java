@@ -596,6 +596,16 @@ public final class ReplicaCore {
         && replica.promised() == recovery.version()
         && target.version() == recovery.version()) {
       target.recovery(from, recovery.mutation(), () -> started(recovery.version(), from));
+    } else if (replica.promised() == recovery.version() && !replica.actsIn(recovery.version())) {
+      // A disk error has ended this recovery. No stream broke, so the seed would go on waiting.
+      replica.send(
+          from,
+          new PeerMessage.ReconcileRefused(
+              replica.handle(),
+              replica.self.server(),
+              recovery.version(),
+              replica.promised(),
+              true));
     }
   }
 

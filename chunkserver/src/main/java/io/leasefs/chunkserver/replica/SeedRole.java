@@ -170,7 +170,9 @@ final class SeedRole {
       fail(
           target,
           MemberFailure.UNREACHABLE,
-          message.damaged() ? "has committed what the seed lacks" : "has promised higher");
+          message.damaged()
+              ? "is damaged or has committed what the seed lacks"
+              : "has promised higher");
     }
   }
 

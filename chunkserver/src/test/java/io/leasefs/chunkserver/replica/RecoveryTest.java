@@ -88,6 +88,18 @@ class RecoveryTest {
     assertThat(started(b)).isPresent();
   }
 
+  @Test
+  void targetWhoseDiskFillsDuringItsRecoveryIsReported() {
+    chain.seal(2, "a", "b");
+    chain.network.clear();
+    chain.recover("a", 2, false, false, "b");
+    chain.deliver(chain.network.remove());
+    b.step(new ReplicaEvent.DiskFailed("no space", true));
+    chain.deliverAll();
+
+    assertThat(a.all(ReplicaAction.ReportFailedMember.class)).hasSize(1);
+  }
+
   // ---- seal --------------------------------------------------------------------------------
 
   @Test
