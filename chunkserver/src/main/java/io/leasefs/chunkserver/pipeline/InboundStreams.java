@@ -74,7 +74,7 @@ final class InboundStreams {
     private final Consumer<PeerMessage> answers;
     private final Consumer<String> broken;
     private volatile Runnable listener = () -> {};
-    private final Runnable wake = () -> listener.run();
+    private final Runnable wake = this::notifyListener;
 
     /** The sending server; null until its first message has identified it. */
     private volatile @Nullable ServerId from;
@@ -149,6 +149,10 @@ final class InboundStreams {
     @Override
     public void onReady(Runnable task) {
       listener = task;
+    }
+
+    private void notifyListener() {
+      listener.run();
     }
 
     void reset(String why) {

@@ -534,9 +534,10 @@ public final class AsyncEditor {
     }
 
     private void located(FileLayout layout, long requestedAt) {
-      if (now() - requestedAt >= timeoutNanos) {
-        deadline.queued(
-            now()); // A request outlasts the timeout only while the master reports progress.
+      // A request outlasts the timeout only while the master reports progress.
+      if (now() - requestedAt >= timeoutNanos
+          || layout.chunks().stream().anyMatch(ChunkLayout::recovering)) {
+        deadline.queued(now());
       }
       ChunkLayout chunk = layout.chunks().isEmpty() ? null : layout.chunks().get(0);
       long end = chunk == null ? 0 : WritableChunks.end(chunk);
@@ -553,7 +554,7 @@ public final class AsyncEditor {
                 (master, id) -> master.addChunk(id, file, last, Optional.empty(), needed)),
             added -> retry("the new chunk"),
             this::masterFailed);
-      } else if (offset < end && chunk.primary().isPresent()) {
+      } else if (offset < end && chunk.primary().isPresent() && !chunk.recovering()) {
         cache.add(chunk, requestedAt);
         if (chunk.seal().isEmpty()) {
           cache.setTail(layout);

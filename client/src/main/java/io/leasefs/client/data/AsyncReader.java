@@ -18,6 +18,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.peer.FailureDetector;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -350,6 +351,11 @@ public final class AsyncReader {
                       master -> master.layout(file, page, LocationCache.PAGE))),
           (FileLayout layout) -> {
             source.cache().put(layout, page, askedAt);
+            if (failures > 0
+                && now() - startedAt < FailureDetector.MAX_WAIT_NANOS
+                && layout.chunks().stream().anyMatch(ChunkLayout::recovering)) {
+              progressAt = now();
+            }
             then.run();
           },
           answer::completeExceptionally);

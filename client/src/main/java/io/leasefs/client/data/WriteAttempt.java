@@ -69,6 +69,7 @@ final class WriteAttempt implements ChunkWrites.Listener {
   private long version;
   private int rounds;
   private boolean checking;
+  private boolean recovering;
 
   // Also used by callbacks outside the mailbox.
   private volatile boolean resolving;
@@ -204,12 +205,14 @@ final class WriteAttempt implements ChunkWrites.Listener {
   }
 
   private void resolve() {
+    if (awaited != null && !recovering && !result.isDone()) {
+      deadline.attemptFailed();
+    }
     awaited = null;
     timer.cancel();
     if (result.isDone()) {
       return;
     }
-    deadline.attemptFailed();
     if (edges.clock().nanos() >= deadline.expiresAt()) {
       giveUp("no replica of chunk " + frame.chunk() + " answered in time");
       return;
@@ -240,6 +243,10 @@ final class WriteAttempt implements ChunkWrites.Listener {
   }
 
   private void abort(ChunkLayout chunk) {
+    recovering = chunk.recovering();
+    if (recovering) {
+      deadline.queued(edges.clock().nanos());
+    }
     version = chunk.configuration().version();
     List<Location> servers =
         chunk.configuration().primary().isEmpty() && chunk.seal().isPresent()

@@ -183,7 +183,7 @@ public final class WriteCore<T> {
     boolean wasSealed = cursor.seal.isPresent();
     cursor.chunk = layout.atPositionOf(cursor.chunk);
     boolean unchanged = cursor.target != null && WritableChunks.isUndisturbed(layout, before);
-    if (unchanged && window.isAwaitingAnswer()) {
+    if (layout.recovering() || (unchanged && window.isAwaitingAnswer())) {
       timers.deadline.queued(now);
     }
     if (layout.seal().isPresent()) {

@@ -14,6 +14,7 @@ import java.util.Optional;
  *     chunk has none, the servers that can reconstruct it.
  * @param seal present once its length is logged
  * @param token the primary's fencing token; 0 if there is none
+ * @param recovering whether the replicas are catching up for the next version, at the first attempt
  */
 public record ChunkLayout(
     ChunkSpec spec,
@@ -22,15 +23,28 @@ public record ChunkLayout(
     Configuration configuration,
     List<Location> locations,
     Optional<ChunkSeal> seal,
-    long token) {
+    long token,
+    boolean recovering) {
   public ChunkLayout {
     locations = List.copyOf(locations);
+  }
+
+  /** The layout of a chunk that is not recovering. */
+  public ChunkLayout(
+      ChunkSpec spec,
+      int index,
+      long fileOffset,
+      Configuration configuration,
+      List<Location> locations,
+      Optional<ChunkSeal> seal,
+      long token) {
+    this(spec, index, fileOffset, configuration, locations, seal, token, false);
   }
 
   /** Returns this layout at another's position. A handle alone does not identify a position. */
   public ChunkLayout atPositionOf(ChunkLayout other) {
     return new ChunkLayout(
-        spec, other.index, other.fileOffset, configuration, locations, seal, token);
+        spec, other.index, other.fileOffset, configuration, locations, seal, token, recovering);
   }
 
   public ChunkHandle handle() {

@@ -79,11 +79,11 @@ public final class Reconfiguration {
    */
   public static final long PATIENCE_NANOS = 100_000_000;
 
-  /** How long writers may be kept waiting for a working member that the change does not need. */
+  /** How long to wait for the promise of a working member that the change does not need. */
   public static final long SLOW_MEMBER_NANOS = 15_000_000_000L;
 
-  /** A recovery that needs its targets starts again after this time, even if none has failed. */
-  private static final long SLOW_RECOVERY_NANOS = 60_000_000_000L;
+  /** How long working targets may take to catch up. Clients do not count this time. */
+  public static final long SLOW_RECOVERY_NANOS = 120_000_000_000L;
 
   private static final long STALLED_NANOS = 5_000_000_000L;
 
@@ -546,7 +546,8 @@ public final class Reconfiguration {
   private long patience(List<ServerId> awaited, Servers servers) {
     boolean onlySlow =
         awaited.stream().anyMatch(server -> !blamed.contains(server) && works(server, servers));
-    return onlySlow ? SLOW_MEMBER_NANOS : PATIENCE_NANOS;
+    long slow = recoveringSince == null ? SLOW_MEMBER_NANOS : SLOW_RECOVERY_NANOS;
+    return onlySlow ? slow : PATIENCE_NANOS;
   }
 
   private boolean works(ServerId server, Servers servers) {

@@ -76,7 +76,8 @@ public final class Layouts {
             active.version(), Optional.empty(), active.members(), active.firstSerial()),
         layout.locations(),
         layout.seal(),
-        0);
+        0,
+        layout.recovering());
   }
 
   /** A chunk at a position that it has or had in a file. One file can hold a chunk twice. */
@@ -178,7 +179,14 @@ public final class Layouts {
         entry.active(),
         locations,
         entry.visibleSeal(),
-        token);
+        token,
+        entry
+            .pending()
+            .filter(
+                change ->
+                    change.step() == ChunkEntry.Step.RECOVERING
+                        && change.version() == entry.active().version() + 1)
+            .isPresent());
   }
 
   /**

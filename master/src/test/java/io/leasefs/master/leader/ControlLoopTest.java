@@ -1934,10 +1934,12 @@ class ControlLoopTest {
     holder.freeze();
 
     var _ = world.client.openForWrite(world.request(), FilePath.parse("/f"), 0);
+    world.pass(2 * SECOND); // Until then, it may only be slow.
     world.pass(300 * MILLIS);
 
     assertThat(world.chunk(chunk).isSealed()).isFalse();
     assertThat(primary(world, chunk)).isNotEqualTo(holder);
+    assertThat(holder.isValid(chunk)).isTrue();
   }
 
   /**

@@ -423,7 +423,7 @@ class ReconfigurationTest {
     started("x", 11);
 
     assertThat(plan(chunk, 0).proposal()).isEmpty();
-    Plan late = plan(chunk, Reconfiguration.SLOW_MEMBER_NANOS);
+    Plan late = plan(chunk, Reconfiguration.SLOW_RECOVERY_NANOS);
     assertThat(((Activate) late.proposal().orElseThrow()).members()).hasSize(2);
   }
 

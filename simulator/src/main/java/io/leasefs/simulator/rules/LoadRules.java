@@ -50,6 +50,7 @@ public final class LoadRules {
   private final SetMultimap<Write, Long> versions = HashMultimap.create();
   private final Set<Recovered> recovered = new HashSet<>();
   private final Map<Fetch, RangeSet<Long>> fetched = new HashMap<>();
+  private final Map<ChunkHandle, Long> frameBytes = new HashMap<>();
   private boolean enforced;
   private int replication;
   private long writtenBytes;
@@ -71,6 +72,10 @@ public final class LoadRules {
   void applied(Operation operation) {
     if (enforced && followsFailure(operation)) {
       loop.violated(NAME, "nothing has failed, but the master logs " + operation);
+    }
+    if (operation instanceof Operation.AttachSpare attach && !attach.usable()) {
+      // A spare on a draining server is discarded, so its data must be written elsewhere.
+      newVersionBytes += replication * frameBytes.getOrDefault(attach.spare(), 0L);
     }
   }
 
@@ -112,6 +117,7 @@ public final class LoadRules {
 
   void arrives(Frame frame) {
     if (enforced) {
+      frameBytes.merge(frame.chunk(), (long) frame.payload().remaining(), Long::sum);
       Write write = new Write(frame.chunk(), frame.session(), frame.checksums());
       if (versions.put(write, frame.version()) && versions.get(write).size() > 1) {
         newVersionBytes += frame.payload().remaining();

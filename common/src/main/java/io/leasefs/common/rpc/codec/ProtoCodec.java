@@ -275,6 +275,7 @@ public final class ProtoCodec {
             .setFileOffset(value.fileOffset())
             .setConfiguration(toProto(value.configuration()))
             .addAllLocations(each(value.locations(), ProtoCodec::toProto))
+            .setRecovering(value.recovering())
             .setToken(value.token());
     value.seal().ifPresent(seal -> builder.setSeal(toProto(seal)));
     return builder.build();
@@ -288,7 +289,8 @@ public final class ProtoCodec {
         toModel(value.getConfiguration()),
         each(value.getLocationsList(), ProtoCodec::toModel),
         value.hasSeal() ? Optional.of(toModel(value.getSeal())) : Optional.empty(),
-        value.getToken());
+        value.getToken(),
+        value.getRecovering());
   }
 
   public static LeaseGrantProto toProto(LeaseGrant value) {
