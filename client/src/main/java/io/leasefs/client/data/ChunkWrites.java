@@ -80,7 +80,7 @@ public final class ChunkWrites {
     private final ServerAddress server;
     private final SerialExecutor mailbox = SerialExecutor.direct();
     private final Map<ChunkHandle, Listener> listeners = new ConcurrentHashMap<>();
-    private final FrameWindow window = new FrameWindow(this::isCurrent, clock.nanos());
+    private final FrameWindow window = new FrameWindow(this::isCurrent);
     private @Nullable FrameStream stream;
     private int unanswered;
     private boolean ended;
@@ -101,7 +101,7 @@ public final class ChunkWrites {
               stream = network.chunkServer(server).mutate(this::answered, this::broken);
               stream.onReady(() -> mailbox.execute(this::pump));
             }
-            window.add(frame);
+            window.add(frame, clock.nanos());
             pump();
           });
     }

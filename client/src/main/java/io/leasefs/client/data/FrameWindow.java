@@ -14,15 +14,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which of a client's frames goes to one server next. The unanswered bytes are limited to
- * what the server has recently answered in a second. The senders share that limit equally and take
- * turns. Each may always have one frame in flight, so a file that waits for a failover stops no
- * other. Single-threaded, with no clock and no I/O.
+ * what the server has answered in about the last two seconds in which it had work. The senders
+ * share that limit equally and take turns. Each may always have one frame in flight, so a file that
+ * waits for a failover stops no other. Single-threaded, with no clock and no I/O.
  */
 final class FrameWindow {
   /** Keeps every link of a chain of three replicas busy. */
   static final long MIN_BYTES = 4L * Frame.MAX_PAYLOAD;
 
-  private static final double SECOND = 1e9;
+  private static final double HORIZON_NANOS = 2e9;
 
   /** The senders' own windows bound these queues. */
   private static final class Share {
@@ -37,16 +37,18 @@ final class FrameWindow {
   /** The shares that may be able to send, in the order of their turns. */
   private final Set<Share> turns = new LinkedHashSet<>();
 
-  private double bytesPerSecond;
+  private double recentBytes = 2 * MIN_BYTES;
   private long measuredAt;
 
   /** {@code isCurrent} is false for a frame that need not be sent or answered any more. */
-  FrameWindow(Predicate<Frame> isCurrent, long now) {
+  FrameWindow(Predicate<Frame> isCurrent) {
     this.isCurrent = isCurrent;
-    this.measuredAt = now;
   }
 
-  void add(Frame frame) {
+  void add(Frame frame, long now) {
+    if (shares.isEmpty()) {
+      measuredAt = now;
+    }
     Share share = shares.computeIfAbsent(frame.chunk(), chunk -> new Share());
     share.queued.removeIf(isCurrent.negate());
     share.queued.add(frame);
@@ -74,13 +76,13 @@ final class FrameWindow {
 
   private boolean fits(Share share, Frame frame, long now) {
     return share.unansweredBytes + frame.payload().remaining()
-            <= Math.max(MIN_BYTES, rate(now)) / shares.size()
+            <= Math.max(MIN_BYTES, recentBytes(now)) / shares.size()
         || share.unanswered.stream().noneMatch(isCurrent);
   }
 
-  /** Each answered byte counts with a weight that fades within about a second. */
-  private double rate(long now) {
-    return bytesPerSecond * StrictMath.exp(Math.min(0, measuredAt - now) / SECOND);
+  /** Each answered byte counts with a weight that fades with the horizon. */
+  private double recentBytes(long now) {
+    return recentBytes * StrictMath.exp(Math.min(0, measuredAt - now) / HORIZON_NANOS);
   }
 
   /** Returns the oldest frame that this may answer, or null if there is none. */
@@ -94,7 +96,7 @@ final class FrameWindow {
       if (frame.sequence() == answer.sequence() && frame.session().value() == answer.session()) {
         each.remove();
         share.unansweredBytes -= frame.payload().remaining();
-        bytesPerSecond = rate(now) + frame.payload().remaining();
+        recentBytes = recentBytes(now) + frame.payload().remaining();
         measuredAt = now;
         if (!share.queued.isEmpty()) {
           turns.add(share);

@@ -21,7 +21,7 @@ class FrameWindowTest {
   private static final ByteBuffer MIB = ByteBuffer.allocate(Frame.MAX_PAYLOAD);
   private long floor;
   private long now;
-  private final FrameWindow window = new FrameWindow(frame -> frame.sequence() >= floor, 0);
+  private final FrameWindow window = new FrameWindow(frame -> frame.sequence() >= floor);
 
   private void add(long chunk, int frames) {
     for (int i = 1; i <= frames; i++) {
@@ -40,7 +40,8 @@ class FrameWindowTest {
               false,
               Checksums.of(MIB, Frame.PIECE),
               MIB,
-              Optional.empty()));
+              Optional.empty()),
+          now);
     }
   }
 
@@ -69,13 +70,13 @@ class FrameWindowTest {
     add(2, 8);
     assertThat(takeAll())
         .extracting(frame -> frame.chunk().value())
-        .containsExactly(1L, 2L, 1L, 2L);
+        .containsExactly(1L, 2L, 1L, 2L, 1L, 2L, 1L, 2L);
   }
 
   @Test
   void stuckFileDoesNotStopAnother() {
-    add(1, 8);
-    assertThat(takeAll()).hasSize(4);
+    add(1, 9);
+    assertThat(takeAll()).hasSize(8);
     add(2, 1);
     assertThat(takeAll()).hasSize(1);
   }
@@ -83,10 +84,8 @@ class FrameWindowTest {
   @Test
   void limitFollowsTheRateOfAnswers() {
     add(1, 60);
-    assertThat(
-            List.of(
-                roundTrip(0), roundTrip(0), roundTrip(0), roundTrip(60_000_000_000L), roundTrip(0)))
-        .containsExactly(4, 4, 8, 16, 4);
+    assertThat(List.of(roundTrip(0), roundTrip(60_000_000_000L), roundTrip(0)))
+        .containsExactly(8, 16, 4);
   }
 
   @Test
