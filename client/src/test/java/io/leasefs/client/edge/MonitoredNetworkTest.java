@@ -108,7 +108,7 @@ class MonitoredNetworkTest {
     CompletableFuture<Void> call = call();
     time.pass(10_000 * MS);
     answers = CompletableFuture::new;
-    assertFailsBetween(call, 1_800, 3_200);
+    assertFailsBetween(call, 2_500, 4_000);
   }
 
   @Test
@@ -141,7 +141,7 @@ class MonitoredNetworkTest {
     assertFailsBetween(first, 700, 2_000);
     late.complete(ProbeAnswer.WORKING);
     answers = CompletableFuture::new;
-    assertFailsBetween(call(), 2_500, 5_000);
+    assertFailsBetween(call(), 5_000, 9_000);
     time.pass(20_000 * MS);
     assertFailsBetween(call(), 900, 1_000);
   }

@@ -17,6 +17,8 @@ import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Ends a process's waits for chunkservers that have failed. All requests to one server share one
@@ -24,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * A server is probed only while something waits for it. Thread-safe; never blocks.
  */
 public final class FailureDetector {
+  private static final Logger log = LoggerFactory.getLogger(FailureDetector.class);
+
   private static final long TICK_NANOS = 1_000_000_000L / PeerLiveness.TICKS_PER_SECOND;
 
   /** A request without any progress for this long fails even if its server reports no fault. */
@@ -31,6 +35,15 @@ public final class FailureDetector {
 
   /** Above this many servers, those that nothing waits for are forgotten. */
   private static final int MAX_PEERS = 4_096;
+
+  /** A chain stands still until its failed member is reported. */
+  private static final int SERVER_ROUND_TRIPS = 2;
+
+  /**
+   * No failover waits for a client's verdict, so it allows for three retransmissions on a full
+   * link.
+   */
+  private static final int CLIENT_ROUND_TRIPS = 8;
 
   private final Scheduler scheduler;
   private final Optional<ServerId> self;
@@ -106,7 +119,8 @@ public final class FailureDetector {
   }
 
   private final class Peer {
-    final PeerLiveness liveness = new PeerLiveness();
+    final PeerLiveness liveness =
+        new PeerLiveness(self.isPresent() ? SERVER_ROUND_TRIPS : CLIENT_ROUND_TRIPS);
     final Set<Watch> watches = new LinkedHashSet<>();
     long receivedBytes;
 
@@ -128,6 +142,7 @@ public final class FailureDetector {
       for (Watch watch : List.copyOf(watches)) {
         String reason = silent ? "does not answer" : liveness.stall(watch.progressAt);
         if (reason != null) {
+          log.debug("wait ended peer={} why=\"{}\"", watch.address, reason);
           watch.close();
           actions.add(() -> watch.failed.accept(watch.address + " " + reason));
         }

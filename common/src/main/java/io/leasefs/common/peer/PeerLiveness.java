@@ -19,6 +19,7 @@ final class PeerLiveness {
   private static final int FIRST_CONTACT_TICKS = 2 * TICKS_PER_SECOND;
 
   private static final int MAX_ROUND_TRIP_TICKS = 4 * TICKS_PER_SECOND;
+  private static final int MAX_ALLOWANCE_TICKS = 8 * TICKS_PER_SECOND;
   private static final int DECAY_TICKS = 5;
   private static final int PROBE_TICKS = 2;
 
@@ -27,6 +28,7 @@ final class PeerLiveness {
 
   static final int MAX_WAIT_TICKS = 600 * TICKS_PER_SECOND;
 
+  private final int roundTrips;
   private long now;
   private long silentFrom = 1;
   private long probedAt = -TICKS_PER_SECOND;
@@ -36,6 +38,11 @@ final class PeerLiveness {
 
   /** The longest recent round trip of a probe. It shrinks by one every {@link #DECAY_TICKS}. */
   private long roundTrip;
+
+  /** The peer may be silent for this many round trips on top of the fixed limit. */
+  PeerLiveness(int roundTrips) {
+    this.roundTrips = roundTrips;
+  }
 
   long now() {
     return now;
@@ -79,7 +86,9 @@ final class PeerLiveness {
   boolean tick() {
     advance();
     boolean failed =
-        now - silentFrom >= (contacted ? SILENT_TICKS : FIRST_CONTACT_TICKS) + 2 * roundTrip;
+        now - silentFrom
+            >= (contacted ? SILENT_TICKS : FIRST_CONTACT_TICKS)
+                + Math.min(MAX_ALLOWANCE_TICKS, roundTrips * roundTrip);
     if (failed) {
       failedAt = now;
       restartSilence();
