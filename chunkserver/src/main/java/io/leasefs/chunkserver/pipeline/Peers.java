@@ -228,7 +228,7 @@ public final class Peers {
         return;
       }
       unreachableUntil.put(stream.to, clock.nanos() + RETRY_NANOS);
-      again = !silent.add(stream.to) && !stream.heard;
+      again = !silent.add(stream.to) && stream.lastAnswer == null;
       directory.computeIfPresent(
           stream.to, (server, found) -> new KnownAddress(found.address, false));
     }
@@ -249,8 +249,7 @@ public final class Peers {
     private final Map<Integer, Lane> open = new ConcurrentHashMap<>();
     private volatile boolean ended;
 
-    /** The peer has answered at least once. */
-    private volatile boolean heard;
+    private volatile @Nullable PeerMessage lastAnswer;
 
     Outbound(ServerId to, ServerAddress address) {
       this.to = to;
@@ -278,8 +277,11 @@ public final class Peers {
     }
 
     private void answered(PeerMessage answer) {
-      heard = true;
-      watch.progressed();
+      // A member repeats its report even if nothing reaches it.
+      if (!answer.equals(lastAnswer)) {
+        lastAnswer = answer;
+        watch.progressed();
+      }
       inbox.message(to, answer);
     }
 

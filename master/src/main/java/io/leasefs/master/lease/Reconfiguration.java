@@ -368,7 +368,9 @@ public final class Reconfiguration {
       Reply reply = currentReply(member, servers);
       if (reply == null) {
         silent.add(member.server());
-        if (!servers.suspect(member.server()) && !blamed.contains(member.server())) {
+        // After a seed has failed, a reported member may be the only one that the next reaches.
+        if (!servers.suspect(member.server())
+            && (!blamed.contains(member.server()) || !failedSeeds.isEmpty())) {
           awaited.add(member.server());
         }
         continue;
@@ -681,10 +683,13 @@ public final class Reconfiguration {
           works(seed.server(), servers)
               && started.size() + awaited.stream().filter(server -> works(server, servers)).count()
                   >= settings.minReplicas();
+      boolean reachesNone = unreachableTargets.containsAll(awaited);
       long limit =
           recoveringSince
-              + (onlySlow ? SLOW_RECOVERY_NANOS : isolated ? ISOLATED_SEED_NANOS : STALLED_NANOS);
-      boolean cutOff = isolated && failedSeeds.isEmpty() && unreachableTargets.containsAll(awaited);
+              + (onlySlow
+                  ? SLOW_RECOVERY_NANOS
+                  : isolated || reachesNone ? ISOLATED_SEED_NANOS : STALLED_NANOS);
+      boolean cutOff = isolated && failedSeeds.isEmpty() && reachesNone;
       if (cutOff || now >= limit) {
         if (alone) {
           failedSeeds.add(seed.server());

@@ -2,6 +2,7 @@ package io.leasefs.simulator.workload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -19,8 +20,10 @@ class WorkloadTest {
   void everyPairMeetsOftenAndIndependently(long first) {
     List<Set<Workload>> draws =
         LongStream.range(first, first + SEEDS).mapToObj(Workload::draw).toList();
-    for (Workload one : Workload.values()) {
-      for (Workload other : Workload.values()) {
+    // An overload run has a load of its own, and ignores the other workloads.
+    Set<Workload> combined = EnumSet.complementOf(EnumSet.of(Workload.OVERLOAD));
+    for (Workload one : combined) {
+      for (Workload other : combined) {
         if (one != other && !TOGETHER.equals(Set.of(one, other))) {
           double expected = share(draws, Set.of(one)) * share(draws, Set.of(other));
           assertThat(share(draws, Set.of(one, other)))
