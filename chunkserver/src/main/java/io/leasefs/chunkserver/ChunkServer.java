@@ -451,10 +451,11 @@ public final class ChunkServer implements ChunkApi {
   @Override
   public CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from) {
     long limit = table.terms().stallNanos();
+    long stalled = volumes.all().stream().filter(volume -> volume.stalledNanos() > limit).count();
     ProbeAnswer answer =
-        volumes.all().stream().anyMatch(volume -> volume.stalledNanos() > limit)
-            ? ProbeAnswer.DISK_STALLED
-            : ProbeAnswer.WORKING;
+        stalled == 0
+            ? ProbeAnswer.WORKING
+            : stalled == volumes.all().size() ? ProbeAnswer.DISK_STALLED : ProbeAnswer.UNKNOWN;
     return network.call(
         from.map(ServerId::name).orElse(Faults.CLIENTS),
         () -> CompletableFuture.completedFuture(answer));

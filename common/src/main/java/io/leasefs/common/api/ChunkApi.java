@@ -280,7 +280,7 @@ public interface ChunkApi {
    * @param from the calling chunkserver; empty for a client
    */
   default CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from) {
-    return CompletableFuture.completedFuture(ProbeAnswer.UNSUPPORTED);
+    return CompletableFuture.completedFuture(ProbeAnswer.UNKNOWN);
   }
 
   /**

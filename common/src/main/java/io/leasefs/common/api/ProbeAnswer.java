@@ -4,8 +4,8 @@ package io.leasefs.common.api;
 public enum ProbeAnswer {
   /** Its disks complete their work, however slowly. */
   WORKING,
-  /** One of its disks has work and completes nothing. */
+  /** Each of its disks has work and completes nothing. */
   DISK_STALLED,
-  /** It does not report on its disks, for example because it is of an older release. */
-  UNSUPPORTED
+  /** A request's disk may be stalled: only some are, or the server is of an older release. */
+  UNKNOWN
 }

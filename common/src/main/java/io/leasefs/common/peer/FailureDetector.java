@@ -163,7 +163,7 @@ public final class FailureDetector {
                     if (failure == null || isRefusal(failure)) {
                       synchronized (FailureDetector.this) {
                         liveness.probeAnswered(
-                            sentAt, failure == null ? answer : ProbeAnswer.UNSUPPORTED);
+                            sentAt, failure == null ? answer : ProbeAnswer.UNKNOWN);
                         activate(this); // Lets the measured round trip decay.
                       }
                     }

@@ -23,7 +23,7 @@ final class PeerLiveness {
   private static final int DECAY_TICKS = 5;
   private static final int PROBE_TICKS = 2;
 
-  /** For a peer that cannot report on its disks. */
+  /** For a peer that cannot say whether a request's disk works. */
   private static final int UNEXPLAINED_TICKS = 30 * TICKS_PER_SECOND;
 
   static final int MAX_WAIT_TICKS = 600 * TICKS_PER_SECOND;
@@ -120,7 +120,7 @@ final class PeerLiveness {
         switch (answer) {
           case WORKING -> MAX_WAIT_TICKS;
           case DISK_STALLED -> TICKS_PER_SECOND;
-          case UNSUPPORTED -> UNEXPLAINED_TICKS;
+          case UNKNOWN -> UNEXPLAINED_TICKS;
         };
     if (now - progressAt <= limit) {
       return null;

@@ -151,14 +151,14 @@ public interface ChunkRpcs extends ChunkApi {
                       .filter(name -> !name.isEmpty())
                       .map(ServerId::new)),
           answer ->
-              answer == ProbeAnswer.UNSUPPORTED
+              answer == ProbeAnswer.UNKNOWN
                   ? ProbeResponse.getDefaultInstance()
                   : ProbeResponse.newBuilder()
                       .setDiskStalled(answer == ProbeAnswer.DISK_STALLED)
                       .build(),
           response ->
               !response.hasDiskStalled()
-                  ? ProbeAnswer.UNSUPPORTED
+                  ? ProbeAnswer.UNKNOWN
                   : response.getDiskStalled() ? ProbeAnswer.DISK_STALLED : ProbeAnswer.WORKING);
 
   @Override
