@@ -1,6 +1,7 @@
 package io.leasefs.master.placement;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +41,10 @@ public final class SpreadPlacement implements PlacementPolicy {
       rest.removeIf(candidate -> candidate.server().equals(next.server()));
     }
     moveFewestLeasesFirst(chosen);
+    if (chosen.size() > 2) {
+      // The last member forwards nothing. In the order of choice, some servers would never be last.
+      Collections.rotate(chosen.subList(1, chosen.size()), Long.hashCode(salt));
+    }
     return chosen;
   }
 
