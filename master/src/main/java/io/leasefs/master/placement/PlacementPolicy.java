@@ -21,7 +21,23 @@ public interface PlacementPolicy {
       long totalBytes,
       int recentCreations,
       int leases,
-      double load) {}
+      double load) {
+    /** Outweighs the differences between servers that take turns, but not a much fuller disk. */
+    private static final int BUSY_CREATIONS = 4;
+
+    /** Returns this candidate as one that the same writer is already sending to. */
+    public Candidate busy() {
+      return new Candidate(
+          server,
+          rack,
+          disk,
+          freeBytes,
+          totalBytes,
+          recentCreations + BUSY_CREATIONS,
+          leases,
+          load);
+    }
+  }
 
   /**
    * Chooses up to {@code count} candidates, best first. For a new chunk, the first is the primary.

@@ -34,7 +34,7 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
               call,
               file,
               predecessor,
-              leader.placer().places(entry.replication(), entry.chunkBytes()));
+              leader.placer().placesAfter(predecessor, entry.replication(), entry.chunkBytes()));
         },
         (leader, value) ->
             leader.context().read(view -> allocated(leader.context(), view, (Added) value)));

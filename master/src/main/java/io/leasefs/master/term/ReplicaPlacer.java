@@ -3,6 +3,7 @@ package io.leasefs.master.term;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.log.Operation.Placement;
@@ -36,12 +37,11 @@ public final class ReplicaPlacer {
 
   /** As above, avoiding the given servers. */
   public List<Placement> places(int goal, long capacityBytes, Set<ServerId> without) {
-    return places(goal, capacityBytes, without, List.of());
+    return places(goal, capacityBytes, candidates(without), List.of());
   }
 
   private List<Placement> places(
-      int goal, long capacityBytes, Set<ServerId> without, List<String> racks) {
-    List<Candidate> candidates = candidates(without);
+      int goal, long capacityBytes, List<Candidate> candidates, List<String> racks) {
     List<Candidate> chosen =
         policy.choose(candidates, racks, goal, capacityBytes, random.nextLong());
     int least = ControlSettings.minReplicas(goal);
@@ -68,9 +68,23 @@ public final class ReplicaPlacer {
         "start more chunkservers");
   }
 
+  /**
+   * Places a spare. Its writer fills two chunks at once, so other servers than the first one's are
+   * preferred.
+   */
+  public List<Placement> placesAfter(ChunkHandle predecessor, int goal, long capacityBytes) {
+    ChunkEntry current = context.chunk(predecessor);
+    List<Candidate> candidates = candidates(Set.of());
+    if (current != null) {
+      candidates.replaceAll(
+          one -> current.active().memberAt(one.server()).isPresent() ? one.busy() : one);
+    }
+    return places(goal, capacityBytes, candidates, List.of());
+  }
+
   /** Places a stripe's parity on the racks that have least of its data. */
   public List<Placement> placesForParity(int count, long lengthBytes, Set<ServerId> data) {
-    return places(count, lengthBytes, data, data.stream().map(this::rack).toList());
+    return places(count, lengthBytes, candidates(data), data.stream().map(this::rack).toList());
   }
 
   /** Empty for an unknown server. */

@@ -31,6 +31,21 @@ class SpreadPlacementTest {
   }
 
   @Test
+  void eitherSecondaryMayEndTheChain() {
+    List<Candidate> all = List.of(at("a", "r1", 90), at("b", "r2", 70), at("c", "r1", 50));
+    assertThat(List.of(0L, 1L))
+        .map(salt -> placement.choose(all, List.of(), 3, 1, salt).getLast().server().name())
+        .containsExactlyInAnyOrder("b", "c");
+  }
+
+  @Test
+  void busyServerIsAvoidedUnlessTheOtherIsMuchFuller() {
+    Candidate busy = at("a", "r1", 88).busy();
+    assertThat(choose(1, busy, at("b", "r1", 83))).doesNotContain(busy);
+    assertThat(choose(1, busy, at("b", "r1", 50))).containsExactly(busy);
+  }
+
+  @Test
   void emptierDiskIsPreferred() {
     assertThat(choose(1, at("a", "r1", 10), at("b", "r1", 80)).get(0).server().name())
         .isEqualTo("b");
