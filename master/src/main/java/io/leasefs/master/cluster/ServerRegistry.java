@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 public final class ServerRegistry {
   private static final long SECOND_NANOS = 1_000_000_000L;
   private static final int RECENT_SECONDS = 60;
+  private static final int FRESH_SECONDS = 3;
+  private static final int FRESH_WEIGHT = 4;
 
   /** The maximum number of competing registrations tracked for one server name. */
   private static final int MAX_COMPETITORS = 16;
@@ -189,6 +191,18 @@ public final class ServerRegistry {
         creations[slot] = 0;
       }
       return creationsTotal;
+    }
+
+    /**
+     * The recent creations, where those that are probably still being written count several times.
+     */
+    public int writeLoad(long now) {
+      int load = recentCreations(now);
+      for (int age = 0; age < FRESH_SECONDS; age++) {
+        load +=
+            (FRESH_WEIGHT - 1) * creations[Math.floorMod(creationsSecond - age, RECENT_SECONDS)];
+      }
+      return load;
     }
   }
 

@@ -9,7 +9,8 @@ public interface PlacementPolicy {
   /**
    * A server that can take a replica, and the disk that it would use.
    *
-   * @param recentCreations replicas placed there recently, which predicts write load
+   * @param recentCreations replicas placed there recently, weighted by age, which predicts write
+   *     load
    * @param leases the number of chunks for which it is primary
    * @param load the server's replica bytes divided by its capacity
    */
@@ -23,7 +24,7 @@ public interface PlacementPolicy {
       int leases,
       double load) {
     /** Outweighs the differences between servers that take turns, but not a much fuller disk. */
-    private static final int BUSY_CREATIONS = 4;
+    private static final int BUSY_CREATIONS = 8;
 
     /** Returns this candidate as one that the same writer is already sending to. */
     public Candidate busy() {

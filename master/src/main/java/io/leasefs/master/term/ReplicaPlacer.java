@@ -169,7 +169,7 @@ public final class ReplicaPlacer {
                 disk.disk(),
                 disk.freeBytes(),
                 disk.totalBytes(),
-                server.recentCreations(context.clock.nanos()),
+                server.writeLoad(context.clock.nanos()),
                 context.leases(server.id()),
                 load(server.id(), 0)));
       }

@@ -65,5 +65,8 @@ class ServerRegistryTest {
     assertThat(server.recentCreations(60 * SECOND)).isEqualTo(2);
     assertThat(server.recentCreations(61 * SECOND)).isEqualTo(1);
     assertThat(server.recentCreations(1000 * SECOND)).isZero();
+    registry.created(server.id(), 1000 * SECOND);
+    assertThat(server.writeLoad(1002 * SECOND)).isEqualTo(4);
+    assertThat(server.writeLoad(1003 * SECOND)).isEqualTo(1);
   }
 }
