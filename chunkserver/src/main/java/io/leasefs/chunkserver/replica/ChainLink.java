@@ -29,6 +29,9 @@ final class ChainLink {
   /** Maximum number of unacknowledged mutations while resending. */
   private static final int RESEND_WINDOW = 32;
 
+  /** Older releases drop a corrupt mutation without a report. After this time, that is assumed. */
+  private static final long UNREPORTED_GAP_NANOS = 300_000_000_000L;
+
   private final Replica replica;
   private final long version;
   private final List<Member> chain;
@@ -47,6 +50,10 @@ final class ChainLink {
   private boolean lost;
 
   private long askedAt;
+
+  /** When the next member last advanced or had everything. */
+  private long advancedAt;
+
   private long sentCommitted;
   private long commitMessageDueAt = Long.MAX_VALUE;
 
@@ -66,6 +73,7 @@ final class ChainLink {
     next = servers[0];
     sent = Math.max(from, replica.log.committedSerial());
     sentCommitted = from;
+    advancedAt = replica.now();
     askedAt = replica.now();
   }
 
@@ -113,6 +121,9 @@ final class ChainLink {
   /** Forwards the newest mutation, unless earlier ones must be resent first. */
   void forwardNewest() {
     long last = replica.log.lastSerial();
+    if (serials[0] >= last - 1) {
+      advancedAt = replica.now();
+    }
     if (resending) {
       pump();
     } else {
@@ -182,6 +193,9 @@ final class ChainLink {
 
   private void recordProgress(int index, MemberProgress member) {
     healths[index] = member.health();
+    if (index == 0 && member.lastSerial() > serials[0]) {
+      advancedAt = replica.now();
+    }
     serials[index] =
         Math.max(serials[index], Math.min(member.lastSerial(), replica.log.lastSerial()));
     if (index == 0
@@ -232,6 +246,10 @@ final class ChainLink {
     long now = replica.now();
     if (now >= commitMessageDueAt) {
       sendCommitMessage();
+    }
+    if (waiting() && now - advancedAt >= UNREPORTED_GAP_NANOS) {
+      advancedAt = now;
+      markLost();
     }
     if (now - askedAt < POLL_NANOS) {
       return;

@@ -554,4 +554,12 @@ class WritePathTest {
         .extracting(report -> report.failed().member())
         .containsExactly(new ServerId("b"));
   }
+
+  @Test
+  void forwardThatAnOlderMemberHasDroppedIsSentAgainInTheEnd() {
+    long ticket = chain.append("a", 1, 5, 1, "x");
+    chain.network.clear();
+    chain.pass(301_000 * MILLI);
+    assertThat(a.answer(ticket)).contains(applied(0, 1));
+  }
 }
