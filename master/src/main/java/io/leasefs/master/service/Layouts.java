@@ -56,15 +56,11 @@ public final class Layouts {
 
   /**
    * Like {@link #byHandle}, for a writer that awaits a new version. A primary that keeps its lease
-   * during a recovery is left out, because it would refuse every frame that is sent again.
+   * during a change is left out, because it would refuse every frame that is sent again.
    */
   ChunkLayout forWaitingWriter(StateView view, ChunkEntry entry, Set<ServerId> unreachable) {
     ChunkLayout layout = byHandle(view, entry, unreachable);
-    if (layout.seal().isPresent()
-        || entry
-            .pending()
-            .filter(change -> change.step() == ChunkEntry.Step.RECOVERING)
-            .isEmpty()) {
+    if (layout.seal().isPresent() || entry.pending().isEmpty()) {
       return layout;
     }
     Configuration active = layout.configuration();
