@@ -314,6 +314,7 @@ public final class ChunkServer implements ChunkApi {
         monitor.tick(() -> session.post(new SessionEvent.Disks(diskReports())));
       }
       edges.disk.execute(retirer::tick);
+      peers.closeIdle();
       clients.tick();
       if (session.isConnected()) {
         copier.tick();

@@ -36,6 +36,8 @@ public final class Peers {
   /** How long a peer is watched after a message. A replica that waits for it asks again sooner. */
   private static final long WATCH_NANOS = 1_000_000_000L;
 
+  private static final int IDLE_SECONDS = 15;
+
   private final ServerId self;
   private final PeerConnector connector;
   private final Executor executor;
@@ -183,6 +185,7 @@ public final class Peers {
       ServerAddress address = addressOf(to);
       stream = outbound.get(to);
       if (stream != null && (address == null || stream.address.equals(address))) {
+        stream.used = true;
         return stream;
       }
       Long until = unreachableUntil.get(to);
@@ -208,6 +211,22 @@ public final class Peers {
   /** Breaks the streams that a peer has opened, so that it sends what is unacknowledged again. */
   public void reset(ServerId peer, String why) {
     inbound.reset(peer, why);
+  }
+
+  /** Closes the lanes to peers that have not been used for a while. Call it once a second. */
+  public void closeIdle() {
+    Map<ServerId, Outbound> idle = new TreeMap<>();
+    synchronized (this) {
+      for (Outbound stream : outbound.values()) {
+        stream.idleSeconds = stream.used ? 0 : stream.idleSeconds + 1;
+        stream.used = false;
+        if (stream.idleSeconds >= IDLE_SECONDS) {
+          idle.put(stream.to, stream);
+        }
+      }
+      outbound.keySet().removeAll(idle.keySet());
+    }
+    idle.values().forEach(stream -> stream.end(ChunkApi.PeerStream::abort));
   }
 
   /** Closes the outbound streams and prevents new ones. */
@@ -248,6 +267,10 @@ public final class Peers {
     private final FailureDetector.Watch watch;
     private final Map<Integer, Lane> open = new ConcurrentHashMap<>();
     private volatile boolean ended;
+    private volatile boolean used;
+
+    /** Guarded by the enclosing object. */
+    private int idleSeconds;
 
     private volatile @Nullable PeerMessage lastAnswer;
 
@@ -277,6 +300,7 @@ public final class Peers {
     }
 
     private void answered(PeerMessage answer) {
+      used = true;
       // A member repeats its report even if nothing reaches it.
       if (!answer.equals(lastAnswer)) {
         lastAnswer = answer;

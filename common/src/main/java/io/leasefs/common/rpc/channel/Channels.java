@@ -39,6 +39,7 @@ public final class Channels implements AutoCloseable {
   /** A ping waits behind the data. The failure detector notices a failed server sooner. */
   private static final long BULK_KEEP_ALIVE_TIMEOUT_MILLIS = 30_000;
 
+  private static final long BULK_IDLE_SECONDS = 15;
   private static final int WINDOW_BYTES = 4 << 20;
 
   /** Above this many addresses, those without a connection are forgotten. */
@@ -147,6 +148,9 @@ public final class Channels implements AutoCloseable {
       builder.usePlaintext();
     } else {
       builder.sslContext(tls.clientContext(server));
+    }
+    if (bulk) {
+      builder.idleTimeout(BULK_IDLE_SECONDS, TimeUnit.SECONDS);
     }
     return builder
         .intercept(traffic.counting())
