@@ -93,8 +93,13 @@ final class InboundStreams {
 
     @Override
     public void introduce(ServerId sender, Map<ServerId, ServerAddress> listening) {
-      if (from == null) {
-        from = sender;
+      synchronized (InboundStreams.this) {
+        if (from == null) {
+          from = sender;
+          if (!closed) {
+            streams.computeIfAbsent(sender, _ -> new LinkedHashSet<>()).addFirst(this);
+          }
+        }
       }
       introduced.accept(sender, listening);
     }

@@ -213,20 +213,30 @@ public final class Peers {
     inbound.reset(peer, why);
   }
 
-  /** Closes the lanes to peers that have not been used for a while. Call it once a second. */
+  /**
+   * Replaces the lanes to each idle peer by one control lane, which still breaks if the peer
+   * restarts. That is a new stream, because older releases reply only on the newest. Call it once a
+   * second.
+   */
   public void closeIdle() {
     Map<ServerId, Outbound> idle = new TreeMap<>();
     synchronized (this) {
       for (Outbound stream : outbound.values()) {
         stream.idleSeconds = stream.used ? 0 : stream.idleSeconds + 1;
         stream.used = false;
-        if (stream.idleSeconds >= IDLE_SECONDS) {
+        if (stream.idleSeconds >= IDLE_SECONDS && stream.open.size() > 1) {
           idle.put(stream.to, stream);
         }
       }
       outbound.keySet().removeAll(idle.keySet());
     }
-    idle.values().forEach(stream -> stream.end(ChunkApi.PeerStream::abort));
+    for (Outbound stream : idle.values()) {
+      stream.end(ChunkApi.PeerStream::abort);
+      Outbound fresh = streamTo(stream.to);
+      if (fresh != null) {
+        var _ = fresh.lane(Lanes.CONTROL);
+      }
+    }
   }
 
   /** Closes the outbound streams and prevents new ones. */
@@ -289,14 +299,18 @@ public final class Peers {
         // Recovery starts over, so the peer would ignore the earlier messages.
         open.values().forEach(lane -> lane.outlet.drop(message.chunk()));
       }
-      Lane lane = open.computeIfAbsent(Lanes.of(message, to), Lane::new);
+      return lane(Lanes.of(message, to)).outlet.put(message);
+    }
+
+    Lane lane(int number) {
+      Lane lane = open.computeIfAbsent(number, Lane::new);
       if (!lane.connecting.getAndSet(true)) {
         lane.connected(server.peer(this::answered, why -> brokenOutbound(this, why)));
         if (ended) {
           lane.end(ChunkApi.PeerStream::abort);
         }
       }
-      return lane.outlet.put(message);
+      return lane;
     }
 
     private void answered(PeerMessage answer) {
@@ -334,6 +348,7 @@ public final class Peers {
 
     void connected(ChunkApi.PeerStream opened) {
       opened.onReady(outlet::drain);
+      introduce(opened);
       stream = opened;
     }
 
@@ -344,6 +359,11 @@ public final class Peers {
 
     private void deliver(PeerMessage message) {
       ChunkApi.PeerStream open = Objects.requireNonNull(stream);
+      introduce(open);
+      open.send(message);
+    }
+
+    private void introduce(ChunkApi.PeerStream open) {
       long edition;
       synchronized (Peers.this) {
         edition = addressVersion;
@@ -352,7 +372,6 @@ public final class Peers {
         sentAddressVersion = edition;
         open.introduce(self, listening());
       }
-      open.send(message);
     }
 
     void end(Consumer<ChunkApi.PeerStream> how) {
