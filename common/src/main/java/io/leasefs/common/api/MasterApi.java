@@ -7,6 +7,7 @@ import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -41,6 +42,7 @@ public interface MasterApi extends LockApi, SnapshotApi {
    * @param leaseTtlNanos T: a cached layout is used at most this long
    * @param smallFiles whether the cluster supports the protocol of {@link SmallFiles}
    * @param fileDetails whether it supports {@link PathChange}, publish options and paths by id
+   * @param featureLevel a lower bound: the level may rise later, and an older master reports 0
    */
   record Greeting(
       String clusterId,
@@ -53,7 +55,36 @@ public interface MasterApi extends LockApi, SnapshotApi {
       long chunkBytes,
       int replication,
       boolean smallFiles,
-      boolean fileDetails) {
+      boolean fileDetails,
+      FeatureLevel featureLevel) {
+    /** The greeting of a master that reports no feature level. */
+    public Greeting(
+        String clusterId,
+        String version,
+        ServerId leader,
+        long term,
+        int generation,
+        long newestForgetting,
+        long leaseTtlNanos,
+        long chunkBytes,
+        int replication,
+        boolean smallFiles,
+        boolean fileDetails) {
+      this(
+          clusterId,
+          version,
+          leader,
+          term,
+          generation,
+          newestForgetting,
+          leaseTtlNanos,
+          chunkBytes,
+          replication,
+          smallFiles,
+          fileDetails,
+          FeatureLevel.INITIAL);
+    }
+
     /** The greeting of a master without file details. */
     public Greeting(
         String clusterId,

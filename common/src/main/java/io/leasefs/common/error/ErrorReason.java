@@ -74,7 +74,13 @@ public enum ErrorReason {
    */
   WAITING_FOR_DELEGATION,
   /** Like {@link #WAITING_FOR_DELEGATION}, for a copy on write that makes progress. */
-  WAITING_FOR_COPY;
+  WAITING_FOR_COPY,
+  /**
+   * The request needs a higher feature level, or an RPC that the server does not offer. Its code is
+   * {@code INVALID_ARGUMENT}. It is carried only by name, so a master that has no feature levels
+   * refuses a feature without it.
+   */
+  UNSUPPORTED;
 
   /** The text with which older masters report {@link #NO_SUCH_PATH}. */
   private static final String OLD_NO_SUCH_PATH = ": no such file or folder";

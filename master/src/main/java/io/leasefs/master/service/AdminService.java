@@ -14,6 +14,7 @@ import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
@@ -127,12 +128,7 @@ public final class AdminService implements AdminApi {
     return loop.later(
         (leader, reply) -> {
           LeaderContext context = leader.context();
-          if (!context.read(StateView::hasCurrentRules) && !context.upgradesRules()) {
-            throw new LeaseFsException(
-                ErrorCode.INVALID_ARGUMENT,
-                "a master is down or too old for erasure coding",
-                "start and upgrade all masters");
-          }
+          context.require(Feature.ERASURE_CODING);
           policy.ifPresent(wanted -> requireServers(context, wanted.scheme()));
           propose(context, new Operation.SetErasurePolicy(directory, policy), reply, () -> {});
         });

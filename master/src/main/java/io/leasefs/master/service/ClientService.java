@@ -129,7 +129,8 @@ public final class ClientService implements MasterApi {
               settings.chunkBytes(),
               settings.replication(),
               true,
-              true);
+              true,
+              view.featureLevel());
         });
   }
 

@@ -6,6 +6,7 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.RequestId;
@@ -131,12 +132,7 @@ final class EditService {
             file,
             (leader, then) -> leader.edits().prepareHoles(file, change, deadline(leader), then),
             (leader, call) -> {
-              if (!call.upgradesRules() && !leader.context().read(StateView::hasCurrentRules)) {
-                throw new LeaseFsException(
-                    ErrorCode.INVALID_ARGUMENT,
-                    "an older master does not support holes",
-                    "upgrade the masters");
-              }
+              leader.context().require(Feature.HOLES, call);
               if (change instanceof HoleChange.Extend) {
                 leader.context().requireHeapRoom();
               }

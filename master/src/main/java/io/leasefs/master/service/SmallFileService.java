@@ -18,6 +18,7 @@ import io.leasefs.common.api.SmallFiles.Target;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
@@ -73,8 +74,8 @@ final class SmallFileService {
         (leader, call) -> {
           SmallFiles.verify(batch);
           LeaderContext context = leader.context();
-          if (!call.upgradesRules() && !context.read(StateView::hasCurrentRules)) {
-            batch.changes().forEach(SmallFileService::checkKnownToOlderMasters);
+          if (batch.changes().stream().anyMatch(SmallFileService::needsChangeGroups)) {
+            context.require(Feature.CHANGE_GROUPS, call);
           }
           return new Operation.WriteFiles(
               call,
@@ -86,15 +87,10 @@ final class SmallFileService {
         (view, value) -> reply(view, (FilesWritten) value));
   }
 
-  private static void checkKnownToOlderMasters(Change change) {
-    if (change instanceof PathChange.At
+  private static boolean needsChangeGroups(Change change) {
+    return change instanceof PathChange.At
         || change instanceof ChangeGroup
-        || change instanceof Delegating.Changes) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "not every master is known to support this batch",
-          "upgrade and start all masters");
-    }
+        || change instanceof Delegating.Changes;
   }
 
   private static List<Placement> place(

@@ -6,6 +6,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.master.heartbeat.HeartbeatService;
@@ -27,7 +28,7 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
     return loop.mutate(
         id,
         (leader, call) -> {
-          checkSupported(leader.context(), call);
+          leader.context().require(Feature.SPARE_CHUNKS, call);
           FileEntry entry =
               leader.context().read(view -> view.file(file)).orElseThrow(() -> Requests.gone(file));
           return new Operation.AllocateSpare(
@@ -59,7 +60,7 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
     return loop.mutate(
         id,
         (leader, call) -> {
-          checkSupported(leader.context(), call);
+          leader.context().require(Feature.SPARE_CHUNKS, call);
           boolean usable =
               !leader.edits().isTruncating(file) && hasHealthyMembers(leader.context(), spare);
           return new Operation.AttachSpare(
@@ -86,14 +87,5 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
                         ErrorCode.NOT_FOUND,
                         "file " + file + ": was truncated or deleted during the write"));
     return layouts.at(view, chunk, new ChunkReference(file, added.index()), loop.unreachable());
-  }
-
-  private static void checkSupported(LeaderContext context, Operation.ClientCall call) {
-    if (!call.upgradesRules() && !context.read(StateView::hasCurrentRules)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "not every master is known to support spare chunks",
-          "upgrade and start all masters");
-    }
   }
 }

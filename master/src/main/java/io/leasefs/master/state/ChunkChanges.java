@@ -6,6 +6,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Configuration;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
@@ -189,7 +190,7 @@ final class ChunkChanges {
     Inode.File file = namespace.requireFile(chunk.spec().file());
     boolean last = file.chunks[file.chunks.length - 1] == chunk.handle().value();
     boolean keepsLength =
-        !last || (namespace.hasCurrentRules() && quotaErrorOnReopen(chunk).isPresent());
+        !last || (namespace.has(Feature.REVISED_RULES) && quotaErrorOnReopen(chunk).isPresent());
     OptionalLong fixedLength =
         keepsLength
                 && operation.reason() == ChangeReason.OVERWRITE
@@ -230,7 +231,7 @@ final class ChunkChanges {
         && !namespace.writers().openings(chunk.spec().file()).isEmpty()) {
       long growth = chunk.spec().capacityBytes() - chunk.loggedLength().orElseThrow();
       namespace.quotas().checkOpenChunk(file, growth);
-      if (namespace.hasCurrentRules()
+      if (namespace.has(Feature.REVISED_RULES)
           && growth > 0
           && !ChunkSizing.mayReserve(growth, namespace.quotas().room(file))) {
         throw new LeaseFsException(

@@ -8,6 +8,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SealedChunk;
@@ -109,7 +110,7 @@ final class FileChanges {
     // Without room to spare, the first write asks for a chunk that fits.
     boolean withChunk =
         !firstChunk.isEmpty()
-            && (!namespace.hasCurrentRules()
+            && (!namespace.has(Feature.REVISED_RULES)
                 || ChunkSizing.mayReserve(
                     create.chunkBytes(), namespace.quotas().room(slot.existing())));
     if (withChunk) {
@@ -222,7 +223,7 @@ final class FileChanges {
   long checkedCapacity(Inode.File file, Optional<ChunkSeal> seal, int neededBytes) {
     Optional<ChunkHandle> last = lastChunk(file);
     long released = last.map(chunk -> releasedBySeal(chunk, seal)).orElse(0L);
-    if (!namespace.hasCurrentRules()) {
+    if (!namespace.has(Feature.REVISED_RULES)) {
       namespace.quotas().checkOpenChunk(file, file.chunkBytes() - released);
       return file.chunkBytes();
     }

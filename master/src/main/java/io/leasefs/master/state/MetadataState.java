@@ -3,6 +3,7 @@ package io.leasefs.master.state;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.SessionId;
@@ -246,7 +247,7 @@ public final class MetadataState extends StateView {
   private OperationResult once(
       ClientCall call, long ordinal, long entryTerm, Function<SessionId, Value> body) {
     if (call.upgradesRules()) {
-      namespace.upgradeRules();
+      namespace.raiseFeatureLevel(FeatureLevel.AUTOMATIC);
     }
     if (call.onlyInTerm()) {
       SessionChanges.checkTerm(call.term(), entryTerm);

@@ -7,6 +7,7 @@ import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -393,9 +394,8 @@ public abstract sealed class StateView permits MetadataState {
     return new Evictions(namespace);
   }
 
-  /** Whether a logged call has upgraded the rules; see {@code ClientCall.upgradesRules}. */
-  public boolean hasCurrentRules() {
-    return namespace.hasCurrentRules();
+  public FeatureLevel featureLevel() {
+    return namespace.featureLevel();
   }
 
   /** What a caller may do. The result must not be kept beyond the read. */

@@ -7,6 +7,8 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ServerAddress;
@@ -135,9 +137,23 @@ public final class LeaderContext implements Reconfiguration.Servers {
     return log.alone();
   }
 
-  /** Whether the next client call is to upgrade the rules of the state. */
+  /** Whether the next client call is to raise the level to {@link FeatureLevel#AUTOMATIC}. */
   public boolean upgradesRules() {
-    return !read(StateView::hasCurrentRules) && log.mayUpgradeRules();
+    return read(StateView::featureLevel).isBelow(FeatureLevel.AUTOMATIC) && log.mayUpgradeRules();
+  }
+
+  /** Throws with the reason UNSUPPORTED unless an operation may use the feature. */
+  public void require(Feature feature) {
+    featureLevel(upgradesRules()).require(feature);
+  }
+
+  /** Like {@link #require(Feature)}, for the operation of a client's call. */
+  public void require(Feature feature, Operation.ClientCall call) {
+    featureLevel(call.upgradesRules()).require(feature);
+  }
+
+  private FeatureLevel featureLevel(boolean upgrading) {
+    return upgrading ? FeatureLevel.AUTOMATIC : read(StateView::featureLevel);
   }
 
   /** Reads the replicated state. Two reads may see different states. */

@@ -17,6 +17,7 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -139,7 +140,7 @@ public final class RandomOperations {
               new PathChange.Delete(
                   random.nextInt(3) > 0,
                   random.nextBoolean(),
-                  state.hasCurrentRules() && wall % 2 == 0),
+                  state.featureLevel().has(Feature.REVISED_RULES) && wall % 2 == 0),
               wall);
       case 19 -> new Operation.ChangePath(call(), trashedPath(), new PathChange.Restore(), wall);
       case 20 -> random.nextBoolean() ? setAttributes() : truncate();

@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.RandomOperations;
@@ -116,9 +117,9 @@ class RandomStateTest {
     for (int step = 0; step < STEPS; step++) {
       Operation operation = random.next();
       byte[] before = treeAndChunks(state);
-      boolean upgraded = state.hasCurrentRules();
+      FeatureLevel level = state.featureLevel();
       // The one call that upgrades the rules does so whatever becomes of its request.
-      if (!apply(state, step, operation).isApplied() && state.hasCurrentRules() == upgraded) {
+      if (!apply(state, step, operation).isApplied() && state.featureLevel().equals(level)) {
         assertThat(treeAndChunks(state)).as("%s", operation).isEqualTo(before);
       }
     }

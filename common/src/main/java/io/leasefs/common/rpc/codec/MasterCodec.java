@@ -6,6 +6,7 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.QuotaUsage;
@@ -62,6 +63,7 @@ public final class MasterCodec {
         .setReplication(value.replication())
         .setSmallFiles(value.smallFiles())
         .setFileDetails(value.fileDetails())
+        .setFeatureLevel(value.featureLevel().number())
         .build();
   }
 
@@ -77,7 +79,8 @@ public final class MasterCodec {
         value.getChunkBytes(),
         value.getReplication(),
         value.getSmallFiles(),
-        value.getFileDetails());
+        value.getFileDetails(),
+        new FeatureLevel(value.getFeatureLevel()));
   }
 
   public static QuotaUsageProto toProto(QuotaUsage value) {

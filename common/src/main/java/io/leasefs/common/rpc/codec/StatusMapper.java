@@ -251,6 +251,7 @@ public final class StatusMapper {
       case UNIMPLEMENTED ->
           new LeaseFsException(
               ErrorCode.INVALID_ARGUMENT,
+              ErrorReason.UNSUPPORTED,
               address + " is another kind or version of server: it does not offer " + call,
               "check the address: a client needs a master's port, not a chunkserver's",
               status.getCause());

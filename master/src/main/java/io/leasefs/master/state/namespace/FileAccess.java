@@ -3,6 +3,7 @@ package io.leasefs.master.state.namespace;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileMode;
@@ -199,7 +200,7 @@ public final class FileAccess {
     boolean deletedOrHeld =
         (deletion != null && deletion.user().equals(user))
             || namespace.removals().holders(inode).stream().anyMatch(this::isCallers);
-    if (!namespace.hasCurrentRules()) {
+    if (!namespace.has(Feature.REVISED_RULES)) {
       return deletedOrHeld || owns(inode);
     }
     FormerAncestors.Entry former = namespace.formerAncestors.of(top);

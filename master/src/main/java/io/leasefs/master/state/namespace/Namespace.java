@@ -9,6 +9,8 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Ordinal;
@@ -59,7 +61,7 @@ public final class Namespace {
   private final Quotas quotas;
   private final Inode.Directory root;
   private long lastIndex;
-  private boolean currentRules;
+  private FeatureLevel featureLevel = FeatureLevel.INITIAL;
 
   /** An empty namespace. */
   public Namespace(ChunkTable chunks) {
@@ -100,22 +102,31 @@ public final class Namespace {
     erasurePolicies.read(source);
   }
 
-  // ---------------------------------------------------------------- rules
+  // ---------------------------------------------------------------- feature level
 
-  /**
-   * Whether operations follow the rules of this release. Entries that older releases have logged
-   * keep their meaning, so a state has the older rules until a logged call upgrades them.
-   */
-  public boolean hasCurrentRules() {
-    return currentRules;
+  public FeatureLevel featureLevel() {
+    return featureLevel;
   }
 
-  /** Older rules record no origins, so the trash is charged to what is left of its paths. */
-  public void upgradeRules() {
-    if (currentRules) {
+  /** Logged entries keep their meaning, so a changed rule applies only from its level on. */
+  public boolean has(Feature feature) {
+    return featureLevel.has(feature);
+  }
+
+  /** Does nothing at or above that level. */
+  public void raiseFeatureLevel(FeatureLevel level) {
+    if (!featureLevel.isBelow(level)) {
       return;
     }
-    currentRules = true;
+    boolean hadOrigins = has(Feature.REVISED_RULES);
+    featureLevel = level;
+    if (!hadOrigins) {
+      chargeTrash();
+    }
+  }
+
+  /** Level 0 records no origins, so the trash is charged to what is left of its paths. */
+  private void chargeTrash() {
     for (Trash.Entry entry : trash.before(Long.MAX_VALUE, Optional.empty())) {
       Inode.Directory origin = root;
       for (String name : entry.path().parent().names()) {
@@ -719,13 +730,13 @@ public final class Namespace {
 
   /** Follows the chunks in a checkpoint, because charges are computed from their lengths. */
   public void captureOrigins(StateSnapshot snapshot) {
-    snapshot.add(sink -> sink.flag(currentRules));
+    snapshot.add(sink -> sink.number(featureLevel.number()));
     tree.retained.capture(snapshot);
   }
 
   public void readOrigins(StateSource source) {
     if (source.format() >= 7) {
-      currentRules = source.flag();
+      featureLevel = new FeatureLevel((int) source.number());
       for (long left = source.number(); left > 0; left--) {
         readOrigin(known(source.number()), InodeCodec.directory(inodes, source.number()));
       }

@@ -7,6 +7,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.master.state.chunk.ChunkTable;
@@ -218,7 +219,7 @@ public final class Quotas {
         directory.reservedBytes
             - settledBytes
             + (incoming == null ? 0 : tree.reservedBytes(incoming));
-    if (namespace.hasCurrentRules()
+    if (namespace.has(Feature.REVISED_RULES)
         && exceeds(quota.maxBytes(), bytes(directory), bytes)
         && (bytes(directory) + bytes - reserved <= quota.maxBytes())) {
       throw awaitSeals(

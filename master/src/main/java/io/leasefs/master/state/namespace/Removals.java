@@ -2,6 +2,7 @@ package io.leasefs.master.state.namespace;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
@@ -104,7 +105,7 @@ public final class Removals {
   /** Charges a snapshot, or an inode without a parent, to a directory. */
   void charge(Inode top, Inode.@Nullable Directory origin) {
     Kind kind = kindOf(top);
-    if (origin != null && (namespace.hasCurrentRules() || kind == Kind.SNAPSHOT)) {
+    if (origin != null && (namespace.has(Feature.REVISED_RULES) || kind == Kind.SNAPSHOT)) {
       Trash.Entry entry = trash.ofInode(top.id);
       tree.retained.put(
           new Charge(

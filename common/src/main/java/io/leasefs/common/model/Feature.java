@@ -1,0 +1,29 @@
+package io.leasefs.common.model;
+
+/** What an older release cannot read or would apply differently, with the level that allows it. */
+public enum Feature {
+  REVISED_RULES(1, "the revised rules for permissions, quotas and the trash"),
+  CHANGE_GROUPS(1, "batched and atomic changes"),
+  DELEGATIONS(1, "delegations"),
+  HOLES(1, "holes"),
+  SPARE_CHUNKS(1, "spare chunks"),
+  ERASURE_CODING(1, "erasure coding"),
+  STORED_LEVEL(2, "storing the level in checkpoints and data directories");
+
+  private final int level;
+  private final String description;
+
+  Feature(int level, String description) {
+    this.level = level;
+    this.description = description;
+  }
+
+  /** The lowest level that has this feature. */
+  public FeatureLevel level() {
+    return new FeatureLevel(level);
+  }
+
+  String description() {
+    return description;
+  }
+}
