@@ -95,6 +95,7 @@ public final class ChunkServer implements ChunkApi {
    *
    * @param clock the clock on which this server measures its leases
    * @param scheduler runs the timers of replicas and of the session
+   * @param detectorTicks runs the failure detector
    * @param pool runs the replicas' state machines, never on the caller's stack
    * @param disk runs long disk operations: reads, verification and flushes
    * @param heartbeats runs only the session
@@ -106,6 +107,7 @@ public final class ChunkServer implements ChunkApi {
   public record Edges(
       Clock clock,
       Scheduler scheduler,
+      Scheduler detectorTicks,
       Executor pool,
       Executor disk,
       Executor heartbeats,
@@ -201,7 +203,7 @@ public final class ChunkServer implements ChunkApi {
             payloads);
     table = new ReplicaTable(context, volumes, edges.pool);
     PeerService peerService = new PeerService(config.name(), table, forwards, payloads);
-    FailureDetector detector = new FailureDetector(edges.scheduler, Optional.of(config.name()));
+    FailureDetector detector = new FailureDetector(edges.detectorTicks, Optional.of(config.name()));
     PeerConnector unmonitored = faults.isPresent() ? inboundFaults : edges.peers;
     PeerConnector toPeers =
         PeerConnector.withDirectReads(

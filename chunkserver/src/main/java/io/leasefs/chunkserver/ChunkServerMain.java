@@ -24,6 +24,7 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.peer.LagAwareScheduler;
 import io.leasefs.common.rpc.DirectReadClient;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
@@ -326,6 +327,7 @@ public final class ChunkServerMain {
     return new ChunkServer.Edges(
         host.clock(),
         threads.timer(),
+        new LagAwareScheduler(threads.timer(), host.clock(), peers::threads),
         DataLoop.stayOnLoop(threads.chunk()),
         threads.disk(),
         threads.heartbeat(),

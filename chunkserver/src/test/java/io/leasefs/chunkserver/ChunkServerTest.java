@@ -117,6 +117,7 @@ class ChunkServerTest {
                 time,
                 time,
                 time,
+                time,
                 random::nextLong,
                 network.from(id),
                 network.masters(id, master),

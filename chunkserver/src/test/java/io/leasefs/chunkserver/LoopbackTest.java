@@ -129,6 +129,7 @@ class LoopbackTest {
             new ChunkServer.Edges(
                 clock,
                 timer,
+                timer,
                 pool,
                 disk,
                 heartbeat,

@@ -8,6 +8,7 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
@@ -51,6 +52,11 @@ record UserNetwork(Identity user, Function<ServerAddress, RemoteMaster> masters,
   @Override
   public DirectReads directReads() {
     return own.directReads();
+  }
+
+  @Override
+  public Scheduler paced(Scheduler timer) {
+    return own.paced(timer);
   }
 
   @Override

@@ -16,7 +16,7 @@ public final class MonitoredNetwork implements Network {
 
   public MonitoredNetwork(Network network, Scheduler scheduler) {
     this.network = network;
-    this.detector = new FailureDetector(scheduler, Optional.empty());
+    this.detector = new FailureDetector(network.paced(scheduler), Optional.empty());
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.model.ServerAddress;
 
 /**
@@ -27,6 +28,11 @@ public interface Network {
   /** Returns the optional fast path for reading sealed chunks. */
   default DirectReads directReads() {
     return DirectReads.NONE;
+  }
+
+  /** Returns a view of the timer that is slower while this network's threads are overloaded. */
+  default Scheduler paced(Scheduler timer) {
+    return timer;
   }
 
   /** Closes all connections. Calls in progress fail. */

@@ -5,7 +5,10 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.config.Credentials;
+import io.leasefs.common.edge.NanoTimeClock;
+import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.peer.LagAwareScheduler;
 import io.leasefs.common.rpc.DirectReadClient;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
@@ -74,6 +77,11 @@ public final class RemoteNetwork implements Network {
   public ChunkApi anyChunkServer(ServerAddress address) {
     return unchecked.computeIfAbsent(
         address, a -> RemoteChunkServer.any(channels, a, callTimeoutNanos));
+  }
+
+  @Override
+  public Scheduler paced(Scheduler timer) {
+    return new LagAwareScheduler(timer, new NanoTimeClock(), channels::threads);
   }
 
   @Override

@@ -8,15 +8,18 @@ import io.leasefs.client.fake.Layouts;
 import io.leasefs.client.fake.VirtualTime;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ProbeAnswer;
+import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.peer.LagAwareScheduler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +31,7 @@ class MonitoredNetworkTest {
   private Supplier<CompletableFuture<ProbeAnswer>> answers =
       () -> CompletableFuture.completedFuture(ProbeAnswer.WORKING);
   private int probes;
+  private Executor networkThread = Runnable::run;
 
   MonitoredNetworkTest() {
     FakeNetwork network = new FakeNetwork();
@@ -47,7 +51,8 @@ class MonitoredNetworkTest {
             return calls.get(calls.size() - 1);
           }
         });
-    server = new MonitoredNetwork(network, time).chunkServer(Layouts.address(1));
+    Scheduler ticks = new LagAwareScheduler(time, time, () -> List.of(networkThread));
+    server = new MonitoredNetwork(network, ticks).chunkServer(Layouts.address(1));
   }
 
   private CompletableFuture<Void> call() {
@@ -69,6 +74,34 @@ class MonitoredNetworkTest {
     answers = CompletableFuture::new;
     assertFailsBetween(call, 700, 1_000);
     assertThat(calls.get(0)).isCancelled();
+  }
+
+  @Test
+  void overloadedProcessWaitsLongerUntilItsLoadEnds() {
+    CompletableFuture<Void> call = call();
+    time.pass(5_000 * MS);
+    var working = answers;
+    networkThread = task -> time.after(400 * MS, task);
+    answers = CompletableFuture::new;
+    time.pass(2_000 * MS);
+    assertThat(call).isNotDone();
+
+    networkThread = Runnable::run;
+    answers = working;
+    time.pass(60_000 * MS);
+    answers = CompletableFuture::new;
+    assertFailsBetween(call, 700, 1_010);
+  }
+
+  @Test
+  void blockedNetworkThreadDelaysAFailureByAtMostEightTimes() {
+    CompletableFuture<Void> call = call();
+    time.pass(5_000 * MS);
+    List<Runnable> queued = new ArrayList<>();
+    networkThread = queued::add;
+    answers = CompletableFuture::new;
+    assertFailsBetween(call, 2_000, 8_000);
+    assertThat(queued).hasSize(1);
   }
 
   @Test

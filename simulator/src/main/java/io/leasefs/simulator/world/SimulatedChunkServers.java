@@ -165,6 +165,7 @@ public final class SimulatedChunkServers {
               new ChunkServer.Edges(
                   process,
                   process,
+                  process,
                   process.pool(SimulatedProcess.CORE),
                   diskPool,
                   process.lane(SimulatedProcess.SESSION),

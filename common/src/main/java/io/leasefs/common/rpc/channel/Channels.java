@@ -14,9 +14,11 @@ import io.leasefs.common.rpc.tls.ExpectedPeer;
 import io.leasefs.common.rpc.tls.Tls;
 import io.netty.channel.ChannelOption;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -179,6 +181,14 @@ public final class Channels implements AutoCloseable {
   /** Returns the counters of gRPC traffic. */
   public Traffic traffic() {
     return traffic;
+  }
+
+  /** Returns the threads that read the connections. */
+  public List<Executor> threads() {
+    DataClient direct = data;
+    List<Executor> threads = new ArrayList<>(direct == null ? List.of() : direct.threads());
+    loops.group().forEach(threads::add);
+    return threads;
   }
 
   /** Returns the scheduler for call timeouts. */

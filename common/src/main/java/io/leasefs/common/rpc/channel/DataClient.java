@@ -19,8 +19,10 @@ import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.channels.SocketChannel;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -195,5 +197,9 @@ public final class DataClient {
     } finally {
       timeout.cancel(false);
     }
+  }
+
+  List<Executor> threads() {
+    return loops.threads();
   }
 }

@@ -3,6 +3,7 @@ package io.leasefs.common.rpc.data;
 import java.nio.channels.ClosedChannelException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 /** The {@link DataLoop}s of a process. Each starts with its first connection. Thread-safe. */
 public final class DataLoops implements AutoCloseable {
@@ -30,6 +31,11 @@ public final class DataLoops implements AutoCloseable {
     DataLoop loop = loops.get(next);
     next = (next + 1) % count;
     return loop;
+  }
+
+  /** Returns the loops that have started, for tasks that never block. */
+  public synchronized List<Executor> threads() {
+    return loops.stream().<Executor>map(loop -> loop::execute).toList();
   }
 
   /** Closes all connections and ends the threads; does not wait. */
