@@ -7,6 +7,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
@@ -405,12 +406,7 @@ public final class CacheLeases implements ProposalGate {
       String name,
       Optional<Identity> caller,
       CompletableFuture<Delegating.Session> reply) {
-    if (!context.upgradesRules() && !context.read(StateView::hasCurrentRules)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "not every master is known to support delegations",
-          "upgrade and start all masters");
-    }
+    context.require(Feature.DELEGATIONS);
     long ttl = Math.min(MAX_DELEGATION_TTL_NANOS, context.settings.terms().ttlNanos());
     open(
         new Operation.OpenCacheSession(context.role().term(), client, name, ttl, caller, true),
