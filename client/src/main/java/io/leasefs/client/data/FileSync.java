@@ -11,7 +11,6 @@ import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileStatus;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -46,22 +45,12 @@ public final class FileSync {
   /** The last chunk as of the previous call; saves asking the master while writes stay in it. */
   private @Nullable ChunkLayout last;
 
-  public FileSync(
-      ClientEdges edges, MasterRouter router, long timeoutNanos, AsyncAppender appender) {
-    this(
-        edges,
-        router,
-        timeoutNanos,
-        appender::status,
-        () -> appender.append(ByteBuffer.allocate(0)));
-  }
-
   /** For a caller that is not a writer, and so cannot have a failed member replaced. */
   public FileSync(ClientEdges edges, MasterRouter router, long timeoutNanos, FileStatus file) {
     this(edges, router, timeoutNanos, () -> file, () -> CompletableFuture.completedFuture(true));
   }
 
-  FileSync(
+  public FileSync(
       ClientEdges edges,
       MasterRouter router,
       long timeoutNanos,

@@ -11,6 +11,7 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.model.FilePath;
+import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -39,7 +40,12 @@ public record FileContext(
 
   /** Returns what makes the appender's file durable. */
   public FileSync fileSync(AsyncAppender appender) {
-    return new FileSync(edges, router, timeoutNanos, appender);
+    return new FileSync(
+        edges,
+        router,
+        timeoutNanos,
+        appender::status,
+        () -> appender.append(ByteBuffer.allocate(0)));
   }
 
   long now() {

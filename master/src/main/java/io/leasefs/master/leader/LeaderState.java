@@ -20,6 +20,7 @@ import io.leasefs.master.reconfig.FileEdits;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.replication.Decommissioner;
 import io.leasefs.master.replication.ReplicationMonitor;
+import io.leasefs.master.replication.StripeConverter;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.term.Environment;
@@ -43,6 +44,7 @@ public final class LeaderState {
   private final ChunkOpener opener;
   private final HeartbeatService heartbeats;
   private final ReplicationMonitor replication;
+  private final StripeConverter stripes;
   private final ChunkCloser closer;
   private final FileEdits edits;
   private final Decommissioner decommissioner;
@@ -83,7 +85,10 @@ public final class LeaderState {
     endedClients = new ClientCollector(context);
     decommissioner = new Decommissioner(context, changes);
     replication = new ReplicationMonitor(context, changes, placer, orphans, deleter);
-    copies = new TreeCopies(context, changes, closer, mutations, replication);
+    stripes =
+        new StripeConverter(
+            context, changes, placer, replication.health(), orphans, replication::repairComesFirst);
+    copies = new TreeCopies(context, changes, closer, mutations::mutate, replication);
   }
 
   /** Begins to serve; the first entry of the term has been applied. */
@@ -166,6 +171,7 @@ public final class LeaderState {
     decommissioner.handOverLeases();
     endedClients.tick(context.clock.nanos());
     replication.tick(context.clock.nanos());
+    stripes.tick();
   }
 
   public LeaderContext context() {
@@ -214,6 +220,10 @@ public final class LeaderState {
 
   public ReplicationMonitor replication() {
     return replication;
+  }
+
+  public StripeConverter stripes() {
+    return stripes;
   }
 
   public OrphanCollector orphans() {

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,15 @@ import org.jspecify.annotations.Nullable;
  * an unfinished copy, and the client's retry starts it again. Control loop only.
  */
 public final class TreeCopies {
+  /** Logs a client's request exactly once. */
+  public interface Mutations {
+    void mutate(
+        RequestId id,
+        Optional<Identity> caller,
+        Function<ClientCall, Operation> operation,
+        CompletableFuture<OperationResult> result);
+  }
+
   private static final int MAX_JOBS = 1024;
   private static final long RETRY_NANOS = 10_000_000;
   private static final long RESEAL_NANOS = 100_000_000;
@@ -79,7 +89,7 @@ public final class TreeCopies {
   private final LeaderContext context;
   private final Reconfigurator changes;
   private final ChunkCloser closer;
-  private final ClientMutations mutations;
+  private final Mutations mutations;
   private final ReplicationMonitor replication;
 
   /** The job that may copy in slices. The log has room for one. */
@@ -91,7 +101,7 @@ public final class TreeCopies {
       LeaderContext context,
       Reconfigurator changes,
       ChunkCloser closer,
-      ClientMutations mutations,
+      Mutations mutations,
       ReplicationMonitor replication) {
     this.context = context;
     this.changes = changes;

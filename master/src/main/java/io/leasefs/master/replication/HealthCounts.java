@@ -57,7 +57,7 @@ public final class HealthCounts {
         stripe.isPresent() && stripe.get().members().stream().anyMatch(underReplicated::contains));
   }
 
-  long degradedStripes() {
+  public long degradedStripes() {
     return degradedStripes.size();
   }
 

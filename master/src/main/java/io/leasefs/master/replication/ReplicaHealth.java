@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Determines the health of a chunk's members by comparing their reports with the log. */
-final class ReplicaHealth {
+public final class ReplicaHealth {
   /** Beyond this, as after the loss of a disk, the oldest grace periods end early. */
   private static final int MAX_TIMED_CHUNKS = 50_000;
 

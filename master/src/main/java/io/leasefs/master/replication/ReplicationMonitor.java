@@ -1,7 +1,6 @@
 package io.leasefs.master.replication;
 
 import io.leasefs.common.api.AdminApi.Wait;
-import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
@@ -44,7 +43,6 @@ public final class ReplicationMonitor {
   private final RepairScheduler scheduler;
   private final RepairExplainer explainer;
   private final Rebalancer rebalancer;
-  private final StripeConverter converter;
   private final HealthCounts counts = new HealthCounts();
   private final ChunkSet suspectsInTrash = new ChunkSet();
 
@@ -74,8 +72,6 @@ public final class ReplicationMonitor {
         new RepairScheduler(context, changes, placer, health, learners, membership, blockedWrites);
     explainer = new RepairExplainer(context, health, scheduler, servers, placer);
     rebalancer = new Rebalancer(context, placer, health, scheduler.moves(), this::repairComesFirst);
-    converter =
-        new StripeConverter(context, changes, placer, health, orphans, this::repairComesFirst);
     context.onChunkChanged(this::changed);
     context.replicas.listen(
         (server, chunk) -> {
@@ -89,7 +85,6 @@ public final class ReplicationMonitor {
     servers.update(now);
     deleter.expire(now);
     queue.tick(now);
-    converter.tick();
     schedule();
   }
 
@@ -116,8 +111,8 @@ public final class ReplicationMonitor {
     return rebalancer;
   }
 
-  public Erasure.Totals erasureTotals() {
-    return converter.totals(counts.degradedStripes());
+  public ReplicaHealth health() {
+    return health;
   }
 
   public HealthCounts counts() {
@@ -152,7 +147,7 @@ public final class ReplicationMonitor {
   }
 
   /** A silent server soon either answers or loses its session. */
-  private boolean repairComesFirst() {
+  public boolean repairComesFirst() {
     return !servers.reportsIn()
         || scheduler.hasBacklog()
         || context.servers.all().stream()

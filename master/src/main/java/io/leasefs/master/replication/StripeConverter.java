@@ -31,7 +31,7 @@ import java.util.function.BooleanSupplier;
  * cold ones, and encodes those of similar lengths together. It pauses for repairs, and does nothing
  * in a cluster without policies and stripes. Control loop only.
  */
-final class StripeConverter {
+public final class StripeConverter {
   private static final int SLICE = 500;
   private static final long STEP_NANOS = 50_000_000;
 
@@ -73,7 +73,7 @@ final class StripeConverter {
 
   private long waitingInPass;
 
-  StripeConverter(
+  public StripeConverter(
       LeaderContext context,
       Reconfigurator changes,
       ReplicaPlacer placer,
@@ -89,7 +89,7 @@ final class StripeConverter {
     dissolver = new StripeDissolver(context, changes, health, orphans);
   }
 
-  Erasure.Totals totals(long degradedStripes) {
+  public Erasure.Totals totals(long degradedStripes) {
     long waiting = isActive() ? Math.max(0, Math.max(waitingBytes, waitingInPass)) : 0;
     return context.read(view -> view.stripes().totals(degradedStripes, encoder.running(), waiting));
   }
@@ -100,7 +100,7 @@ final class StripeConverter {
   }
 
   /** Called once a second. */
-  void tick() {
+  public void tick() {
     if (!scheduled && isActive()) {
       scheduled = true;
       context.after(STEP_NANOS, this::step);

@@ -78,7 +78,7 @@ final class ClusterSummary {
         leader.orphans().quarantinedCount(),
         silent,
         counts.chunksLimitedByServers(),
-        leader.replication().erasureTotals());
+        leader.stripes().totals(leader.replication().counts().degradedStripes()));
   }
 
   static List<NodeStatus> nodes(LeaderContext context, Layouts layouts) {

@@ -67,7 +67,7 @@ final class CopyRules {
         length += 1 + at.name.length;
       }
       if (length > FilePath.MAX_PATH_BYTES) {
-        throw tooLong(target);
+        throw InodeTree.tooLong(target);
       }
     }
   }
@@ -140,7 +140,7 @@ final class CopyRules {
       if (!entry.holdsSnapshots()
           && (length > FilePath.MAX_PATH_BYTES
               || (entry instanceof Inode.Directory below && !InodeTree.pathsFit(below, length)))) {
-        throw tooLong(former);
+        throw InodeTree.tooLong(former);
       }
     }
     checkQuota(directory, snapshot, directory);
@@ -247,11 +247,6 @@ final class CopyRules {
   private LeaseFsException limit(String rule) {
     return LeaseFsException.at(
         copy.source().text(), ErrorCode.QUOTA_EXCEEDED, rule + "; delete one first");
-  }
-
-  static LeaseFsException tooLong(FilePath path) {
-    return LeaseFsException.at(
-        path.text(), ErrorCode.INVALID_PATH, "a path below it would exceed 4096 bytes");
   }
 
   private static LeaseFsException deleted(FilePath path) {

@@ -38,7 +38,7 @@ public final class EntryExchange {
     Namespace.checkNotReserved(to.name());
     if (moved instanceof Inode.Directory directory
         && !InodeTree.pathsFit(directory, Namespace.bytes(to.text()).length)) {
-      throw CopyRules.tooLong(to);
+      throw InodeTree.tooLong(to);
     }
     namespace.writers().checkReplace(to, replaced.named().id, moved.named().id);
     namespace.quotas().checkMove(moved, 0, Objects.requireNonNull(replaced.parent), replaced);

@@ -1,6 +1,8 @@
 package io.leasefs.master.state.namespace;
 
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -236,5 +238,10 @@ final class InodeTree {
     if (!holds) {
       throw new IllegalStateException("inode " + inode.id + ": wrong " + what);
     }
+  }
+
+  static LeaseFsException tooLong(FilePath path) {
+    return LeaseFsException.at(
+        path.text(), ErrorCode.INVALID_PATH, "a path below it would exceed 4096 bytes");
   }
 }

@@ -100,7 +100,7 @@ public final class SnapshotChanges {
         SnapshotApi.path(namespace.pathOf(snapshot).parent().parent(), operation.name());
     Inode.Directory holder = namespace.slotFor(target, false).existing();
     if (!InodeTree.pathsFit(snapshot, Namespace.bytes(target.text()).length)) {
-      throw CopyRules.tooLong(target);
+      throw InodeTree.tooLong(target);
     }
     namespace.tree.unlink(snapshot);
     return attach(holder, snapshot, target, operation.wallMillis());
