@@ -5,7 +5,7 @@ import io.leasefs.chunkserver.copy.ChunkCopier;
 import io.leasefs.chunkserver.copy.ClientActivity;
 import io.leasefs.chunkserver.copy.CopySource;
 import io.leasefs.chunkserver.copy.CopyThrottle;
-import io.leasefs.chunkserver.copy.Decoding;
+import io.leasefs.chunkserver.erasure.Decoding;
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyClients;
 import io.leasefs.chunkserver.fault.FaultyMasters;

@@ -1,7 +1,7 @@
 package io.leasefs.chunkserver;
 
-import io.leasefs.chunkserver.copy.Decoding;
-import io.leasefs.chunkserver.copy.StripeDecoder;
+import io.leasefs.chunkserver.erasure.Decoding;
+import io.leasefs.chunkserver.erasure.StripeDecoder;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.ReadRequest;

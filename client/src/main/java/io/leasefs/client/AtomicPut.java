@@ -3,7 +3,7 @@ package io.leasefs.client;
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.write.StreamWriter;
-import io.leasefs.client.write.Writers;
+import io.leasefs.client.write.WriterFactory;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorSubjects;
@@ -26,7 +26,7 @@ public final class AtomicPut implements AutoCloseable {
   private final FileWriter content;
   private boolean ended;
 
-  AtomicPut(MasterCalls masters, Writers.Put put, boolean replace) {
+  AtomicPut(MasterCalls masters, WriterFactory.Put put, boolean replace) {
     this.masters = masters;
     this.target = put.target();
     this.sibling = put.sibling();

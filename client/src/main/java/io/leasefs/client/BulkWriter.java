@@ -6,7 +6,7 @@ import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.AppendPermits;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.small.SmallFileClient;
-import io.leasefs.client.write.OpenWriters;
+import io.leasefs.client.write.UnclosedWriters;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -42,7 +42,7 @@ public final class BulkWriter implements AutoCloseable {
   private final SmallFileClient smallFiles;
   private final MasterApi.Greeting cluster;
   private final Callbacks callbacks;
-  private final OpenWriters openWriters;
+  private final UnclosedWriters openWriters;
   private final AppendPermits permits = new AppendPermits(MAX_PENDING_BYTES);
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
@@ -52,7 +52,7 @@ public final class BulkWriter implements AutoCloseable {
       MasterCalls masters,
       SmallFileClient smallFiles,
       Callbacks callbacks,
-      OpenWriters openWriters) {
+      UnclosedWriters openWriters) {
     this.files = files;
     this.masters = masters;
     this.smallFiles = smallFiles;

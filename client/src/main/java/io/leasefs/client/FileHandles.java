@@ -1,14 +1,14 @@
 package io.leasefs.client;
 
+import io.leasefs.client.append.AsyncAppender;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.StreamBuffers;
-import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.file.OpenFile;
 import io.leasefs.client.file.OpenFileTable;
 import io.leasefs.client.write.HiddenSibling;
-import io.leasefs.client.write.Writers;
+import io.leasefs.client.write.WriterFactory;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
@@ -31,14 +31,15 @@ public final class FileHandles {
   public record PendingWrites(long end, long writtenMillis) {}
 
   private final LeaseFs client;
-  private final Writers writers;
+  private final WriterFactory writers;
   private final StreamBuffers buffers;
   private final RandomSource random;
   private final OpenFileTable table;
   private final List<BiConsumer<FileId, LeaseFsException>> lossListeners =
       new CopyOnWriteArrayList<>();
 
-  FileHandles(LeaseFs client, Writers writers, FileContext context, Consumer<FileId> onChange) {
+  FileHandles(
+      LeaseFs client, WriterFactory writers, FileContext context, Consumer<FileId> onChange) {
     this.client = client;
     this.writers = writers;
     this.buffers = context.buffers();

@@ -2,10 +2,10 @@ package io.leasefs.client;
 
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.BoundedBufferPool;
-import io.leasefs.client.data.AsyncReader;
-import io.leasefs.client.data.DirectCursor;
-import io.leasefs.client.data.ReadCancellation;
+import io.leasefs.client.read.AsyncReader;
+import io.leasefs.client.read.DirectCursor;
 import io.leasefs.client.read.ReadAhead;
+import io.leasefs.client.read.ReadCancellation;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DataRange;

@@ -1,16 +1,13 @@
 package io.leasefs.client;
 
+import io.leasefs.client.append.AsyncAppender;
+import io.leasefs.client.append.OpenFiles;
 import io.leasefs.client.blocking.Callbacks;
 import io.leasefs.client.blocking.IoExceptions;
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.ThreadScheduler;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.StreamBuffers;
-import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.AsyncEditor;
-import io.leasefs.client.data.DataBytes;
-import io.leasefs.client.data.OpenFiles;
-import io.leasefs.client.data.WriteLimits;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
@@ -24,13 +21,16 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.client.meta.RoutedAdmin;
+import io.leasefs.client.mutation.WriteLimits;
 import io.leasefs.client.namespace.Lookups;
-import io.leasefs.client.read.Readers;
+import io.leasefs.client.overwrite.AsyncEditor;
+import io.leasefs.client.read.DataBytes;
+import io.leasefs.client.read.ReaderFactory;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.client.token.TokenNetwork;
-import io.leasefs.client.write.OpenWriters;
-import io.leasefs.client.write.Writers;
+import io.leasefs.client.write.UnclosedWriters;
+import io.leasefs.client.write.WriterFactory;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.ChunkApi;
@@ -96,14 +96,14 @@ public final class LeaseFs implements AutoCloseable {
   private final OpenFiles openFiles;
   private final SmallFileClient smallFiles;
   private final MasterCalls masters;
-  private final Readers readers;
+  private final ReaderFactory readers;
   private final Lookups lookups;
-  private final Writers writers;
+  private final WriterFactory writers;
   private final @Nullable MetadataCache metadata;
   private final LockClient locks;
   private final StreamBuffers buffers;
   private final Callbacks callbacks = new Callbacks();
-  private final OpenWriters openWriters = new OpenWriters();
+  private final UnclosedWriters openWriters = new UnclosedWriters();
   private final FileHandles handles;
   private final FileContext files;
   private final AtomicBoolean delegating = new AtomicBoolean();
@@ -140,7 +140,7 @@ public final class LeaseFs implements AutoCloseable {
             .map(cache -> new MetadataCache(edges, router, cache.name(), cache.maxEntries()))
             .orElse(null);
     this.masters = new MasterCalls(router, smallFiles, config.clusterId(), config.masters().get(0));
-    this.readers = new Readers(edges, masters, metadata, config.readMode(), timeoutNanos);
+    this.readers = new ReaderFactory(edges, masters, metadata, config.readMode(), timeoutNanos);
     this.lookups = new Lookups(masters, readers.lengths(), readers.metadata(config.readMode()));
     this.files =
         new FileContext(
@@ -154,7 +154,7 @@ public final class LeaseFs implements AutoCloseable {
             (int) Math.min(Integer.MAX_VALUE, config.writeWindowBytes() / Frame.MAX_PAYLOAD),
             STREAM_AFTER_BYTES,
             timeoutNanos);
-    this.writers = new Writers(files, masters, lookups, openWriters, config.shortLived());
+    this.writers = new WriterFactory(files, masters, lookups, openWriters, config.shortLived());
     this.handles = new FileHandles(this, writers, files, readers::forget);
     openWriters.add(handles, handles::flushAll);
   }

@@ -2,9 +2,9 @@ package io.leasefs.client;
 
 import io.leasefs.client.blocking.IoExceptions;
 import io.leasefs.client.blocking.Waits;
-import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.write.OpenWriters;
+import io.leasefs.client.overwrite.AsyncEditor;
+import io.leasefs.client.write.UnclosedWriters;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -33,14 +33,14 @@ import java.util.function.Supplier;
 public final class LeaseFsChannel implements SeekableByteChannel {
   private final AsyncEditor editor;
   private final FileReader reader;
-  private final OpenWriters openWriters;
+  private final UnclosedWriters openWriters;
   private final Runnable onChange;
   private final AtomicBoolean closed = new AtomicBoolean();
   private long position;
   private Optional<AppendResult> lastWrite = Optional.empty();
 
   LeaseFsChannel(
-      AsyncEditor editor, FileReader reader, OpenWriters openWriters, Runnable onChange) {
+      AsyncEditor editor, FileReader reader, UnclosedWriters openWriters, Runnable onChange) {
     this.editor = editor;
     this.reader = reader;
     this.openWriters = openWriters;

@@ -1,12 +1,12 @@
 package io.leasefs.client;
 
+import io.leasefs.client.append.AsyncAppender;
+import io.leasefs.client.append.Written;
 import io.leasefs.client.blocking.Callbacks;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.AppendPermits;
-import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.Written;
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.write.OpenWriters;
+import io.leasefs.client.write.UnclosedWriters;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -38,7 +38,7 @@ public final class RecordAppender implements AutoCloseable {
 
   private final AsyncAppender appender;
   private final Callbacks callbacks;
-  private final OpenWriters openWriters;
+  private final UnclosedWriters openWriters;
   private final boolean endsSession;
   private final AppendPermits permits;
   private final Phaser underWay = new Phaser(1);
@@ -48,7 +48,7 @@ public final class RecordAppender implements AutoCloseable {
   RecordAppender(
       AsyncAppender appender,
       Callbacks callbacks,
-      OpenWriters openWriters,
+      UnclosedWriters openWriters,
       long maxBytesUnderWay,
       boolean endsSession) {
     this.appender = appender;

@@ -187,7 +187,7 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .haveNameMatching(
-              ".*\\.master\\.state\\..*\\.(Namespace|Inode|Inode(Table|Tree)|(Chunk|Session|Writer)Table)");
+              ".*\\.master\\.state\\..*\\.(Namespace|Inode|Inode(Table|Tree)|TreeCopy|(Chunk|Link|Session|Writer)Table)");
 
   private static boolean asksTheMachine(JavaCall<?> call) {
     String name = call.getTarget().getName();

@@ -5,11 +5,11 @@ import static io.leasefs.simulator.Script.MILLI;
 import static io.leasefs.simulator.Script.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.client.data.AsyncEditor;
-import io.leasefs.client.data.AsyncEditor.Part;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.overwrite.AsyncEditor;
+import io.leasefs.client.overwrite.AsyncEditor.Part;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.error.ErrorCode;

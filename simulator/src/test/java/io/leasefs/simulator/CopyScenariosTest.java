@@ -4,9 +4,9 @@ import static io.leasefs.simulator.Script.MILLI;
 import static io.leasefs.simulator.Script.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.overwrite.AsyncEditor;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Copies;

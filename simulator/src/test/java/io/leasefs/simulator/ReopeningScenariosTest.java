@@ -6,9 +6,9 @@ import static io.leasefs.simulator.Script.SECOND;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.overwrite.AsyncEditor;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.model.ChunkHandle;

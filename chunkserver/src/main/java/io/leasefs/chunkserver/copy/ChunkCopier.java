@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.copy;
 
+import io.leasefs.chunkserver.erasure.Decoding;
+import io.leasefs.chunkserver.erasure.StripeDecoder;
 import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat.CopyCommand;

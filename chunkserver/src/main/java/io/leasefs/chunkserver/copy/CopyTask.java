@@ -2,6 +2,7 @@ package io.leasefs.chunkserver.copy;
 
 import static java.util.Objects.requireNonNull;
 
+import io.leasefs.chunkserver.erasure.StripeDecoder;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
 import io.leasefs.chunkserver.store.journal.SnapshotCodec;

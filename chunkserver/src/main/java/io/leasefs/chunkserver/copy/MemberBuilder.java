@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.copy;
 
+import io.leasefs.chunkserver.erasure.Decoding;
+import io.leasefs.chunkserver.erasure.StripeDecoder;
 import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.common.api.ChunkApi;

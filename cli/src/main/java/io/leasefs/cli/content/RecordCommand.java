@@ -8,7 +8,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.RecordAppender;
-import io.leasefs.client.data.WriteCore;
+import io.leasefs.client.append.WriteCore;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;

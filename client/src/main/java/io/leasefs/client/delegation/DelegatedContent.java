@@ -1,6 +1,6 @@
 package io.leasefs.client.delegation;
 
-import io.leasefs.client.data.OpenFiles;
+import io.leasefs.client.append.OpenFiles;
 import io.leasefs.client.file.DelegatedFiles;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.Resize;

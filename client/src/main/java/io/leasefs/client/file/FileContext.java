@@ -1,13 +1,13 @@
 package io.leasefs.client.file;
 
+import io.leasefs.client.append.AsyncAppender;
+import io.leasefs.client.append.OpenFiles;
 import io.leasefs.client.buffer.StreamBuffers;
-import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.AsyncEditor;
-import io.leasefs.client.data.AsyncReader;
-import io.leasefs.client.data.FileSync;
-import io.leasefs.client.data.OpenFiles;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.mutation.FileSync;
+import io.leasefs.client.overwrite.AsyncEditor;
+import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.model.FilePath;

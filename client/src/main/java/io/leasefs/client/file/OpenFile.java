@@ -1,6 +1,6 @@
 package io.leasefs.client.file;
 
-import io.leasefs.client.data.AsyncAppender;
+import io.leasefs.client.append.AsyncAppender;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.HoleChange;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * The state that all of a client's {@link Descriptor}s of one file share. It buffers their writes,
  * and sends them so that they take effect as if in order. Thread-safe; never blocks.
  *
- * <p>All work on the {@link FileWriters} is a step in one queue, so a flush, sync or close follows
+ * <p>All work on the {@link ExtentSender} is a step in one queue, so a flush, sync or close follows
  * every earlier write of any descriptor. A step continues if its caller stops waiting. The lock
  * guards the buffer and the descriptors' state, and is never held while a step runs.
  *
@@ -60,7 +60,7 @@ public final class OpenFile {
   private final FilePath path;
   private final FileContext context;
   private final OpenFileTable.Listener listener;
-  private final FileWriters writers;
+  private final ExtentSender writers;
   private final DelegatedFiles delegated;
   private final StepQueue steps = new StepQueue(this::stepEnded);
   private final AtomicLong generation = new AtomicLong();
@@ -106,11 +106,11 @@ public final class OpenFile {
     this.listener = listener;
     this.buffer = new DirtyExtents(bufferPermits, this::newExtent, unacknowledged::remove);
     this.writers =
-        new FileWriters(
+        new ExtentSender(
             context,
             file,
             address,
-            new FileWriters.Users() {
+            new ExtentSender.Users() {
               @Override
               public boolean keepsOpen() {
                 return keepers > 0;

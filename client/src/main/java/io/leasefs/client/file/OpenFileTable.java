@@ -1,6 +1,6 @@
 package io.leasefs.client.file;
 
-import io.leasefs.client.data.AsyncAppender;
+import io.leasefs.client.append.AsyncAppender;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;

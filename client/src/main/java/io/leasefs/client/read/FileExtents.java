@@ -1,7 +1,6 @@
 package io.leasefs.client.read;
 
 import io.leasefs.client.blocking.Waits;
-import io.leasefs.client.data.AsyncReader;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.error.ErrorCode;

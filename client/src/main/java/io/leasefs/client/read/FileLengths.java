@@ -1,7 +1,6 @@
 package io.leasefs.client.read;
 
 import io.leasefs.client.blocking.Waits;
-import io.leasefs.client.data.AsyncReader;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.MasterApi.OpenChunk;

@@ -4,8 +4,6 @@ import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.BoundedBufferPool;
 import io.leasefs.client.buffer.BoundedBufferPool.Loan;
 import io.leasefs.client.buffer.StreamBuffers;
-import io.leasefs.client.data.AsyncReader;
-import io.leasefs.client.data.DirectCursor;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.error.LeaseFsException;

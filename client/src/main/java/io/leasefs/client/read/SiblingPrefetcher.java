@@ -1,6 +1,5 @@
 package io.leasefs.client.read;
 
-import io.leasefs.client.data.PrefetchedChunks;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileLayout;

@@ -1,4 +1,7 @@
-/** Opens files for reading, reads ahead, and measures lengths and checksums. */
+/**
+ * Reads files. {@code AsyncReader} and {@code ChunkReads} never block; read-ahead, direct reads,
+ * lengths and checksums are built on them.
+ */
 @NullMarked
 package io.leasefs.client.read;
 

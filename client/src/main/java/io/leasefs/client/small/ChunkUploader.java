@@ -1,10 +1,10 @@
 package io.leasefs.client.small;
 
-import io.leasefs.client.data.WriteLimits;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.mutation.WriteLimits;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.SmallFiles;

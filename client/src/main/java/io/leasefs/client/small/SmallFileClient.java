@@ -1,13 +1,13 @@
 package io.leasefs.client.small;
 
-import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.OpenFiles;
-import io.leasefs.client.data.WriteLimits;
+import io.leasefs.client.append.AsyncAppender;
+import io.leasefs.client.append.OpenFiles;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.mutation.WriteLimits;
 import io.leasefs.client.small.ChangeBatcher.Answer;
 import io.leasefs.client.small.ChunkUploader.Stored;
 import io.leasefs.common.api.ChangeGroup;

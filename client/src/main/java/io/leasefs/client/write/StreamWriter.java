@@ -1,13 +1,13 @@
 package io.leasefs.client.write;
 
+import io.leasefs.client.append.AsyncAppender;
+import io.leasefs.client.append.WriteCore;
+import io.leasefs.client.append.Written;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.BoundedBufferPool.Loan;
 import io.leasefs.client.buffer.StreamBuffers;
-import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.FileSync;
-import io.leasefs.client.data.WriteCore;
-import io.leasefs.client.data.Written;
 import io.leasefs.client.file.FileContext;
+import io.leasefs.client.mutation.FileSync;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.HoleChange;
@@ -43,7 +43,7 @@ public final class StreamWriter implements AutoCloseable {
   private final AsyncAppender appender;
   private final FileSync fileSync;
   private final SmallFileClient smallFiles;
-  private final OpenWriters openWriters;
+  private final UnclosedWriters openWriters;
   private final StreamBuffers buffers;
   private final int maxUnderWay;
   private final boolean sealsAtClose;
@@ -87,7 +87,7 @@ public final class StreamWriter implements AutoCloseable {
   StreamWriter(
       AsyncAppender appender,
       FileContext context,
-      OpenWriters openWriters,
+      UnclosedWriters openWriters,
       boolean sealsAtClose,
       boolean endsSession) {
     this.appender = appender;

@@ -2,9 +2,8 @@ package io.leasefs.client.small;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.OpenFiles;
-import io.leasefs.client.data.WriteLimits;
+import io.leasefs.client.append.AsyncAppender;
+import io.leasefs.client.append.OpenFiles;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.edge.MonitoredNetwork;
@@ -15,6 +14,7 @@ import io.leasefs.client.fake.Layouts;
 import io.leasefs.client.fake.VirtualTime;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.mutation.WriteLimits;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SmallFiles.Batch;

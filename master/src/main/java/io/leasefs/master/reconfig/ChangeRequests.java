@@ -6,7 +6,9 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.lease.Reconfiguration;
 import io.leasefs.master.log.Operation.BeginChange;
 import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
 import java.util.HashMap;
@@ -90,7 +92,7 @@ public final class ChangeRequests {
   }
 
   /** Makes the chunk reject smaller tokens. A change that began before the token does not count. */
-  void fence(ChunkHandle chunk, long token) {
+  public void fence(ChunkHandle chunk, long token) {
     fences.require(chunk, token);
     ChunkEntry entry = context.chunk(chunk);
     if (entry != null) {

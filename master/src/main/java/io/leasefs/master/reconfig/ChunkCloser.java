@@ -51,7 +51,7 @@ public final class ChunkCloser {
     return version != null && version == entry.active().version() && !entry.isSealed();
   }
 
-  boolean hasNoWriter(ChunkEntry entry) {
+  public boolean hasNoWriter(ChunkEntry entry) {
     return context
         .read(view -> view.file(entry.spec().file()))
         .filter(file -> file.openings().isEmpty())

@@ -17,6 +17,7 @@ import io.leasefs.master.log.Operation.RevokeLease;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Lease;
 import io.leasefs.master.state.session.Spare;
+import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.Outbox;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Tracks which fencing token each open chunk is known to enforce. */
-final class FenceTable {
+public final class FenceTable {
   private static final class Tokens {
     /** The highest token that an opener waits for. */
     long required;
@@ -40,7 +40,7 @@ final class FenceTable {
   }
 
   /** Whether the chunk rejects every write with a smaller token. */
-  boolean isFenced(ChunkEntry entry, long token) {
+  public boolean isFenced(ChunkEntry entry, long token) {
     Tokens tokens = chunks.get(entry.handle());
     return entry.isSealed() || (tokens == null ? 0 : tokens.enforced) >= token;
   }

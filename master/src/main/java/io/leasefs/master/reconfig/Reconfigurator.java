@@ -3,9 +3,11 @@ package io.leasefs.master.reconfig;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.session.Spare;
+import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.Outbox;
 import java.util.List;
@@ -193,7 +195,7 @@ public final class Reconfigurator {
     return waiters;
   }
 
-  FenceTable fences() {
+  public FenceTable fences() {
     return fences;
   }
 }

@@ -9,6 +9,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation.SealChunk;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.Outbox;

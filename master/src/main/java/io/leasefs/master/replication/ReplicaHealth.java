@@ -48,7 +48,7 @@ public final class ReplicaHealth {
   /**
    * Whether the chunk is sealed with exactly the right replicas, so only an event can change it.
    */
-  boolean isHealthy(ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
+  public boolean isHealthy(ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
     List<Member> members = entry.active().members();
     if (isActive(entry) || reports.size() != members.size() || members.size() != requested(entry)) {
       return false;
@@ -75,7 +75,7 @@ public final class ReplicaHealth {
   }
 
   /** The file's replication factor, limited by the number of servers; zero if the file is gone. */
-  int goal(ChunkEntry entry) {
+  public int goal(ChunkEntry entry) {
     return attainable(entry, requested(entry));
   }
 
@@ -141,7 +141,7 @@ public final class ReplicaHealth {
     overdue.remove(chunk);
   }
 
-  Health of(ChunkEntry entry, Member member, long now) {
+  public Health of(ChunkEntry entry, Member member, long now) {
     ServerId server = member.server();
     if (context.session(server).isEmpty()) {
       return servers.nanosUntilLost(server, now) == 0 ? Health.LOST : Health.AWAY;
@@ -175,7 +175,7 @@ public final class ReplicaHealth {
   }
 
   /** Whether the member is reachable and confirmed to be good, with no grace period. */
-  boolean isUsable(ChunkEntry entry, Member member) {
+  public boolean isUsable(ChunkEntry entry, Member member) {
     Health health = of(entry, member, context.clock.nanos());
     return (health == Health.GOOD || health == Health.DRAINING)
         && !context.suspect(member.server())

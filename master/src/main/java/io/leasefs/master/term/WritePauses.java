@@ -5,7 +5,7 @@ import com.google.common.collect.Multiset;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.ChangeRules;
-import io.leasefs.master.state.namespace.SnapshotReads;
+import io.leasefs.master.state.snapshot.SnapshotReads;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

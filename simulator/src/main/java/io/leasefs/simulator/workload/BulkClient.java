@@ -1,7 +1,7 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.AsyncReader;
+import io.leasefs.client.append.AsyncAppender;
+import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.CreateFile;

@@ -1,10 +1,10 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.AsyncReader;
-import io.leasefs.client.data.WriteCore;
-import io.leasefs.client.data.Written;
+import io.leasefs.client.append.AsyncAppender;
+import io.leasefs.client.append.WriteCore;
+import io.leasefs.client.append.Written;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.CreateFile;

@@ -1,13 +1,9 @@
 package io.leasefs.simulator.workload;
 
+import io.leasefs.client.append.OpenFiles;
 import io.leasefs.client.buffer.BoundedBufferPool;
 import io.leasefs.client.buffer.FramePermits;
 import io.leasefs.client.buffer.StreamBuffers;
-import io.leasefs.client.data.AsyncEditor;
-import io.leasefs.client.data.AsyncReader;
-import io.leasefs.client.data.ChunkReads;
-import io.leasefs.client.data.OpenFiles;
-import io.leasefs.client.data.WriteLimits;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.file.FileContext;
@@ -15,6 +11,10 @@ import io.leasefs.client.file.OpenFileTable;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.mutation.WriteLimits;
+import io.leasefs.client.overwrite.AsyncEditor;
+import io.leasefs.client.read.AsyncReader;
+import io.leasefs.client.read.ChunkReads;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;

@@ -1,8 +1,8 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.AsyncEditor;
+import io.leasefs.client.append.AsyncAppender;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.overwrite.AsyncEditor;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;

@@ -1,7 +1,7 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.OpenFiles;
+import io.leasefs.client.append.AsyncAppender;
+import io.leasefs.client.append.OpenFiles;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.ChunkApi.ReadMode;

@@ -1,12 +1,12 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.AsyncEditor;
-import io.leasefs.client.data.AsyncReader;
-import io.leasefs.client.data.OpenFiles;
+import io.leasefs.client.append.AsyncAppender;
+import io.leasefs.client.append.OpenFiles;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.overwrite.AsyncEditor;
+import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Frame;

@@ -1,7 +1,7 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.client.data.AsyncReader;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ErasurePolicy;

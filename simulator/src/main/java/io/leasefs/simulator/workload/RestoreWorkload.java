@@ -2,10 +2,10 @@ package io.leasefs.simulator.workload;
 
 import static java.util.Objects.requireNonNull;
 
-import io.leasefs.client.data.AsyncReader;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.lock.LockClient;
 import io.leasefs.client.meta.LocationCache;
+import io.leasefs.client.read.AsyncReader;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.error.ErrorCode;

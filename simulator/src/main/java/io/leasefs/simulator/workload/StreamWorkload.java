@@ -1,7 +1,7 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.WriteCore;
+import io.leasefs.client.append.AsyncAppender;
+import io.leasefs.client.append.WriteCore;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.SmallFiles;

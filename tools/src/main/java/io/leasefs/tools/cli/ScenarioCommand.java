@@ -3,7 +3,7 @@ package io.leasefs.tools.cli;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.tools.demo.DemoResult;
 import io.leasefs.tools.demo.DemoStage;
-import io.leasefs.tools.demo.Failures;
+import io.leasefs.tools.evidence.Failures;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -1,6 +1,7 @@
 package io.leasefs.tools.demo;
 
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.tools.evidence.Evidence;
 import java.util.Locale;
 
 /**

@@ -11,6 +11,7 @@ import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.Location;
 import io.leasefs.testkit.ServerChild;
+import io.leasefs.tools.evidence.Checks;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

@@ -7,6 +7,7 @@ import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.lease.EventText;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.tools.evidence.Checks;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

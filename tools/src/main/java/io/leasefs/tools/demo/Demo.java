@@ -14,10 +14,14 @@ import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.tools.demo.Evidence.Acknowledged;
-import io.leasefs.tools.demo.Evidence.Copy;
-import io.leasefs.tools.demo.Evidence.Facts;
-import io.leasefs.tools.demo.Evidence.Found;
+import io.leasefs.tools.evidence.Evidence;
+import io.leasefs.tools.evidence.Evidence.Acknowledged;
+import io.leasefs.tools.evidence.Evidence.Copy;
+import io.leasefs.tools.evidence.Evidence.Facts;
+import io.leasefs.tools.evidence.Evidence.Found;
+import io.leasefs.tools.evidence.ReadBack;
+import io.leasefs.tools.evidence.RecordWriters;
+import io.leasefs.tools.evidence.Story;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -122,10 +126,11 @@ public final class Demo {
     AdminApi.LeaseStatus lease = createFiles();
     String chunk = lease.chunk().toString();
     String appendsChunk = lastChunk(appendsFile()).handle().toString();
-    Writers appends =
-        new Writers(cluster.clientConfig(), appendsFile(), APPEND_CLIENTS, true, false, REST_NANOS);
-    Writers staying =
-        new Writers(
+    RecordWriters appends =
+        new RecordWriters(
+            cluster.clientConfig(), appendsFile(), APPEND_CLIENTS, true, false, REST_NANOS);
+    RecordWriters staying =
+        new RecordWriters(
             cluster.clientConfig(), stayingFile(), STAYING_CLIENTS, false, false, REST_NANOS);
     try (Story _ = new Story(client, Set.of(chunk, appendsChunk), lines)) {
       say(
@@ -150,7 +155,7 @@ public final class Demo {
       heal(victim, hit, terms);
       List<Acknowledged> acknowledged = new ArrayList<>(appends.stop());
       acknowledged.addAll(staying.stop());
-      for (Writers writers : List.of(appends, staying)) {
+      for (RecordWriters writers : List.of(appends, staying)) {
         for (String failure : writers.failures()) {
           say("A client failed: " + failure);
         }
@@ -177,10 +182,10 @@ public final class Demo {
 
   /** Reports when appends move to a new chunk. */
   private final class ChunkChangeReporter implements Runnable {
-    private final Writers appends;
+    private final RecordWriters appends;
     private String chunk;
 
-    ChunkChangeReporter(Writers appends, String chunk) {
+    ChunkChangeReporter(RecordWriters appends, String chunk) {
       this.appends = appends;
       this.chunk = chunk;
     }
@@ -416,7 +421,7 @@ public final class Demo {
    * @param poll called repeatedly while waiting
    */
   private static void awaitAcknowledgements(
-      Writers appends, Writers staying, long from, long limitNanos, Runnable poll)
+      RecordWriters appends, RecordWriters staying, long from, long limitNanos, Runnable poll)
       throws InterruptedException {
     long deadline = System.nanoTime() + limitNanos + 2 * SECOND;
     while (System.nanoTime() < deadline

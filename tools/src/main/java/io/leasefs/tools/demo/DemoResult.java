@@ -1,5 +1,6 @@
 package io.leasefs.tools.demo;
 
+import io.leasefs.tools.evidence.Failures;
 import java.util.Map;
 
 /**

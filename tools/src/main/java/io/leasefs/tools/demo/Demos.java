@@ -1,6 +1,7 @@
 package io.leasefs.tools.demo;
 
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.tools.evidence.Evidence;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

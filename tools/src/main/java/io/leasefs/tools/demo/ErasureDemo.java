@@ -9,6 +9,7 @@ import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.tools.evidence.Checks;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;

@@ -9,6 +9,7 @@ import io.leasefs.client.LockOptions;
 import io.leasefs.client.RecordAppender;
 import io.leasefs.common.api.LockApi.LockStatus;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.tools.evidence.Checks;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -7,6 +7,11 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LockOptions;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.testkit.ServerChild;
+import io.leasefs.tools.evidence.Checks;
+import io.leasefs.tools.evidence.Evidence;
+import io.leasefs.tools.evidence.ReadBack;
+import io.leasefs.tools.evidence.RecordCheck;
+import io.leasefs.tools.evidence.RecordWriters;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,8 +43,9 @@ public final class MasterDemo {
   public DemoResult run() throws InterruptedException {
     client.create(FILE).close();
     client.mkdir(DIRECTORY);
-    Writers writers =
-        new Writers(stage.cluster().clientConfig(), FILE, WRITERS, true, false, REST.toNanos());
+    RecordWriters writers =
+        new RecordWriters(
+            stage.cluster().clientConfig(), FILE, WRITERS, true, false, REST.toNanos());
     CompletableFuture<List<Long>> created =
         CompletableFuture.supplyAsync(this::createDirectories, Thread::startVirtualThread);
     long killed;

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** A mini-cluster that was started for the demo. */
-final class MiniDemoCluster implements DemoCluster {
+public final class MiniDemoCluster implements DemoCluster {
   private final MiniCluster cluster;
 
   MiniDemoCluster(MiniCluster cluster) {
@@ -69,7 +69,7 @@ final class MiniDemoCluster implements DemoCluster {
   }
 
   /** Reads every server's {@code events.jsonl} in a mini-cluster's directory. */
-  static List<ClusterEvent> readAll(Path directory) throws IOException {
+  public static List<ClusterEvent> readAll(Path directory) throws IOException {
     List<ClusterEvent> events = new ArrayList<>();
     try (Stream<Path> servers = Files.list(directory)) {
       for (Path server : (Iterable<Path>) servers.sorted()::iterator) {

@@ -1,5 +1,7 @@
 package io.leasefs.tools.demo;
 
+import io.leasefs.tools.evidence.Checks;
+
 /**
  * What a snapshot holds of a {@link PairWriter}'s files, and what it may hold.
  *

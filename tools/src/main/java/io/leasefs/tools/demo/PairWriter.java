@@ -7,6 +7,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsChannel;
 import io.leasefs.client.RecordAppender;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.tools.evidence.Checks;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -8,6 +8,7 @@ import io.leasefs.client.LeaseFsChannel;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.testkit.ServerChild;
+import io.leasefs.tools.evidence.Checks;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -2,8 +2,14 @@ package io.leasefs.tools.demo;
 
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.EventKind;
-import io.leasefs.tools.demo.Evidence.Acknowledged;
-import io.leasefs.tools.demo.Evidence.Facts;
+import io.leasefs.tools.evidence.Checks;
+import io.leasefs.tools.evidence.Evidence;
+import io.leasefs.tools.evidence.Evidence.Acknowledged;
+import io.leasefs.tools.evidence.Evidence.Facts;
+import io.leasefs.tools.evidence.Failures;
+import io.leasefs.tools.evidence.LeaseCheck;
+import io.leasefs.tools.evidence.RecordCheck;
+import io.leasefs.tools.evidence.Tenure;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

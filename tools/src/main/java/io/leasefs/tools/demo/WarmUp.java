@@ -10,6 +10,7 @@ import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.tools.evidence.RecordWriters;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -48,7 +49,7 @@ final class WarmUp {
             ? CreateOptions.DEFAULT
             : CreateOptions.DEFAULT.withReplication(LeaseFs.join(client.admin().nodes()).size());
     FileWriter open = client.createWithChunk(path, options);
-    Writers writers = new Writers(config, path, CLIENTS, false, false, 0);
+    RecordWriters writers = new RecordWriters(config, path, CLIENTS, false, false, 0);
     try {
       awaitRecords(writers, 0);
       if (needsFullSpeed(bounds)) {
@@ -64,7 +65,7 @@ final class WarmUp {
   }
 
   /** Makes each secondary the primary once, unless it drops out of the configuration first. */
-  private void rotatePrimary(Writers writers) throws InterruptedException {
+  private void rotatePrimary(RecordWriters writers) throws InterruptedException {
     for (ServerId next : secondaries()) {
       ChunkLayout chunk = chunk();
       long version = chunk.configuration().version();
@@ -79,7 +80,7 @@ final class WarmUp {
     }
   }
 
-  private void rehearseFailures(Writers writers, DemoCluster.Rehearsal rehearsal)
+  private void rehearseFailures(RecordWriters writers, DemoCluster.Rehearsal rehearsal)
       throws InterruptedException {
     rehearsal.killAndRestart(secondaries().getFirst().name());
     for (int i = 0; i < DRAINS; i++) {
@@ -107,7 +108,7 @@ final class WarmUp {
     return chunk().configuration().members().stream().skip(1).map(Member::server).toList();
   }
 
-  private void awaitRecords(Writers writers, long afterVersion) throws InterruptedException {
+  private void awaitRecords(RecordWriters writers, long afterVersion) throws InterruptedException {
     await(() -> chunk().configuration().version() > afterVersion && chunk().primary().isPresent());
     int target = writers.count() + RECORDS_PER_PRIMARY;
     await(() -> writers.count() >= target);

@@ -1,7 +1,6 @@
 /**
- * Failover demos and the torture test. {@link io.leasefs.tools.demo.Verdict} and {@link
- * io.leasefs.tools.demo.TortureVerdict} compute results from recorded evidence alone. The other
- * classes run the clients, inject the faults and gather that evidence.
+ * Failover demos. {@link io.leasefs.tools.demo.Verdict} computes the result from recorded evidence
+ * alone. The other classes run the clients and inject the faults.
  */
 @NullMarked
 package io.leasefs.tools.demo;

@@ -2,6 +2,7 @@ package io.leasefs.tools.torture;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.tools.evidence.Pacing;
 import io.leasefs.tools.torture.Reply.Outcome;
 import io.leasefs.tools.torture.Workload.Step;
 import java.io.IOException;

@@ -3,8 +3,8 @@ package io.leasefs.tools.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasefs.tools.demo.Failures;
 import io.leasefs.tools.demo.Verdict;
+import io.leasefs.tools.evidence.Failures;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -3,6 +3,7 @@ package io.leasefs.tools.demo;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.tools.evidence.Checks;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -36,7 +36,7 @@ public final class Children implements Iterable<Inode> {
     return size;
   }
 
-  @Nullable Inode get(byte[] name) {
+  public @Nullable Inode get(byte[] name) {
     if (size == 0) {
       return null;
     }
@@ -46,7 +46,7 @@ public final class Children implements Iterable<Inode> {
   }
 
   /** The first child whose name sorts after {@code after} and that listings include. */
-  @Nullable Inode nextListed(byte[] after) {
+  public @Nullable Inode nextListed(byte[] after) {
     List<Inode> next = above(after, 1);
     while (!next.isEmpty() && !next.getFirst().isListed()) {
       next = above(next.getFirst().name, 1);

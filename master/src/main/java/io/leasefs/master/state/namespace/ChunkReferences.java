@@ -125,7 +125,7 @@ public final class ChunkReferences {
   // ---------------------------------------------------------------- changes
 
   /** Adds the references of a file that has just been given the chunks of another. */
-  void share(Inode.File file) {
+  public void share(Inode.File file) {
     for (int i = 0; i < file.chunks.length; i++) {
       chunks.share(new ChunkHandle(file.chunks[i]), position(file, i));
     }

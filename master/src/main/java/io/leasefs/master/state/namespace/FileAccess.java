@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * that, and the lookup itself then reports it.
  */
 public final class FileAccess {
-  static final int LIST = FileMode.READ | FileMode.EXECUTE;
+  public static final int LIST = FileMode.READ | FileMode.EXECUTE;
 
   private final Namespace namespace;
   private final Function<SessionId, Optional<String>> sessionOwners;
@@ -179,7 +179,7 @@ public final class FileAccess {
    * Like {@link #check}, from the inode upwards. Only its owner, the user who deleted it and its
    * holders reach a deleted file, and only if its former ancestors let them.
    */
-  boolean mayAccess(@Nullable Inode inode, int bits) {
+  public boolean mayAccess(@Nullable Inode inode, int bits) {
     if (inode == null || !permits(inode, bits)) {
       return false;
     }
@@ -242,7 +242,7 @@ public final class FileAccess {
   }
 
   /** Visits a directory before its subdirectories, and no files or snapshots. */
-  static void forEachDirectory(Inode.Directory top, Consumer<Inode.Directory> visitor) {
+  public static void forEachDirectory(Inode.Directory top, Consumer<Inode.Directory> visitor) {
     Deque<Inode.Directory> todo = new ArrayDeque<>(List.of(top));
     while (!todo.isEmpty()) {
       Inode.Directory directory = todo.removeLast();
@@ -272,7 +272,7 @@ public final class FileAccess {
     return groups.contains(group);
   }
 
-  boolean owns(Inode inode) {
+  public boolean owns(Inode inode) {
     return is(inode.named().attributes.owner());
   }
 
@@ -286,7 +286,7 @@ public final class FileAccess {
     return unrestricted || ((attributes.mode() >> shift) & bits) == bits;
   }
 
-  void require(FilePath requested, Inode inode, int bits) {
+  public void require(FilePath requested, Inode inode, int bits) {
     if (!permits(inode, bits)) {
       boolean atRoot = inode == namespace.root() && bits == FileMode.WRITE;
       throw denied(
@@ -296,7 +296,7 @@ public final class FileAccess {
     }
   }
 
-  String describe(Inode inode) {
+  public String describe(Inode inode) {
     return "%s (%s %s:%s)"
         .formatted(
             namespace.pathOf(inode),
@@ -305,7 +305,7 @@ public final class FileAccess {
             FileStatus.displayName(inode.attributes.group()));
   }
 
-  LeaseFsException denied(FilePath requested, String why) {
+  public LeaseFsException denied(FilePath requested, String why) {
     return denied(requested, ErrorReason.UNSPECIFIED, why);
   }
 

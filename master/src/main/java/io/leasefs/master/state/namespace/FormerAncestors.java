@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Remembers the directories that were above each deleted file or tree, so that they keep protecting
  * it until it is restored or purged.
  */
-final class FormerAncestors {
+public final class FormerAncestors {
   private static final int SEARCHABLE_BY_ALL = 0111;
 
   /**
@@ -32,7 +32,7 @@ final class FormerAncestors {
   private final Interner<List<InodeAttributes>> lists = Interners.newWeakInterner();
 
   /** Call when the inode is deleted from this directory. */
-  void add(Inode inode, Inode.Directory parent) {
+  public void add(Inode inode, Inode.Directory parent) {
     Set<InodeAttributes> restricted = new LinkedHashSet<>();
     for (Inode.Directory at = parent; at != null; at = at.parent) {
       if ((at.modeBits() & SEARCHABLE_BY_ALL) != SEARCHABLE_BY_ALL) {

@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract sealed class Inode {
   public final long id;
-  final long createdMillis;
+  public final long createdMillis;
   public long modifiedMillis;
   public long changedMillis;
-  @Nullable InodeExtras extras;
-  byte[] name;
+  public @Nullable InodeExtras extras;
+  public byte[] name;
   public InodeAttributes attributes;
   public @Nullable Directory parent;
 
@@ -60,7 +60,7 @@ public abstract sealed class Inode {
     return this instanceof Link link ? link.file : this;
   }
 
-  String nameText() {
+  public String nameText() {
     return new String(name, StandardCharsets.UTF_8);
   }
 
@@ -98,7 +98,7 @@ public abstract sealed class Inode {
   }
 
   /** A new inode with the same attributes and chunks, but no parent and no children. */
-  Inode duplicate(long newId, long newCreatedMillis) {
+  public Inode duplicate(long newId, long newCreatedMillis) {
     Inode copy = copy(newId, newCreatedMillis);
     copy.parent = null;
     if (copy instanceof Directory directory) {
@@ -118,12 +118,12 @@ public abstract sealed class Inode {
   }
 
   /** Whether this is the entry that holds the snapshots of its parent. */
-  boolean holdsSnapshots() {
+  public boolean holdsSnapshots() {
     return this instanceof Directory directory && directory.holdsSnapshots;
   }
 
   /** Whether listings and copies include this entry. */
-  boolean isListed() {
+  public boolean isListed() {
     return !holdsSnapshots() && !Namespace.startsHidden(name);
   }
 
@@ -137,7 +137,7 @@ public abstract sealed class Inode {
     Usage usage = EMPTY;
 
     /** An upper bound on how much longer the path of a descendant is than this directory's. */
-    int pathBytesBelow;
+    public int pathBytesBelow;
 
     public Quota quota = Quota.NONE;
 
@@ -153,7 +153,7 @@ public abstract sealed class Inode {
     /** Lets a recursive permission check skip the files. */
     private @Nullable Children subdirectories;
 
-    Directory(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
+    public Directory(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
       super(id, name, attributes, wallMillis);
     }
 
@@ -232,7 +232,7 @@ public abstract sealed class Inode {
   public static final class Link extends Inode {
     private static final InodeAttributes UNUSED = InodeAttributes.ofDirectory(0);
 
-    final File file;
+    public final File file;
 
     Link(long id, byte[] name, File file) {
       super(id, name, UNUSED, file.createdMillis);

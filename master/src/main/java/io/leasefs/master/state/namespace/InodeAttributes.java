@@ -36,7 +36,7 @@ public record InodeAttributes(
     return ofFile(file.mode(), file.replication(), file.durability(), file.chunkBytes());
   }
 
-  InodeAttributes withMode(int newMode) {
+  public InodeAttributes withMode(int newMode) {
     return new InodeAttributes(newMode, owner, group, replication, durability, chunkBytes, sparse);
   }
 
@@ -44,7 +44,7 @@ public record InodeAttributes(
     return new InodeAttributes(mode, owner, group, newReplication, durability, chunkBytes, sparse);
   }
 
-  InodeAttributes withOwner(String newOwner, String newGroup) {
+  public InodeAttributes withOwner(String newOwner, String newGroup) {
     return new InodeAttributes(
         mode, newOwner, newGroup, replication, durability, chunkBytes, sparse);
   }

@@ -60,7 +60,7 @@ public record InodeExtras(
   }
 
   /** Returns null if nothing is left to store. */
-  @Nullable InodeExtras withTimes(ExactTimes changed) {
+  public @Nullable InodeExtras withTimes(ExactTimes changed) {
     var extras = new InodeExtras(contentVersion, linkTarget, xattrs, changed);
     return extras.equals(EMPTY) ? null : extras;
   }

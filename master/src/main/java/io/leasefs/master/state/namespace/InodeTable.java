@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Inodes by id, in immutable pages that each cover 64 ids. The table is never rehashed, and a
  * snapshot copies one reference per page.
  */
-final class InodeTable {
+public final class InodeTable {
   private static final int PAGE_BITS = 6;
   private static final int MAX_SHARED_ATTRIBUTES = 4096;
   private static final Page EMPTY = new Page(0, new Inode[0]);
@@ -76,7 +76,7 @@ final class InodeTable {
     return page.has(id) ? page.inodes[page.position(id)] : null;
   }
 
-  void add(Inode inode) {
+  public void add(Inode inode) {
     Page page = pageOf(inode.id);
     if (page.has(inode.id)) {
       throw new IllegalStateException("two inodes with id " + inode.id);
@@ -139,7 +139,7 @@ final class InodeTable {
   }
 
   /** The instance to store in an inode for these attributes. */
-  InodeAttributes share(InodeAttributes attributes) {
+  public InodeAttributes share(InodeAttributes attributes) {
     if (sharedAttributes.size() >= MAX_SHARED_ATTRIBUTES) {
       sharedAttributes.clear();
     }

@@ -16,11 +16,11 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /** Links inodes to directories and keeps each directory's subtree totals current. */
-final class InodeTree {
+public final class InodeTree {
   private static final Usage EMPTY_FILE = new Usage(1, 0, 0, 0, 0);
 
   final RetainedTable retained = new RetainedTable();
-  final LinkTable links = new LinkTable();
+  public final LinkTable links = new LinkTable();
   private final InodeTable inodes;
   private final ChunkTable chunks;
 
@@ -33,7 +33,7 @@ final class InodeTree {
             links.entries(fileOfChunk(file)).forEach(entry -> reserveInAncestors(entry, change)));
   }
 
-  void link(Inode.Directory parent, Inode child) {
+  public void link(Inode.Directory parent, Inode child) {
     parent.add(child);
     inodes.edit(child).parent = parent;
     Usage usage = usage(child);
@@ -52,7 +52,7 @@ final class InodeTree {
   }
 
   /** Returns the former parent. */
-  Inode.Directory unlink(Inode child) {
+  public Inode.Directory unlink(Inode child) {
     Inode.Directory parent = Objects.requireNonNull(child.parent);
     Usage usage = usage(child);
     addToAncestors(child, usage, -1);
@@ -65,7 +65,7 @@ final class InodeTree {
   }
 
   /** Exchanges the entries of a directory with those of one that has no parent. */
-  void exchangeEntries(Inode.Directory directory, Inode.Directory detached) {
+  public void exchangeEntries(Inode.Directory directory, Inode.Directory detached) {
     Inode.Directory parent = directory.parent == null ? null : unlink(directory);
     directory.subdirectories().forEach(child -> retained.moved(child, -1));
     inodes.edit(directory).exchangeEntries(inodes.edit(detached));
@@ -156,7 +156,7 @@ final class InodeTree {
   }
 
   /** Whether all paths below the directory stay legal if its own path has this many bytes. */
-  static boolean pathsFit(Inode.Directory top, int pathBytes) {
+  public static boolean pathsFit(Inode.Directory top, int pathBytes) {
     record Below(Inode.Directory directory, int length) {}
     Deque<Below> todo = new ArrayDeque<>(List.of(new Below(top, pathBytes)));
     while (!todo.isEmpty()) {
@@ -240,7 +240,7 @@ final class InodeTree {
     }
   }
 
-  static LeaseFsException tooLong(FilePath path) {
+  public static LeaseFsException tooLong(FilePath path) {
     return LeaseFsException.at(
         path.text(), ErrorCode.INVALID_PATH, "a path below it would exceed 4096 bytes");
   }

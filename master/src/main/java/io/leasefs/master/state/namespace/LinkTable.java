@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /** The names of the files that have hard links, oldest first. A checkpoint has only the links. */
-final class LinkTable {
+public final class LinkTable {
   private final Map<Long, List<Inode>> byFile = new HashMap<>();
 
   boolean isLinked(Inode inode) {
@@ -26,7 +26,7 @@ final class LinkTable {
   }
 
   /** Whether the inode is the other one, or has a name below it. */
-  boolean isWithin(Inode inode, Inode top) {
+  public boolean isWithin(Inode inode, Inode top) {
     return isLinked(inode)
         ? inode == top.named() || entries(inode).stream().anyMatch(link -> link.isWithin(top))
         : inode.isWithin(top);

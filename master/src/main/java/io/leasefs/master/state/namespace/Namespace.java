@@ -45,15 +45,15 @@ public final class Namespace {
   private static final InodeAttributes LINK_ATTRIBUTES =
       InodeAttributes.ofFile(0777, 1, Durability.REPLICATED, ChunkSpec.MIN_CAPACITY);
 
-  final InodeTable inodes = new InodeTable();
+  public final InodeTable inodes = new InodeTable();
   private final Trash trash = new Trash();
   private final WriterTable writers = new WriterTable();
   final HoldTable holds = new HoldTable();
   private final RecentDeletions recentDeletions = new RecentDeletions();
-  final FormerAncestors formerAncestors = new FormerAncestors();
+  public final FormerAncestors formerAncestors = new FormerAncestors();
   private final RestoreTable restores = new RestoreTable();
   private final ErasurePolicies erasurePolicies = new ErasurePolicies(this);
-  final InodeTree tree;
+  public final InodeTree tree;
   private final SnapshotTable snapshots;
   private final HardLinks links;
   private final Removals removals;
@@ -152,7 +152,7 @@ public final class Namespace {
     return inodes.get(id.value());
   }
 
-  Inode known(long id) {
+  public Inode known(long id) {
     Inode inode = inodes.get(id);
     if (inode == null) {
       throw new IllegalStateException("unknown inode " + id);
@@ -179,7 +179,7 @@ public final class Namespace {
     return entry == null ? null : entry.named();
   }
 
-  @Nullable Inode entryOrNull(FilePath requested) {
+  public @Nullable Inode entryOrNull(FilePath requested) {
     FilePath path = canonical(requested);
     if (path.anchor().isPresent()) {
       return deletedFile(path);
@@ -674,7 +674,7 @@ public final class Namespace {
 
   // ---------------------------------------------------------------- links and names
 
-  void attach(Inode.Directory parent, Inode child, long wallMillis) {
+  public void attach(Inode.Directory parent, Inode child, long wallMillis) {
     tree.link(parent, child);
     edit(parent).setModified(wallMillis);
   }
@@ -690,7 +690,7 @@ public final class Namespace {
   }
 
   /** Only an unfinished put may have such a name, because it is deleted with its session. */
-  static void checkNotReserved(String name) {
+  public static void checkNotReserved(String name) {
     if (name.startsWith(FilePath.HIDDEN_PREFIX)) {
       throw new LeaseFsException(
           ErrorCode.INVALID_PATH,
@@ -703,7 +703,7 @@ public final class Namespace {
         && Arrays.equals(name, 0, HIDDEN.length, HIDDEN, 0, HIDDEN.length);
   }
 
-  static byte[] bytes(String name) {
+  public static byte[] bytes(String name) {
     return name.getBytes(StandardCharsets.UTF_8);
   }
 

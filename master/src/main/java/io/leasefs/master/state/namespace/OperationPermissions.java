@@ -165,7 +165,7 @@ public final class OperationPermissions {
     }
   }
 
-  void checkDeleteEntries(FilePath requested, Inode.Directory directory) {
+  public void checkDeleteEntries(FilePath requested, Inode.Directory directory) {
     if (directory.children.size() > 0) {
       access.require(requested, directory, FileMode.ALL);
     }

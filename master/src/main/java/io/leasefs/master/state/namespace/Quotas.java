@@ -232,12 +232,12 @@ public final class Quotas {
   // ---------------------------------------------------------------- retained bytes
 
   /** Checks keeping an inode after its deletion. */
-  void checkRetain(Inode inode) {
+  public void checkRetain(Inode inode) {
     checkRetain(retained.above(inode), inode);
   }
 
   /** Checks moving all entries of a directory to the trash. */
-  void checkRetainEntries(Inode.Directory directory) {
+  public void checkRetainEntries(Inode.Directory directory) {
     checkRetain(directory, directory);
   }
 
@@ -260,7 +260,7 @@ public final class Quotas {
    * A snapshot needs room for all that it contains, because the later deletions and overwrites that
    * leave those bytes to it are not refused.
    */
-  void checkSnapshot(Inode.Directory directory) {
+  public void checkSnapshot(Inode.Directory directory) {
     long length = directory.usage.lengthBytes();
     for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
       checkRetained(at, length);

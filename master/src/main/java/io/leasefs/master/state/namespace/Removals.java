@@ -76,14 +76,14 @@ public final class Removals {
     }
   }
 
-  void moveToTrash(Inode inode, Trash.Entry entry) {
+  public void moveToTrash(Inode inode, Trash.Entry entry) {
     namespace.formerAncestors.add(inode, Objects.requireNonNull(inode.parent));
     Inode.Directory origin = namespace.detach(inode, entry.deletedMillis());
     trash.add(entry);
     charge(inode, origin);
   }
 
-  void deletePermanently(Inode inode, long wallMillis) {
+  public void deletePermanently(Inode inode, long wallMillis) {
     namespace.formerAncestors.add(inode, Objects.requireNonNull(inode.parent));
     Inode.Directory origin = namespace.detach(inode, wallMillis);
     tree.retained.remove(inode); // A snapshot has a charge already.
@@ -103,7 +103,7 @@ public final class Removals {
   }
 
   /** Charges a snapshot, or an inode without a parent, to a directory. */
-  void charge(Inode top, Inode.@Nullable Directory origin) {
+  public void charge(Inode top, Inode.@Nullable Directory origin) {
     Kind kind = kindOf(top);
     if (origin != null && (namespace.has(Feature.REVISED_RULES) || kind == Kind.SNAPSHOT)) {
       Trash.Entry entry = trash.ofInode(top.id);
@@ -144,7 +144,7 @@ public final class Removals {
   }
 
   /** Marks an inode without a parent for purging. */
-  void discard(Inode inode) {
+  public void discard(Inode inode) {
     pendingDeletion.add(inode);
   }
 

@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
  * directory of that name that is not listed here has no special meaning.
  */
 public final class SnapshotTable {
-  static final byte[] NAME = Namespace.bytes(SnapshotApi.DIRECTORY_NAME);
+  public static final byte[] NAME = Namespace.bytes(SnapshotApi.DIRECTORY_NAME);
 
   private final NavigableMap<Long, Inode.Directory> holders = new TreeMap<>();
 
   /** The copy that is being made in slices. Its source must not change. */
-  @Nullable TreeCopy staged;
+  public @Nullable TreeCopy staged;
 
   private final LinkTable links;
 
@@ -37,19 +37,19 @@ public final class SnapshotTable {
   }
 
   /** The directory that holds the snapshots of this one, if it has any. */
-  static Inode.@Nullable Directory of(Inode.Directory directory) {
+  public static Inode.@Nullable Directory of(Inode.Directory directory) {
     return directory.children.get(NAME) instanceof Inode.Directory holder && holder.holdsSnapshots
         ? holder
         : null;
   }
 
   /** Whether no operation can concern a snapshot or a staged copy. */
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return holders.isEmpty() && staged == null;
   }
 
   /** Whether the inode is part of a snapshot or of the staged copy. */
-  boolean isReadOnly(Inode inode) {
+  public boolean isReadOnly(Inode inode) {
     // If one name of a file is in a snapshot, all are.
     for (Inode at = links.entries(inode).getFirst(); at != null; at = at.parent) {
       if (at.holdsSnapshots() || (staged != null && at == staged.root)) {
@@ -73,7 +73,7 @@ public final class SnapshotTable {
   }
 
   /** The holders of the snapshots of a directory and of those below it. */
-  Stream<Inode.Directory> within(Inode.Directory top) {
+  public Stream<Inode.Directory> within(Inode.Directory top) {
     return top.usage.folders() == 1
         ? Stream.ofNullable(of(top))
         : holders.values().stream().filter(holder -> holder.isWithin(top));
@@ -91,7 +91,7 @@ public final class SnapshotTable {
     }
   }
 
-  static LeaseFsException inTheWay(FilePath path, FilePath holder) {
+  public static LeaseFsException inTheWay(FilePath path, FilePath holder) {
     return LeaseFsException.at(
         path.text(), ErrorCode.NOT_EMPTY, "delete the snapshots of " + holder.parent() + " first");
   }
@@ -100,7 +100,7 @@ public final class SnapshotTable {
     return holders.values().stream();
   }
 
-  long count() {
+  public long count() {
     return holders.values().stream().mapToLong(holder -> holder.children.size()).sum();
   }
 
@@ -111,12 +111,12 @@ public final class SnapshotTable {
         .sum();
   }
 
-  void add(Inode.Directory holder) {
+  public void add(Inode.Directory holder) {
     holder.holdsSnapshots = true;
     holders.put(holder.id, holder);
   }
 
-  void remove(Inode.Directory holder) {
+  public void remove(Inode.Directory holder) {
     holders.remove(holder.id);
   }
 

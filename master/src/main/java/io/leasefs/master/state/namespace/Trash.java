@@ -18,7 +18,7 @@ public final class Trash {
    * One deletion, identified by its ordinal. {@code user} made it, and is empty without TLS. An
    * {@code expendable} entry may be evicted before it expires.
    */
-  record Entry(
+  public record Entry(
       long ordinal,
       long inode,
       FilePath path,
@@ -44,7 +44,7 @@ public final class Trash {
   private final NavigableSet<Entry> byUser =
       new TreeSet<>(Comparator.comparing(Entry::user).thenComparingLong(Entry::ordinal));
 
-  void add(Entry entry) {
+  public void add(Entry entry) {
     if (!entry.user.isEmpty()) {
       byUser.add(entry);
     }

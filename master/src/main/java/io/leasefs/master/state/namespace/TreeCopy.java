@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * A copy of a file or tree that has no parent yet, and the position up to which its source has been
  * copied. The source is visited depth first, in the order of names.
  */
-final class TreeCopy {
+public final class TreeCopy {
   final CopyTree.Kind kind;
-  final long source;
-  final Inode root;
+  public final long source;
+  public final Inode root;
   private final ClientId client;
   private final long sequence;
 
@@ -31,7 +31,7 @@ final class TreeCopy {
 
   private long lastCopy;
 
-  TreeCopy(CopyTree.Kind kind, ClientId client, long sequence, long source, Inode root) {
+  public TreeCopy(CopyTree.Kind kind, ClientId client, long sequence, long source, Inode root) {
     this.kind = kind;
     this.client = client;
     this.sequence = sequence;
@@ -42,17 +42,17 @@ final class TreeCopy {
   }
 
   /** Whether this copy was begun for the operation's request. */
-  boolean isFor(CopyTree operation) {
+  public boolean isFor(CopyTree operation) {
     RequestId id = operation.call().id();
     return kind == operation.kind() && client.equals(id.client()) && sequence == id.sequence();
   }
 
-  long lastSource() {
+  public long lastSource() {
     return lastSource;
   }
 
   /** The inode that is copied after this one; null at the end of the tree. */
-  static @Nullable Inode next(Inode top, Inode inode) {
+  public static @Nullable Inode next(Inode top, Inode inode) {
     Inode next =
         inode instanceof Inode.Directory directory
             ? directory.children.nextListed(new byte[0])
@@ -64,7 +64,7 @@ final class TreeCopy {
   }
 
   /** Adds the copies of the next inodes of the source. */
-  void extend(
+  public void extend(
       Namespace namespace, List<Inode> inodes, UnaryOperator<Inode> duplicate, long ordinal) {
     Inode from = namespace.known(lastSource);
     Inode to = namespace.known(lastCopy);

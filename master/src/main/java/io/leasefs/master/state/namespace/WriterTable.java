@@ -110,7 +110,7 @@ public final class WriterTable {
     checkReplaceWithToken(path, existing, fenceFloor(new FileId(replacement)));
   }
 
-  void checkReplaceWithToken(FilePath path, long existing, long token) {
+  public void checkReplaceWithToken(FilePath path, long existing, long token) {
     long floor = fenceFloor(new FileId(existing));
     if (floor >= firstLockToken.getAsLong() && token < floor) {
       throw LeaseFsException.at(

@@ -1,0 +1,415 @@
+package io.leasefs.client.file;
+
+import io.leasefs.client.append.AsyncAppender;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.mutation.FileSync;
+import io.leasefs.client.overwrite.AsyncEditor;
+import io.leasefs.client.read.AsyncReader;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.HoleChange;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses how the extents of one file reach the cluster. One call at a time, except {@link #adopt}.
+ *
+ * <ul>
+ *   <li>A new file, or a long run of writes at the end, uses a pipelined <b>stream</b>. A stream
+ *       appends, so it must be the exclusive writer; it ends regularly to let others in.
+ *   <li>Other writes at an offset use an <b>editor</b>, through an {@link OverwritePipeline}.
+ *   <li>Appends use a shared <b>appender</b>, and each extent is one record.
+ * </ul>
+ */
+final class ExtentSender {
+  private static final long MAX_STREAM_NANOS = 10_000_000_000L;
+
+  /** What the writers need to know of the file's descriptors. */
+  interface Users {
+    /** Whether one of them wants the master to show the file as open all the time. */
+    boolean keepsOpen();
+
+    /** Completes when {@link #checkMayWrite} knows its answer. Never fails. */
+    CompletableFuture<Void> writeGate();
+
+    /** Fails if no more bytes may be sent. */
+    void checkMayWrite();
+
+    /** Has {@link ExtentSender#settle} called after the calls that are waiting. Any thread. */
+    void requestSettle();
+  }
+
+  private final FileContext context;
+  private final FileStatus file;
+  private final WriterOpener opener;
+  private final FilePath address;
+  private final Users users;
+  private final OverwritePipeline overwrites;
+  private final AtomicReference<@Nullable AppendPipeline> stream = new AtomicReference<>();
+  private @Nullable AsyncEditor editor;
+  private @Nullable AppendPipeline appender;
+  private Optional<Long> writtenMillis = Optional.empty();
+
+  /** The end of the last extent, and the length of the run of adjacent extents that it ended. */
+  private long runEnd;
+
+  private long runBytes;
+
+  /** Whether the file may have unsynced bytes that the editor has not written. */
+  private boolean othersUnsynced = true;
+
+  /** Whether a stream has left the file empty, and no extent has been sent since. */
+  private boolean closedEmpty;
+
+  ExtentSender(FileContext context, FileStatus file, FilePath address, Users users) {
+    this.context = context;
+    this.file = file;
+    this.address = address;
+    this.users = users;
+    this.opener = new WriterOpener(context, file.id(), address, () -> endStream(null));
+    this.overwrites =
+        new OverwritePipeline(
+            (long) context.framesInFlight() * Frame.MAX_PAYLOAD,
+            users::writeGate,
+            this::claim,
+            this::grow,
+            users::requestSettle);
+  }
+
+  /** Continues with the exclusive opening that has created the file. */
+  void adopt(AsyncAppender creator) {
+    stream.set(new AppendPipeline(context, creator, 0));
+  }
+
+  boolean isOpen() {
+    return isStreaming() || editor != null || appender != null;
+  }
+
+  /** The time that the writers will report when they close. */
+  Optional<Long> writtenMillis() {
+    return writtenMillis;
+  }
+
+  boolean isStreaming() {
+    return stream.get() != null;
+  }
+
+  /** Opens a writer now, so that the master checks the permissions. */
+  CompletableFuture<Void> open(boolean appends) {
+    return CompletableFuture.allOf(appends ? appender(false) : editor(false));
+  }
+
+  /** Completes when the next extent may follow. A failure is reported only by the extent. */
+  CompletableFuture<Void> send(Extent extent) {
+    if (extent.acknowledged.isDone()) {
+      return Steps.done();
+    }
+    return Steps.start(() -> extent.isAppend() ? append(extent) : write(extent))
+        .exceptionally(
+            failure -> {
+              extent.drop(failure);
+              return null;
+            });
+  }
+
+  private CompletableFuture<Void> append(Extent extent) {
+    return overwrites
+        .settle()
+        .thenCompose(settled -> appender(true))
+        .thenCompose(pipeline -> sendThrough(pipeline, extent));
+  }
+
+  private CompletableFuture<Void> write(Extent extent) {
+    AppendPipeline current = stream.get();
+    if (current != null
+        && current.continuesWith(extent)
+        && (users.keepsOpen() || current.ageNanos() < MAX_STREAM_NANOS)) {
+      return sendThrough(current, extent);
+    }
+    long run = extent.offset == runEnd ? runBytes : 0;
+    boolean streams = current == null && run >= context.streamAfterBytes();
+    runEnd = extent.end();
+    runBytes = streams ? 0 : run + extent.length();
+    return (streams ? settle().thenCompose(settled -> tryStream(extent.offset)) : settleAppends())
+        .thenCompose(
+            tried -> {
+              AppendPipeline started = streams ? stream.get() : null;
+              return started != null && started.continuesWith(extent)
+                  ? sendThrough(started, extent)
+                  : editor(true).thenCompose(open -> overwrites.send(open, extent));
+            });
+  }
+
+  private CompletableFuture<Void> sendThrough(AppendPipeline pipeline, Extent extent) {
+    return users
+        .writeGate()
+        .thenCompose(passed -> claim(extent) ? pipeline.send(extent) : Steps.done());
+  }
+
+  private <T> CompletableFuture<T> afterWriteGate(T value) {
+    return users.writeGate().thenApply(passed -> value);
+  }
+
+  private boolean claim(Extent extent) {
+    users.checkMayWrite();
+    boolean claimed = extent.claim();
+    if (claimed) {
+      writtenMillis = Optional.of(extent.writtenMillis);
+      closedEmpty = false;
+    }
+    return claimed;
+  }
+
+  /** Starts a stream if the offset is the end of the file and nobody else is writing. */
+  private CompletableFuture<Void> tryStream(long offset) {
+    int own = (editor == null ? 0 : 1) + (appender == null ? 0 : 1);
+    return Steps.whenOver(
+        opener
+            .status()
+            .thenCombine(
+                length(), (status, length) -> status.openWriters() <= own && length == offset)
+            .thenCompose(
+                alone -> alone ? close(null).thenCompose(closed -> openStream()) : Steps.done()));
+  }
+
+  /** Another client may have written since the check, so the length is measured again. */
+  private CompletableFuture<Void> openStream() {
+    return context
+        .openings()
+        .openExclusive(address)
+        .thenCompose(
+            exclusive ->
+                (exclusive.status().chunkCount() == 0
+                        ? CompletableFuture.completedFuture(0L)
+                        : length())
+                    .handle(
+                        (length, failure) -> {
+                          stream.set(
+                              new AppendPipeline(
+                                  context, exclusive, failure == null ? length : Long.MAX_VALUE));
+                          return null;
+                        }));
+  }
+
+  /** Changes the length as far as the direction allows. */
+  CompletableFuture<Void> resize(long wanted, Resize direction, long nowMillis) {
+    return endStream(null)
+        .thenCompose(ended -> settle())
+        .thenCompose(settled -> length())
+        .thenCompose(this::afterWriteGate)
+        .thenCompose(
+            length -> {
+              if (!direction.changes(length, wanted)) {
+                return Steps.done();
+              }
+              users.checkMayWrite();
+              writtenMillis = Optional.of(nowMillis);
+              return wanted > length ? grow(wanted) : shrink(wanted, direction);
+            });
+  }
+
+  private CompletableFuture<Void> shrink(long wanted, Resize direction) {
+    othersUnsynced = true;
+    return editor(true)
+        .thenCompose(open -> open.shorten(wanted))
+        .exceptionallyCompose(
+            failure -> {
+              if (!Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT)) {
+                return CompletableFuture.failedFuture(failure);
+              }
+              // Another client has just made the file shorter still.
+              return direction == Resize.EXACTLY ? grow(wanted) : Steps.done();
+            });
+  }
+
+  /** Makes the file at least this long. */
+  private CompletableFuture<Void> grow(long wanted) {
+    return editor(true).thenCompose(open -> Growth.extend(context, open, address, 0, wanted));
+  }
+
+  /** Frees the chunks within a range. The caller overwrites what is left of it. */
+  CompletableFuture<Void> freeChunks(HoleChange.Punch range, long nowMillis) {
+    return endStream(null)
+        .thenCompose(ended -> settle())
+        .thenCompose(settled -> editor(true))
+        .thenCompose(this::afterWriteGate)
+        .thenCompose(
+            open -> {
+              users.checkMayWrite();
+              writtenMillis = Optional.of(nowMillis);
+              if (range.end() - range.start() >= Frame.MAX_PAYLOAD) {
+                return open.makeHole(range);
+              }
+              return open.isSparse() ? Steps.done() : open.makeHole(HoleChange.MARK);
+            })
+        .exceptionallyCompose(
+            failure ->
+                Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT)
+                    ? Steps.done()
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  /** The exact length, or a failure. */
+  private CompletableFuture<Long> length() {
+    return new AsyncReader(file.id(), file.path(), context.reads().get(), context.readMode())
+        .length();
+  }
+
+  /** Completes when every extent that was sent has been acknowledged or has failed. */
+  CompletableFuture<Void> settle() {
+    return overwrites.settle().thenCompose(settled -> settleAppends());
+  }
+
+  private CompletableFuture<Void> settleAppends() {
+    AppendPipeline pipeline = pipeline();
+    return pipeline == null ? Steps.done() : pipeline.settle();
+  }
+
+  private @Nullable AppendPipeline pipeline() {
+    AppendPipeline exclusive = stream.get();
+    return exclusive != null ? exclusive : appender;
+  }
+
+  /** Makes all acknowledged bytes of the file durable on every replica. */
+  CompletableFuture<Void> sync() {
+    if (file.durability() == Durability.SYNCED) {
+      return settle();
+    }
+    AsyncEditor open = editor;
+    return settle()
+        .thenCompose(settled -> open == null ? Steps.done() : open.sync())
+        .thenCompose(synced -> syncOthers());
+  }
+
+  private CompletableFuture<Void> syncOthers() {
+    AppendPipeline pipeline = pipeline();
+    if (pipeline != null && !pipeline.hasFailed()) {
+      return pipeline.sync();
+    }
+    if (editor != null && pipeline == null && !othersUnsynced) {
+      return Steps.done();
+    }
+    return new FileSync(context.edges(), context.router(), context.timeoutNanos(), file)
+        .sync(Optional.empty())
+        .thenRun(() -> othersUnsynced = false);
+  }
+
+  /** Sends the extent, if any, and lets other clients write. Never fails. */
+  CompletableFuture<Void> share(@Nullable Extent last) {
+    boolean streamed = isStreaming();
+    return endStream(last)
+        .thenCompose(ended -> settle())
+        .thenCompose(
+            settled ->
+                streamed && !isOpen() && users.keepsOpen()
+                    ? Steps.whenOver(appender(true))
+                    : Steps.done());
+  }
+
+  /** Sends the extent, if any, and closes all writers. Never fails. */
+  CompletableFuture<Void> close(@Nullable Extent last) {
+    return resumeStream(last)
+        .thenCompose(resumed -> endStream(last))
+        .thenCompose(ended -> overwrites.settle())
+        .thenCompose(settled -> closeAppender())
+        .thenCompose(
+            closed -> {
+              AsyncEditor closing = editor;
+              Optional<Long> time = takeWrittenMillis();
+              editor = null;
+              othersUnsynced = true;
+              runBytes = 0;
+              // If this fails, the editor's session expires and closes the file.
+              return closing == null ? Steps.done() : Steps.whenOver(closing.close(time));
+            });
+  }
+
+  /**
+   * A shell that redirects output closes a duplicate of the new file's descriptor before it writes.
+   * With a second stream, a small file still needs no chunk lease. Never fails.
+   */
+  private CompletableFuture<Void> resumeStream(@Nullable Extent content) {
+    if (!closedEmpty || isOpen() || content == null || content.offset != 0) {
+      return Steps.done();
+    }
+    closedEmpty = false;
+    return Steps.start(this::openStream)
+        .exceptionally(
+            failure -> {
+              // After a refusal an editor may succeed. After a timeout it would wait as long again.
+              if (Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.RETRY) {
+                content.drop(failure);
+              }
+              return null;
+            });
+  }
+
+  /** An extent that continues the stream travels with its close. */
+  private CompletableFuture<Void> endStream(@Nullable Extent last) {
+    AppendPipeline closing = stream.get();
+    if (last != null && (closing == null || !closing.continuesWith(last))) {
+      return send(last).thenCompose(sent -> endStream(null));
+    }
+    if (closing == null) {
+      return Steps.done();
+    }
+    CompletableFuture<Void> gate = last == null ? Steps.done() : users.writeGate();
+    if (!gate.isDone()) {
+      return gate.thenCompose(passed -> endStream(last));
+    }
+    stream.set(null);
+    othersUnsynced = true;
+    runBytes = 0;
+    closedEmpty = closing.isEmpty();
+    Extent claimed = last != null && tryClaim(last) ? last : null;
+    return closing.close(claimed, takeWrittenMillis());
+  }
+
+  /** Each report changes the file's time, so only the last writer to close makes one. */
+  private Optional<Long> takeWrittenMillis() {
+    Optional<Long> time = writtenMillis;
+    writtenMillis = Optional.empty();
+    return time;
+  }
+
+  private boolean tryClaim(Extent extent) {
+    try {
+      return claim(extent);
+    } catch (LeaseFsException refused) {
+      extent.drop(refused);
+      return false;
+    }
+  }
+
+  private CompletableFuture<Void> closeAppender() {
+    AppendPipeline closing = appender;
+    if (closing == null) {
+      return Steps.done();
+    }
+    appender = null;
+    othersUnsynced = true;
+    return closing.close(null, editor == null ? takeWrittenMillis() : Optional.empty());
+  }
+
+  private CompletableFuture<AsyncEditor> editor(boolean checked) {
+    if (editor != null) {
+      return CompletableFuture.completedFuture(editor);
+    }
+    return opener.editor(checked).thenApply(opened -> editor = opened);
+  }
+
+  private CompletableFuture<AppendPipeline> appender(boolean checked) {
+    if (appender != null && !appender.hasFailed()) {
+      return CompletableFuture.completedFuture(appender);
+    }
+    return closeAppender()
+        .thenCompose(closed -> opener.appender(checked))
+        .thenApply(opened -> appender = new AppendPipeline(context, opened, 0));
+  }
+}

@@ -1,0 +1,204 @@
+package io.leasefs.client.write;
+
+import io.leasefs.client.append.AsyncAppender;
+import io.leasefs.client.blocking.MasterCalls;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.file.FileContext;
+import io.leasefs.client.file.Growth;
+import io.leasefs.client.namespace.Lookups;
+import io.leasefs.client.overwrite.AsyncEditor;
+import io.leasefs.common.api.MasterApi.CreateFile;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Opens files for writing. Thread-safe. */
+public final class WriterFactory {
+  /** A put in progress, whose content goes to the hidden file {@code sibling}. */
+  public record Put(FilePath target, FilePath sibling, StreamWriter writer) {}
+
+  private final FileContext context;
+  private final MasterCalls masters;
+  private final Lookups lookups;
+  private final UnclosedWriters openWriters;
+  private final boolean shortLived;
+
+  /**
+   * @param shortLived whether closing a file also ends the client's session
+   */
+  public WriterFactory(
+      FileContext context,
+      MasterCalls masters,
+      Lookups lookups,
+      UnclosedWriters openWriters,
+      boolean shortLived) {
+    this.context = context;
+    this.masters = masters;
+    this.lookups = lookups;
+    this.openWriters = openWriters;
+    this.shortLived = shortLived;
+  }
+
+  public StreamWriter create(SmallFiles.Create file) {
+    return create(file, shortLived);
+  }
+
+  private StreamWriter create(SmallFiles.Create file, boolean endsSession) {
+    return masters.greeting().smallFiles()
+        ? writer(createInBatch(file), true, endsSession).allowingSmallFile()
+        : writer(createAlone(file, true), true, endsSession);
+  }
+
+  public StreamWriter createWithChunk(SmallFiles.Create file) {
+    masters.checkCluster();
+    return writer(createAlone(file, true), true, shortLived);
+  }
+
+  public StreamWriter createExclusive(SmallFiles.Create file, boolean overwrite) {
+    masters.checkCluster();
+    return writer(createInBatch(file.asExclusive(overwrite)), true, shortLived).allowingSmallFile();
+  }
+
+  /** Creates a file and closes it. */
+  public FileStatus createEmpty(SmallFiles.Create file) {
+    masters.beforeRequest();
+    return Waits.change(createAlone(file, false).close(Optional.empty(), shortLived));
+  }
+
+  public AsyncAppender createInBatch(SmallFiles.Create file) {
+    return opened(context.smallFiles().create(file));
+  }
+
+  private AsyncAppender createAlone(SmallFiles.Create file, boolean firstChunk) {
+    CreateFile request =
+        new CreateFile(
+            file.path(),
+            file.parents(),
+            file.replication(),
+            file.chunkBytes(),
+            file.durability(),
+            file.mode(),
+            firstChunk);
+    return opened(context.openings().create(request));
+  }
+
+  public StreamWriter append(String path, long token) {
+    AsyncAppender appender = openAppender(path, token);
+    return writer(appender, appender.status().openWriters() <= 1, shortLived);
+  }
+
+  public StreamWriter appendExclusive(String path) {
+    masters.beforeRequest();
+    StreamWriter writer =
+        writer(opened(context.openings().openExclusive(FilePath.parse(path))), true, shortLived);
+    try {
+      writer.setStatus(lookups.withFlushedLength(writer.status()));
+      return writer;
+    } catch (LeaseFsException failure) {
+      writer.abort();
+      throw failure;
+    }
+  }
+
+  public AsyncAppender openAppender(String path, long token) {
+    masters.beforeRequest();
+    return opened(context.openings().openForWrite(FilePath.parse(path), token));
+  }
+
+  public AsyncEditor openEditor(String path, long token) {
+    masters.beforeRequest();
+    return opened(context.openEditor(FilePath.parse(path), token), AsyncEditor::close);
+  }
+
+  /**
+   * Creates the hidden file of a put.
+   *
+   * @param request returns the request that creates a file at the given path
+   */
+  public Put put(
+      String path, Function<FilePath, SmallFiles.Create> request, boolean replace, long token) {
+    FilePath named = FilePath.parse(path);
+    Optional<FileStatus> existing = Lookups.ifFound(() -> lookups.uncachedStatus(path));
+    // A path that is only an id does not name the directory of the hidden file.
+    FilePath target =
+        named.parent().isRoot() ? existing.map(FileStatus::path).orElse(named) : named;
+    if (existing.isPresent() && existing.get().isDirectory()) {
+      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
+    }
+    if (existing.isPresent() && !replace) {
+      throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, path + ": exists already");
+    }
+    FilePath sibling = HiddenSibling.of(target, context.edges().random().nextLong());
+    try {
+      SmallFiles.Create file = request.apply(sibling);
+      StreamWriter writer = token == 0 ? create(file, false) : createFenced(file, token);
+      writer.stage(target);
+      return new Put(target, sibling, writer);
+    } catch (LeaseFsException failure) {
+      throw HiddenSibling.withTarget(failure, sibling, target);
+    }
+  }
+
+  private StreamWriter createFenced(SmallFiles.Create file, long token) {
+    Waits.change(createAlone(file, false).close(Optional.empty(), false));
+    return writer(opened(context.openings().openForWrite(file.path(), token)), true, false);
+  }
+
+  /** Call it before opening the file, which can change its time and fencing token. */
+  public void checkTruncate(String path, long length) {
+    FileStatus file = lookups.flushedStatus(path);
+    if (file.isDirectory()) {
+      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
+    }
+    if (length < 0 || (length > file.lengthBytes() && !file.lengthIncomplete())) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          path + ": cannot truncate to " + length + " bytes: the file has " + file.lengthBytes(),
+          "truncate only shortens a file");
+    }
+  }
+
+  /** Makes the file at least this long. */
+  public void extend(String path, long length, long token) {
+    if (lookups.flushedStatus(path).lengthBytes() >= length) {
+      return;
+    }
+    AsyncEditor editor = openEditor(path, token);
+    try {
+      Waits.change(Growth.extend(context, editor, FilePath.parse(path), token, length));
+    } finally {
+      // If the close fails, the editor's session expires and closes the file.
+      Waits.change(editor.close().exceptionally(failure -> null));
+    }
+  }
+
+  private StreamWriter writer(AsyncAppender appender, boolean sealsAtClose, boolean endsSession) {
+    StreamWriter writer =
+        new StreamWriter(appender, context, openWriters, sealsAtClose, endsSession);
+    openWriters.add(writer, writer::closeWithClient);
+    return writer;
+  }
+
+  private static AsyncAppender opened(CompletableFuture<AsyncAppender> opening) {
+    return opened(opening, late -> late.close(Optional.empty(), false));
+  }
+
+  /**
+   * Waits for a file to open. If the wait is interrupted, the file is closed once it has opened.
+   */
+  private static <T, C> T opened(
+      CompletableFuture<T> opening, Function<T, CompletableFuture<C>> close) {
+    try {
+      return Waits.change(opening);
+    } catch (LeaseFsException failure) {
+      Futures.ignore(opening.thenCompose(close));
+      throw failure;
+    }
+  }
+}

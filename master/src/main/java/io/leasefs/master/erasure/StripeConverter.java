@@ -1,0 +1,245 @@
+package io.leasefs.master.erasure;
+
+import io.leasefs.common.api.Erasure;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ErasurePolicy;
+import io.leasefs.common.model.ErasureScheme;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.gc.OrphanCollector;
+import io.leasefs.master.log.Operation.AddStripe;
+import io.leasefs.master.placement.StripePlanner;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.replication.ReplicaHealth;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.Stripe;
+import io.leasefs.master.state.namespace.ErasurePolicies;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.ReplicaPlacer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Brings chunks into line with the erasure coding policies. It scans them in slices, collects the
+ * cold ones, and encodes those of similar lengths together. It pauses for repairs, and does nothing
+ * in a cluster without policies and stripes. Control loop only.
+ */
+public final class StripeConverter {
+  private static final int SLICE = 500;
+  private static final long STEP_NANOS = 50_000_000;
+
+  /** The pause after a pass, for each of its slices. */
+  private static final long REST_NANOS = 3 * STEP_NANOS;
+
+  private static final int MAX_COLLECTED = 4_096;
+
+  /** How many chunks are considered for one stripe, and how many stripes are tried in one step. */
+  private static final int WINDOW = 32;
+
+  private static final ChunkHandle FIRST = new ChunkHandle(0);
+
+  private record Cold(ErasureScheme scheme, long lengthBytes, ChunkHandle chunk) {}
+
+  private final NavigableSet<Cold> collected =
+      new TreeSet<>(
+          Comparator.<Cold>comparingInt(cold -> cold.scheme().data())
+              .thenComparingInt(cold -> cold.scheme().parity())
+              .thenComparingLong(cold -> -cold.lengthBytes())
+              .thenComparing(Cold::chunk));
+
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+  private final ReplicaPlacer placer;
+  private final ReplicaHealth health;
+  private final BooleanSupplier mustWait;
+  private final StripeEncoder encoder;
+  private final StripeDissolver dissolver;
+
+  private boolean scheduled;
+  private boolean encodesCollected;
+  private ChunkHandle cursor = FIRST;
+  private long slices;
+  private long nextPassNanos = Long.MIN_VALUE;
+
+  /** The replicated bytes under a policy, as found by the last whole pass and by the latest one. */
+  private long waitingBytes;
+
+  private long waitingInPass;
+
+  public StripeConverter(
+      LeaderContext context,
+      Reconfigurator changes,
+      ReplicaPlacer placer,
+      ReplicaHealth health,
+      OrphanCollector orphans,
+      BooleanSupplier mustWait) {
+    this.context = context;
+    this.changes = changes;
+    this.placer = placer;
+    this.health = health;
+    this.mustWait = mustWait;
+    encoder = new StripeEncoder(context, placer, this::encoded);
+    dissolver = new StripeDissolver(context, changes, health, orphans);
+  }
+
+  public Erasure.Totals totals(long degradedStripes) {
+    long waiting = isActive() ? Math.max(0, Math.max(waitingBytes, waitingInPass)) : 0;
+    return context.read(view -> view.stripes().totals(degradedStripes, encoder.running(), waiting));
+  }
+
+  private void encoded(long bytes) {
+    waitingBytes -= bytes;
+    waitingInPass -= bytes;
+  }
+
+  /** Called once a second. */
+  public void tick() {
+    if (!scheduled && isActive()) {
+      scheduled = true;
+      context.after(STEP_NANOS, this::step);
+    }
+  }
+
+  private boolean isActive() {
+    return encoder.running() > 0 || context.read(view -> view.stripes().areUsed());
+  }
+
+  private void step() {
+    scheduled = false;
+    tick();
+    encoder.advance();
+    if (mustWait.getAsBoolean()) {
+      return;
+    }
+    dissolver.advance();
+    if (encodesCollected) {
+      for (int i = 0; i < WINDOW && encoder.hasRoom() && !collected.isEmpty(); i++) {
+        encodeLongest();
+      }
+      encodesCollected = !collected.isEmpty() || encoder.running() > 0;
+    } else if (context.clock.nanos() >= nextPassNanos) {
+      scan();
+    }
+  }
+
+  private void scan() {
+    if (cursor.equals(FIRST)) {
+      waitingInPass = 0;
+      slices = 0;
+    }
+    List<ChunkEntry> slice =
+        dissolver.hasRoom() ? context.read(view -> view.chunksAfter(cursor, SLICE)) : List.of();
+    for (int i = 0; i < slice.size() && dissolver.hasRoom(); i++) {
+      cursor = slice.get(i).handle();
+      examine(slice.get(i));
+    }
+    if (!dissolver.hasRoom()) {
+      return;
+    }
+    slices++;
+    encodesCollected = slice.size() < SLICE || collected.size() >= MAX_COLLECTED;
+    if (slice.size() < SLICE) {
+      cursor = FIRST;
+      waitingBytes = waitingInPass;
+      nextPassNanos =
+          context.clock.nanos()
+              + Math.max(context.settings.terms().heartbeatNanos(), slices * REST_NANOS);
+    }
+  }
+
+  private void examine(ChunkEntry chunk) {
+    Optional<Stripe> stripe = context.stripe(chunk.handle());
+    if (stripe.isPresent()) {
+      stripe.filter(found -> found.id().equals(chunk.handle())).ifPresent(dissolver::check);
+      return;
+    }
+    ErasurePolicy policy = policy(chunk.handle()).orElse(null);
+    if (policy != null) {
+      Cold cold = new Cold(policy.scheme(), chunk.loggedLength().orElse(0), chunk.handle());
+      waitingInPass += cold.lengthBytes();
+      if (collected.size() < MAX_COLLECTED + SLICE && ready(cold).isPresent()) {
+        collected.add(cold);
+      }
+    }
+  }
+
+  private Optional<ErasurePolicy> policy(ChunkHandle chunk) {
+    return context.read(view -> view.chunk(chunk).flatMap(view.erasurePolicies()::of));
+  }
+
+  /** The chunk's entry, if it may be encoded now. */
+  private Optional<ChunkEntry> ready(Cold cold) {
+    long wallMillis = context.clock.wallMillis();
+    return context
+        .read(
+            view ->
+                view.chunk(cold.chunk())
+                    .filter(
+                        chunk -> isDue(view.erasurePolicies(), chunk, cold.scheme(), wallMillis)))
+        .filter(chunk -> chunk.isShareable() && chunk.lease().isEmpty())
+        .filter(chunk -> chunk.loggedLength().orElseThrow() == cold.lengthBytes())
+        .filter(chunk -> health.isHealthy(chunk, context.replicas.of(cold.chunk())))
+        .filter(changes.restored()::reconcile);
+  }
+
+  private static boolean isDue(
+      ErasurePolicies policies, ChunkEntry chunk, ErasureScheme scheme, long wallMillis) {
+    return policies
+        .of(chunk)
+        .filter(
+            policy -> policy.scheme().equals(scheme) && policies.isCold(chunk, policy, wallMillis))
+        .isPresent();
+  }
+
+  /** A chunk for which no stripe is found stays replicated until a later pass. */
+  private void encodeLongest() {
+    ErasureScheme scheme = collected.first().scheme();
+    Map<ChunkHandle, ChunkEntry> window = new LinkedHashMap<>();
+    collected.stream()
+        .limit(WINDOW)
+        .filter(cold -> cold.scheme().equals(scheme))
+        .flatMap(cold -> ready(cold).stream())
+        .forEach(chunk -> window.put(chunk.handle(), chunk));
+    collected.removeFirst();
+    List<AddStripe.Replica> data = new ArrayList<>();
+    StripePlanner.plan(scheme, window.values().stream().map(this::describe).toList(), placer::rack)
+        .forEach(
+            (server, chunk) -> {
+              ChunkEntry entry = Objects.requireNonNull(window.get(chunk.handle()));
+              collected.remove(new Cold(scheme, chunk.lengthBytes(), chunk.handle()));
+              data.add(
+                  new AddStripe.Replica(
+                      chunk.handle(),
+                      entry.seal().orElseThrow(),
+                      entry.active().memberAt(server).orElseThrow()));
+            });
+    if (!data.isEmpty()) {
+      // The encoders verify all of the parity by decoding the first chunk from it.
+      data.sort(Comparator.comparingLong(replica -> -replica.seal().lengthBytes()));
+      encoder.start(scheme, data);
+    }
+  }
+
+  private StripePlanner.Chunk describe(ChunkEntry chunk) {
+    Map<ServerId, Double> loads = new TreeMap<>();
+    chunk
+        .active()
+        .members()
+        .forEach(member -> loads.put(member.server(), placer.load(member.server(), 0)));
+    return new StripePlanner.Chunk(
+        chunk.handle(),
+        chunk.loggedLength().orElseThrow(),
+        loads.entrySet().stream()
+            .sorted(Map.Entry.comparingByValue())
+            .map(Map.Entry::getKey)
+            .toList());
+  }
+}

@@ -1,0 +1,245 @@
+package io.leasefs.master.erasure;
+
+import io.leasefs.common.api.Erasure;
+import io.leasefs.common.api.Heartbeat.CopyCommand;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ErasureScheme;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.AddStripe;
+import io.leasefs.master.log.Operation.Placement;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.Stripe;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.Outbox;
+import io.leasefs.master.term.ReplicaPlacer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
+
+/**
+ * Has chunkservers compute the parity of new stripes under reserved handles, and logs each stripe
+ * once all of it is stored. An encoding that fails leaves its chunks replicated. Control loop only.
+ */
+final class StripeEncoder {
+  private static final int MAX_RUNNING = 2;
+
+  /**
+   * The longest time without progress. Older servers report none, so time for the bytes is added.
+   */
+  private static final long TIMEOUT_NANOS = 10_000_000_000L;
+
+  private static final long NANOS_PER_BYTE = 500;
+
+  private static final class Encoding {
+    final ErasureScheme scheme;
+    final List<AddStripe.Replica> data;
+    long deadlineNanos;
+    final SortedMap<ChunkHandle, Member> parity = new TreeMap<>();
+    int proposals;
+
+    Encoding(ErasureScheme scheme, List<AddStripe.Replica> data, long now) {
+      this.scheme = scheme;
+      this.data = data;
+      progressed(now);
+    }
+
+    void progressed(long now) {
+      deadlineNanos = now + TIMEOUT_NANOS + NANOS_PER_BYTE * lengths().sum();
+    }
+
+    LongStream lengths() {
+      return data.stream().mapToLong(replica -> replica.seal().lengthBytes());
+    }
+  }
+
+  private final List<Encoding> running = new ArrayList<>();
+  private final LeaderContext context;
+  private final ReplicaPlacer placer;
+  private final LongConsumer onEncoded;
+
+  /**
+   * @param onEncoded gets the length of each new stripe's data
+   */
+  StripeEncoder(LeaderContext context, ReplicaPlacer placer, LongConsumer onEncoded) {
+    this.context = context;
+    this.placer = placer;
+    this.onEncoded = onEncoded;
+  }
+
+  int running() {
+    return running.size();
+  }
+
+  boolean hasRoom() {
+    return running.size() < MAX_RUNNING;
+  }
+
+  /** Starts an encoding, unless too few other servers have room for its parity. */
+  void start(ErasureScheme scheme, List<AddStripe.Replica> data) {
+    Encoding encoding = new Encoding(scheme, data, context.clock.nanos());
+    Set<ServerId> taken = new HashSet<>();
+    data.forEach(replica -> taken.add(replica.member().server()));
+    List<Placement> places =
+        Tolerated.get(
+                () ->
+                    placer.placesForParity(
+                        scheme.parity(), encoding.lengths().max().orElseThrow(), taken),
+                ErrorCode.NO_SPACE,
+                ErrorCode.STARTING,
+                ErrorCode.TOO_FEW_SERVERS)
+            .orElse(List.of());
+    if (places.size() == scheme.parity()) {
+      running.add(encoding);
+      places.forEach(place -> reserve(encoding, place));
+    }
+  }
+
+  private void reserve(Encoding encoding, Placement place) {
+    encoding.proposals++;
+    context.propose(
+        new Operation.ReserveCopy(place.session(), List.of(place)),
+        (committed, _) -> {
+          encoding.proposals--;
+          if (committed != null
+              && committed.result()
+                  instanceof OperationResult.Applied(OperationResult.Reserved reserved)) {
+            long handle = reserved.firstChunk();
+            encoding.parity.put(
+                new ChunkHandle(handle),
+                new Member(place.server(), place.disk(), new ReplicaId(handle)));
+          }
+          advance(encoding);
+        });
+  }
+
+  void advance() {
+    List.copyOf(running).forEach(this::advance);
+  }
+
+  private void advance(Encoding encoding) {
+    if (encoding.proposals > 0) {
+      return;
+    }
+    if (encoding.parity.entrySet().stream()
+        .anyMatch(one -> context.isCopying(one.getKey(), one.getValue()))) {
+      encoding.progressed(context.clock.nanos());
+    }
+    List<Erasure.Source> sources = sources(encoding);
+    if (sources.size() < encoding.scheme.data() || !canStoreParity(encoding)) {
+      abandon(encoding);
+      return;
+    }
+    List<AddStripe.Replica> replicas = new ArrayList<>(encoding.data);
+    encoding.parity.forEach(
+        (handle, member) -> {
+          Optional<ChunkSeal> stored = reportedSeal(handle, member);
+          stored.ifPresent(seal -> replicas.add(new AddStripe.Replica(handle, seal, member)));
+          context.outbox.replace(
+              handle,
+              Outbox.Slot.COPY,
+              stored.isPresent()
+                  ? Map.of()
+                  : Map.of(
+                      member.server(),
+                      context.copies.inBackground(command(encoding, sources, handle, member))));
+        });
+    if (replicas.size() == encoding.scheme.width()) {
+      commit(encoding, replicas);
+    }
+  }
+
+  /** The data replicas that are still reachable and unchanged. */
+  private List<Erasure.Source> sources(Encoding encoding) {
+    List<Erasure.Source> sources = new ArrayList<>();
+    for (AddStripe.Replica replica : encoding.data) {
+      ChunkEntry entry = context.chunk(replica.chunk());
+      ServerId server = replica.member().server();
+      if (entry != null
+          && !context.suspect(server)
+          && reportedSeal(replica.chunk(), replica.member()).equals(Optional.of(replica.seal()))) {
+        sources.add(
+            new Erasure.Source(
+                sources.size(),
+                replica.chunk(),
+                entry.active().version(),
+                replica.seal(),
+                server,
+                context.address(server)));
+      }
+    }
+    return sources;
+  }
+
+  private boolean canStoreParity(Encoding encoding) {
+    return context.clock.nanos() < encoding.deadlineNanos
+        && encoding.parity.size() == encoding.scheme.parity()
+        && encoding.parity.values().stream().map(Member::server).noneMatch(context::suspect)
+        && encoding.parity.keySet().stream()
+            .allMatch(handle -> context.read(view -> view.activeReservation(handle)).isPresent());
+  }
+
+  private Optional<ChunkSeal> reportedSeal(ChunkHandle chunk, Member member) {
+    return context
+        .replicas
+        .find(chunk, member.server())
+        .filter(
+            report ->
+                report.replica().equals(member.replica()) && report.state() == ReplicaState.SEALED)
+        .flatMap(ReplicaReport::seal);
+  }
+
+  private CopyCommand command(
+      Encoding encoding, List<Erasure.Source> sources, ChunkHandle handle, Member member) {
+    int index = encoding.scheme.data() + encoding.parity.headMap(handle).size();
+    ChunkSeal seal = new ChunkSeal(1, encoding.lengths().max().orElseThrow(), 0);
+    var from = new Erasure.Reconstruction(encoding.scheme, index, seal, sources);
+    return new CopyCommand(
+        Stripe.paritySpec(handle, seal.lengthBytes()),
+        member,
+        1,
+        member,
+        context.address(member.server()),
+        Optional.of(seal),
+        Optional.empty(),
+        Optional.of(new Erasure.Rebuild(from, true, 0, encoding.parity.firstKey().value())));
+  }
+
+  private void commit(Encoding encoding, List<AddStripe.Replica> replicas) {
+    encoding.proposals++;
+    context.propose(
+        new AddStripe(context.role().term(), encoding.scheme, replicas),
+        (committed, _) -> {
+          if (committed != null && committed.result().isApplied()) {
+            running.remove(encoding);
+            onEncoded.accept(encoding.lengths().sum());
+          } else {
+            abandon(encoding);
+          }
+          replicas.forEach(replica -> context.chunkChanged(replica.chunk()));
+        });
+  }
+
+  private void abandon(Encoding encoding) {
+    running.remove(encoding);
+    for (ChunkHandle handle : encoding.parity.keySet()) {
+      context.outbox.replace(handle, Outbox.Slot.COPY, Map.of());
+      context.propose(new Operation.AbandonCopy(handle), (_, _) -> context.chunkChanged(handle));
+    }
+  }
+}

@@ -1,0 +1,299 @@
+package io.leasefs.master.leader;
+
+import io.leasefs.common.api.HoleChange;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.reconfig.ChunkCloser;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.snapshot.CopyOnWrite;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.Truncation;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.ReplicaPlacer;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reopens chunks for writes at an offset, seals them for truncation, and returns chunks with a
+ * fixed length to the sealed state (protocol, section 8). The log checks every step, so the state
+ * kept here affects progress only. Control loop only.
+ */
+public final class FileEdits {
+  /** How long one request waits at the master; the client then asks again. */
+  public static final long WAIT_NANOS = 1_000_000_000L;
+
+  /**
+   * A chunk with a fixed length is sealed after this long without a lookup. A client that is
+   * writing repeats its lookup every second.
+   */
+  private static final long IDLE_NANOS = 3_000_000_000L;
+
+  private final Map<ChunkHandle, Long> lastWrite = new HashMap<>();
+  private final Map<FileId, Integer> truncations = new HashMap<>();
+  private final Set<ChunkHandle> watched = new HashSet<>();
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+  private final ChunkCloser closer;
+  private final CopyOnWrite copies;
+
+  public FileEdits(
+      LeaderContext context, Reconfigurator changes, ChunkCloser closer, ReplicaPlacer placer) {
+    this.context = context;
+    this.changes = changes;
+    this.closer = closer;
+    this.copies = new CopyOnWrite(context, changes, placer);
+  }
+
+  /** Calls back when the chunk at the offset is writable or cannot be, or at the deadline. */
+  public void prepareWrite(FileId file, long offset, long deadline, Runnable then) {
+    ChunkEntry chunk = context.read(view -> view.chunkAt(file, offset)).orElse(null);
+    if (chunk == null
+        || !context.serving()
+        || isTruncating(file)
+        || context.writePauses.delays(file)) {
+      then.run();
+      return;
+    }
+    long within = offset - context.read(view -> view.fileOffset(file, chunk.index()));
+    Runnable again = () -> prepareWrite(file, offset, deadline, then);
+    boolean immutable = context.isImmutable(chunk);
+    if (immutable && within < chunk.loggedLength().orElse(0)) {
+      copies.copy(chunk, deadline, copied -> (copied ? again : then).run());
+    } else if (!immutable && requestWritable(chunk, within)) {
+      afterChange(chunk, deadline, again, then);
+    } else {
+      // After the end of a shared chunk, the client adds a new one.
+      then.run();
+    }
+  }
+
+  /**
+   * Starts the next step towards writing at this chunk offset; false if there is none to wait for.
+   */
+  private boolean requestWritable(ChunkEntry chunk, long offset) {
+    long capacity = chunk.spec().capacityBytes();
+    long end = chunk.loggedLength().orElse(capacity);
+    if (offset > end) {
+      return false;
+    }
+    if (offset == end && !chunk.isSealed()) {
+      // The chunk is full, or it must be reopened without a fixed length before it can grow.
+      seal(chunk);
+      return true;
+    }
+    lastWrite.put(chunk.handle(), context.clock.nanos());
+    if (!chunk.isSealed()) {
+      changes.requests().needPrimary(chunk.handle());
+      return chunk.active().primary().isEmpty() || chunk.pending().isPresent();
+    }
+    // If a quota keeps the chunk from growing, it is reopened at its length and gets a successor.
+    return offset < capacity
+        && (offset < end || context.read(view -> view.quotaErrorOnReopen(chunk)).isEmpty())
+        && reopen(chunk);
+  }
+
+  private boolean reopen(ChunkEntry chunk) {
+    if (chunk.pending().isPresent()) {
+      return true;
+    }
+    if (context.isDeleted(chunk) || !changes.driver().canBeReopened(chunk)) {
+      return false;
+    }
+    changes.requests().want(chunk.handle(), ChangeReason.OVERWRITE, false, false, Set.of());
+    return true;
+  }
+
+  private void seal(ChunkEntry chunk) {
+    if (chunk.pending().isEmpty()) {
+      closer.sealUnused(chunk, ChangeReason.CLOSE);
+    }
+  }
+
+  /** Keeps writers from reopening or adding chunks until {@link #endTruncate}. */
+  public void beginTruncate(FileId file) {
+    truncations.merge(file, 1, Integer::sum);
+  }
+
+  public void endTruncate(FileId file) {
+    truncations.computeIfPresent(file, (_, count) -> count == 1 ? null : count - 1);
+  }
+
+  public boolean isTruncating(FileId file) {
+    return truncations.containsKey(file);
+  }
+
+  /** The chunks that a truncation to this length could shorten or remove. */
+  public List<ChunkHandle> chunksFrom(FileId file, long length) {
+    return context.read(
+        view -> {
+          List<ChunkHandle> all = view.file(file).map(FileEntry::chunks).orElse(List.of());
+          // Starting at the last byte kept includes empty chunks at the new end.
+          int first =
+              length == 0 ? 0 : view.chunkAt(file, length - 1).map(ChunkEntry::index).orElse(0);
+          return List.copyOf(all.subList(first, all.size()));
+        });
+  }
+
+  /**
+   * Seals the chunks that a truncation affects; calls back when that is done or at the deadline.
+   */
+  public void prepareTruncate(FileId file, long length, long deadline, Runnable then) {
+    ChunkEntry busy = null;
+    for (ChunkHandle handle : chunksFrom(file, length)) {
+      ChunkEntry chunk = context.chunk(handle);
+      if (chunk != null && context.serving() && !Truncation.isQuiescent(chunk)) {
+        seal(chunk);
+        busy = chunk;
+      }
+    }
+    Runnable again = () -> prepareTruncate(file, length, deadline, then);
+    Optional<ChunkEntry> shared = shortenedChunk(file, length).filter(context::isImmutable);
+    if (busy != null) {
+      afterChange(busy, deadline, again, then);
+    } else if (shared.isPresent()) {
+      copies.copy(shared.get(), deadline, copied -> (copied ? again : then).run());
+    } else {
+      then.run();
+    }
+  }
+
+  /** Like {@link #prepareTruncate}, for new holes. */
+  public void prepareHoles(FileId file, HoleChange change, long deadline, Runnable then) {
+    List<ChunkEntry> busy = context.read(view -> view.chunksInTheWay(file, change));
+    if (busy.isEmpty() || !context.serving()) {
+      then.run();
+      return;
+    }
+    busy.forEach(this::seal);
+    afterChange(busy.getLast(), deadline, () -> prepareHoles(file, change, deadline, then), then);
+  }
+
+  /**
+   * Why the chunk with the byte at this offset is still shared, if its copy has failed or is slow.
+   */
+  public Optional<LeaseFsException> copyFailureAt(FileId file, long offset) {
+    return context
+        .read(
+            view ->
+                view.chunkAt(file, offset)
+                    .filter(
+                        chunk ->
+                            offset - view.fileOffset(file, chunk.index())
+                                < chunk.loggedLength().orElse(0)))
+        .filter(context::isImmutable)
+        .flatMap(copies::failure);
+  }
+
+  /** Like {@link #copyFailureAt}, for the chunk that a truncation shortens. */
+  public Optional<LeaseFsException> copyFailureOfTruncate(FileId file, long length) {
+    return shortenedChunk(file, length).filter(context::isImmutable).flatMap(copies::failure);
+  }
+
+  /** What the writers of a shared chunk are waiting for, if anything. */
+  public Optional<String> explainCopy(ChunkHandle chunk) {
+    return copies.explain(chunk);
+  }
+
+  /** Whether enough replicas are available to trim the chunk that holds the new end. */
+  public boolean canTrim(FileId file, long length) {
+    return shortenedChunk(file, length)
+        // A restored chunk without replicas has nothing to trim.
+        .map(chunk -> changes.driver().canBeReopened(chunk) || changes.restored().isMissing(chunk))
+        .orElse(true);
+  }
+
+  /** The chunk of which a truncation keeps only a part. */
+  private Optional<ChunkEntry> shortenedChunk(FileId file, long length) {
+    return context.read(
+        view ->
+            view.chunkAt(file, length)
+                .filter(
+                    chunk -> {
+                      long kept = length - view.fileOffset(file, chunk.index());
+                      return !chunk.isHole() && kept > 0 && kept < chunk.loggedLength().orElse(0);
+                    }));
+  }
+
+  /**
+   * Makes the file's open fixed-length chunks reject smaller tokens; false if that takes too long.
+   */
+  public CompletableFuture<Boolean> fence(FileId file, long token) {
+    CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
+    for (ChunkHandle chunk : token == 0 ? List.<ChunkHandle>of() : fixedChunks(file)) {
+      CompletableFuture<Boolean> fenced = new CompletableFuture<>();
+      changes.requests().fence(chunk, token);
+      changes
+          .waiters()
+          .await(
+              chunk,
+              now -> changes.fences().isFenced(now, token),
+              context.clock.nanos() + 3 * WAIT_NANOS,
+              fenced::complete);
+      all = all.thenCombine(fenced, Boolean::logicalAnd);
+    }
+    return all;
+  }
+
+  /** Called after a file was truncated or closed. */
+  public void fileChanged(FileId file) {
+    fixedChunks(file).forEach(this::settle);
+  }
+
+  /** Called once a second. Also finishes the edits of an earlier leader or a failed client. */
+  public void tick() {
+    long now = context.clock.nanos();
+    lastWrite.values().removeIf(time -> now - time >= IDLE_NANOS);
+    context.read(StateView::fixedChunks).forEach(this::settle);
+    copies.tick();
+  }
+
+  private List<ChunkHandle> fixedChunks(FileId file) {
+    return context.read(
+        view ->
+            view.fixedChunks().stream()
+                .filter(chunk -> view.chunk(chunk).orElseThrow().spec().file().equals(file))
+                .toList());
+  }
+
+  private void settle(ChunkHandle handle) {
+    ChunkEntry chunk = context.chunk(handle);
+    if (chunk == null || !chunk.hasFixedLength() || !context.serving()) {
+      return;
+    }
+    if (chunk.isSealed()) {
+      // Its replicas are too long; the next primary trims them.
+      var _ = reopen(chunk);
+    } else if (!lastWrite.containsKey(handle) || closer.hasNoWriter(chunk)) {
+      seal(chunk);
+    }
+    if (watched.add(handle)) {
+      afterChange(
+          chunk,
+          context.clock.nanos() + WAIT_NANOS,
+          () -> {
+            watched.remove(handle);
+            settle(handle);
+          },
+          () -> watched.remove(handle));
+    }
+  }
+
+  private void afterChange(ChunkEntry chunk, long deadline, Runnable changed, Runnable otherwise) {
+    changes
+        .waiters()
+        .await(
+            chunk.handle(),
+            now -> !now.equals(chunk),
+            deadline,
+            done -> (done ? changed : otherwise).run());
+  }
+}

@@ -1,0 +1,53 @@
+package io.leasefs.master.restore;
+
+import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.term.LeaderContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when the chunkservers have had time to register and report after a restore. The wait has
+ * a minimum, because the log does not know the servers that were added after the backup.
+ */
+final class ReportWait {
+  private final LeaderContext context;
+  private @Nullable Long firstSessionNanos;
+  private boolean over;
+
+  ReportWait(LeaderContext context) {
+    this.context = context;
+    // Raising the generation ends all sessions, so servers that have one came back before this
+    // term.
+    this.over =
+        context.read(
+            view ->
+                !view.restores().hasResumed()
+                    || (!view.servers().isEmpty()
+                        && view.servers().stream().allMatch(one -> one.session().isPresent())));
+  }
+
+  /** Returns true when the wait has just ended. */
+  boolean tick(long now) {
+    if (over || context.servers.all().stream().noneMatch(this::isLive)) {
+      return false;
+    }
+    if (firstSessionNanos == null) {
+      firstSessionNanos = now;
+    }
+    LeaseTerms terms = context.settings.terms();
+    boolean allBack = context.servers.all().stream().allMatch(this::isLive);
+    over =
+        now - firstSessionNanos >= (allBack ? terms.evidenceNanos() : terms.grantorValidityNanos());
+    return over;
+  }
+
+  /** Whether the wait is over and every live server has sent a full report. */
+  boolean areComplete() {
+    return over
+        && context.servers.all().stream().filter(this::isLive).allMatch(Server::reportedInFull);
+  }
+
+  private boolean isLive(Server server) {
+    return context.session(server.id()).isPresent();
+  }
+}

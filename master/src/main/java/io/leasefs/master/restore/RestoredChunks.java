@@ -1,0 +1,270 @@
+package io.leasefs.master.restore;
+
+import com.google.common.collect.Iterables;
+import io.leasefs.common.api.Heartbeat.Certainty;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.SealAnswer;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.Operation.AdoptReplicas;
+import io.leasefs.master.log.Operation.DisownReplicas;
+import io.leasefs.master.log.Operation.RestoreOperation;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkReference;
+import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.term.ChunkProposals;
+import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.LeaderContext;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reconciles chunk records from a backup with their replicas, as {@link RestorePlanner} decides.
+ * Changes, repairs and writers of such a chunk wait until that is done. Control loop only.
+ */
+public final class RestoredChunks {
+  private static final Logger logger = LoggerFactory.getLogger(RestoredChunks.class);
+
+  private final LeaderContext context;
+  private final ChunkProposals proposals;
+  private final Consumer<ChunkHandle> sync;
+  private final ReportWait reports;
+
+  public RestoredChunks(
+      LeaderContext context, ChunkProposals proposals, Consumer<ChunkHandle> sync) {
+    this.context = context;
+    this.proposals = proposals;
+    this.sync = sync;
+    this.reports = new ReportWait(context);
+  }
+
+  /** Returns true once, when the chunks that had to wait for reports should be checked again. */
+  public boolean tick(long now) {
+    return reports.tick(now);
+  }
+
+  /** Whether the chunkservers have reported since the restore, so that chunks are reconciled. */
+  public boolean hasReports() {
+    return reports.areComplete();
+  }
+
+  /** Whether the chunk's record is from before the latest restore. */
+  public boolean isRestored(ChunkEntry entry) {
+    return context.read(view -> view.restores().isRestored(entry));
+  }
+
+  /** Whether the chunk is restored and no replica with its seal has been reported. */
+  public boolean isMissing(ChunkEntry entry) {
+    return isRestored(entry)
+        && context.replicas.of(entry.handle()).values().stream()
+            .noneMatch(report -> report.seal().equals(entry.seal()));
+  }
+
+  /** Starts the step that the chunk needs, if any. Returns whether its record is final for now. */
+  public boolean reconcile(ChunkEntry entry) {
+    FileEntry file = isRestored(entry) ? context.file(entry).orElse(null) : null;
+    if (file == null) {
+      return true;
+    }
+    Optional<RestoreOperation> step;
+    if (file.place() == FileEntry.Place.DELETING) {
+      // Purging needs a seal, and the replicas may be gone.
+      step = entry.isSealed() ? Optional.empty() : Optional.of(new DisownReplicas(entry.handle()));
+    } else if (reports.areComplete()) {
+      step = RestorePlanner.plan(facts(entry, file));
+    } else {
+      return !isReplaceable(entry) || isConfirmed(entry);
+    }
+    step.ifPresent(operation -> propose(entry, file, operation));
+    return step.isEmpty();
+  }
+
+  /**
+   * Throws STARTING unless the file's chunks are reconciled. The first write makes their records
+   * final, since newer content could no longer be adopted without undoing that write.
+   */
+  public void checkWritable(FilePath path) {
+    FileEntry file =
+        context
+            .read(
+                view ->
+                    view.restores().hasResumed() && view.exists(path)
+                        ? view.file(view.lookUp(path))
+                        : Optional.<FileEntry>empty())
+            .filter(this::isUnwritten)
+            .orElse(null);
+    if (file != null && !file.chunks().stream().allMatch(this::isFinal)) {
+      throw new LeaseFsException(
+          ErrorCode.STARTING,
+          path + ": was restored from a backup, and its replicas have not been checked yet",
+          "start all chunkservers and try again");
+    }
+  }
+
+  /** The seal of an open chunk may still turn out shorter than its fixed length. */
+  private boolean isFinal(ChunkHandle chunk) {
+    ChunkEntry entry = context.chunk(chunk);
+    return entry == null
+        || !isRestored(entry)
+        || (reconcile(entry) && (entry.isSealed() || !entry.hasFixedLength()));
+  }
+
+  public boolean isLostVersion(ChunkEntry entry, long version) {
+    return context.read(view -> view.restores().isLostVersion(entry, version))
+        && !isAbandoned(entry, version);
+  }
+
+  private boolean isAbandoned(ChunkEntry entry, long version) {
+    return RestorePlanner.isAbandoned(entry, version, context.replicas.of(entry.handle()).values());
+  }
+
+  /** Keeps a replica with a version that was not adopted from becoming the recovery source. */
+  public SealAnswer screen(ChunkEntry entry, SealAnswer answer) {
+    if (!isLostVersion(entry, answer.accepted())) {
+      return answer;
+    }
+    return new SealAnswer(
+        answer.chunk(),
+        answer.replica(),
+        answer.version(),
+        answer.promised(),
+        0,
+        0,
+        0,
+        0,
+        false,
+        false,
+        Certainty.DAMAGED);
+  }
+
+  /**
+   * Ends the file with this open chunk if its replicas were sealed below its fixed length, because
+   * they had a truncation pending when they were adopted. Returns whether that is so.
+   */
+  public boolean adoptShorterSeal(ChunkEntry entry, ChunkSeal seal) {
+    FileEntry file = context.file(entry).filter(this::isUnwritten).orElse(null);
+    if (file == null || seal.lengthBytes() >= entry.fixedLength().orElse(0) || !isRestored(entry)) {
+      return false;
+    }
+    propose(
+        entry,
+        file,
+        new AdoptReplicas(
+            entry.handle(),
+            entry.active().version(),
+            entry.committedSerial(),
+            seal.lengthBytes(),
+            Optional.empty(),
+            entry.active().members(),
+            context.clock.wallMillis()));
+    return true;
+  }
+
+  /**
+   * Only the file that wrote a chunk can have changed it after the backup. A copy taken since the
+   * restore makes the content final, as a write does, unless no replica has that content.
+   */
+  private boolean isReplaceable(ChunkEntry entry) {
+    return !entry.sealedForEver()
+        && context.read(view -> view.restores().isUnwritten(entry.spec().file()))
+        && (context.read(
+                view ->
+                    view.references().of(entry).stream()
+                        .allMatch(one -> view.restores().isUnwritten(one.file())))
+            || isMissing(entry));
+  }
+
+  private RestorePlanner.Facts facts(ChunkEntry entry, FileEntry file) {
+    Set<ServerId> absent = new TreeSet<>();
+    for (Member member : entry.active().members()) {
+      if (context.session(member.server()).isEmpty()) {
+        absent.add(member.server());
+      }
+    }
+    Map<ServerId, ReplicaReport> live = new TreeMap<>(context.replicas.of(entry.handle()));
+    live.keySet().removeIf(server -> context.session(server).isEmpty());
+    boolean emptyInner =
+        entry.loggedLength().orElse(-1) == 0 && entry.index() < file.chunks().size() - 1;
+    return new RestorePlanner.Facts(
+        entry,
+        live,
+        absent,
+        isReplaceable(entry) && !emptyInner,
+        ControlSettings.minReplicas(file.replication()),
+        context.clock.wallMillis());
+  }
+
+  /** Whether every member still holds the logged seal. */
+  private boolean isConfirmed(ChunkEntry entry) {
+    return entry.isSealed()
+        && entry.active().members().stream()
+            .allMatch(
+                member ->
+                    context
+                        .replicas
+                        .find(entry.handle(), member.server())
+                        .filter(report -> report.accepted() == entry.active().version())
+                        .filter(report -> report.seal().equals(entry.seal()))
+                        .isPresent());
+  }
+
+  private boolean isUnwritten(FileEntry file) {
+    return context.read(view -> view.restores().isUnwritten(file.file()));
+  }
+
+  private void propose(ChunkEntry entry, FileEntry file, RestoreOperation operation) {
+    ChunkReference sharer =
+        Iterables.getLast(context.read(view -> view.references().of(entry)), entry.owner());
+    proposals.propose(
+        entry.handle(),
+        operation,
+        () -> {
+          report(entry, file, operation);
+          // Other files with the chunk may have been given one without replicas.
+          context
+              .read(view -> view.file(sharer.file()))
+              .flatMap(other -> other.chunks().stream().skip(sharer.index()).findFirst())
+              .ifPresent(context::chunkChanged);
+          List<ChunkHandle> chunks = file.chunks();
+          int next = entry.index() + 1;
+          int left =
+              context
+                  .read(view -> view.file(file.file()))
+                  .map(now -> now.chunks().size())
+                  .orElse(0);
+          if (next < chunks.size() && left < chunks.size()) {
+            chunks.subList(next, chunks.size()).forEach(sync);
+          }
+        });
+  }
+
+  private void report(ChunkEntry before, FileEntry file, RestoreOperation operation) {
+    if (file.place() == FileEntry.Place.DELETING) {
+      return;
+    }
+    Object path = context.read(view -> view.stat(file.file())).map(FileStatus::path).orElse(null);
+    if (!(operation instanceof AdoptReplicas adopted)) {
+      logger.warn("restored chunk has no usable replica chunk={} path={}", before.handle(), path);
+    } else if (!before.isSealed() || !before.seal().equals(adopted.seal())) {
+      logger.info(
+          "restored chunk was changed after the backup chunk={} version={} length={} path={}",
+          before.handle(),
+          adopted.version(),
+          adopted.lengthBytes(),
+          path);
+    }
+  }
+}

@@ -1,0 +1,145 @@
+package io.leasefs.master.snapshot;
+
+import io.leasefs.common.api.Heartbeat.DiskReport;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.log.Operation.Placement;
+import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.ReplicaPlacer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Chooses the servers that make a copy on write. Control loop only. */
+final class CopyPlacer {
+  private final LeaderContext context;
+  private final ReplicaPlacer placer;
+
+  CopyPlacer(LeaderContext context, ReplicaPlacer placer) {
+    this.context = context;
+    this.placer = placer;
+  }
+
+  /**
+   * Chooses the members that can copy their replica on its own disk, and other servers if those are
+   * too few. Throws if there are still too few.
+   *
+   * @param avoided used only if the copy cannot be made without them
+   */
+  List<Placement> places(ChunkEntry source, int replication, Set<ServerId> avoided) {
+    if (source.isHole()) {
+      boolean mayAvoid = placer.candidates(avoided).size() >= replication;
+      return placer.places(
+          replication, source.spec().capacityBytes(), mayAvoid ? avoided : Set.of());
+    }
+    if (sources(source).isEmpty() && context.reconstruction(source.handle()).isEmpty()) {
+      throw new LeaseFsException(
+          ErrorCode.TOO_FEW_SERVERS,
+          "chunk " + source.handle() + " is shared, and no replica to copy can be reached",
+          "see 'leasefs fsck'");
+    }
+    int least = ControlSettings.minReplicas(replication);
+    List<Placement> places = choose(source, least, replication, avoided);
+    if (places.size() < least && !avoided.isEmpty()) {
+      places = choose(source, least, replication, Set.of());
+    }
+    if (places.size() < least) {
+      throw tooFew(source, least, places);
+    }
+    return places;
+  }
+
+  /** The members whose replica can be read. One that has not reported yet counts. */
+  List<Member> sources(ChunkEntry source) {
+    return source.active().members().stream()
+        .filter(member -> !context.suspect(member.server()))
+        .filter(
+            member ->
+                context
+                    .replicas
+                    .find(source.handle(), member.server())
+                    .map(report -> isIntact(report, member.replica()))
+                    .orElse(true))
+        .toList();
+  }
+
+  /** Whether one of these members is known to be readable. */
+  boolean hasReportedSource(ChunkEntry source, List<Member> members) {
+    return sources(source).stream()
+        .filter(members::contains)
+        .anyMatch(member -> context.replicas.find(source.handle(), member.server()).isPresent());
+  }
+
+  static boolean isIntact(ReplicaReport report, ReplicaId replica) {
+    return report.replica().equals(replica) && report.state() != ReplicaState.DAMAGED;
+  }
+
+  private List<Placement> choose(ChunkEntry source, int least, int goal, Set<ServerId> avoided) {
+    List<Placement> places = new ArrayList<>();
+    Set<ServerId> taken = new HashSet<>(avoided);
+    for (Member member : sources(source)) {
+      ServerId server = member.server();
+      if (hasRoom(member, source.loggedLength().orElse(0)) && taken.add(server)) {
+        places.add(
+            new Placement(
+                server,
+                member.disk(),
+                context.incarnation(server).orElseThrow(),
+                context.session(server).orElseThrow()));
+      }
+    }
+    int wanted = places.size() >= least ? places.size() : goal;
+    while (places.size() < wanted) {
+      Optional<Candidate> other = placer.choose(source, placer.candidates(taken));
+      if (other.isEmpty()) {
+        break;
+      }
+      taken.add(other.get().server());
+      places.add(placer.place(other.get()));
+    }
+    return places;
+  }
+
+  private boolean hasRoom(Member member, long bytes) {
+    Server server = context.servers.find(member.server());
+    return server == null
+        || server.disks().stream()
+            .noneMatch(disk -> disk.disk().equals(member.disk()) && lacksRoom(disk, bytes));
+  }
+
+  private static boolean lacksRoom(DiskReport disk, long bytes) {
+    return disk.full() || disk.freeBytes() < bytes;
+  }
+
+  private LeaseFsException tooFew(ChunkEntry source, int least, List<Placement> places) {
+    long capacity = source.spec().capacityBytes();
+    long full =
+        context.servers.all().stream()
+            .filter(server -> !context.suspect(server.id()) && !server.disks().isEmpty())
+            .filter(server -> places.stream().noneMatch(one -> one.server().equals(server.id())))
+            .filter(server -> server.disks().stream().allMatch(disk -> lacksRoom(disk, capacity)))
+            .count();
+    String problem =
+        "chunk " + source.handle() + " is shared, and its copy needs " + least + " chunkservers";
+    return places.size() + full >= least
+        ? new LeaseFsException(
+            ErrorCode.NO_SPACE,
+            problem + " with room; found " + places.size(),
+            "free some space, or add chunkservers")
+        : new LeaseFsException(
+            ErrorCode.TOO_FEW_SERVERS,
+            problem + "; found " + places.size(),
+            "start more chunkservers");
+  }
+}

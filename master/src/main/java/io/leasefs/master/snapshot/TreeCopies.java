@@ -1,0 +1,413 @@
+package io.leasefs.master.snapshot;
+
+import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.Operation.CopyTree;
+import io.leasefs.master.log.Operation.DropStagedCopy;
+import io.leasefs.master.log.Operation.StageCopy;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.reconfig.ChunkCloser;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.replication.ReplicationMonitor;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.term.LeaderCheck;
+import io.leasefs.master.term.LeaderContext;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the requests for snapshots, restores and clones (protocol, section 13): pauses the source's
+ * writers, has its chunks sealed, and logs the copy, in slices if it is large. A new leader drops
+ * an unfinished copy, and the client's retry starts it again. Control loop only.
+ */
+public final class TreeCopies {
+  /** Logs a client's request exactly once. */
+  public interface Mutations {
+    void mutate(
+        RequestId id,
+        Optional<Identity> caller,
+        Function<ClientCall, Operation> operation,
+        CompletableFuture<OperationResult> result);
+  }
+
+  private static final int MAX_JOBS = 1024;
+  private static final long RETRY_NANOS = 10_000_000;
+  private static final long RESEAL_NANOS = 100_000_000;
+
+  /** Added to the time for a failed primary's lease to end. */
+  private static final long SEAL_NANOS = 2_000_000_000L;
+
+  /** What a client asks for. All attempts of a request share one job. */
+  public record Request(
+      RequestId id,
+      Optional<Identity> caller,
+      CopyTree.Kind kind,
+      FilePath source,
+      FilePath target) {}
+
+  private record Key(ClientId client, long sequence, Optional<Identity> caller) {
+    Key(Request request) {
+      this(request.id.client(), request.id.sequence(), request.caller);
+    }
+  }
+
+  private static final class Job {
+    final Request request;
+    final CompletableFuture<OperationResult> result = new CompletableFuture<>();
+    final long begunNanos;
+
+    /** The time limit starts again with the pause, so that waiting for it leaves time to seal. */
+    long timedFromNanos;
+
+    @Nullable FileId paused;
+    boolean announced;
+
+    Job(Request request, long begunNanos) {
+      this.request = request;
+      this.begunNanos = begunNanos;
+      this.timedFromNanos = begunNanos;
+    }
+  }
+
+  private final Map<Key, Job> jobs = new LinkedHashMap<>();
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+  private final ChunkCloser closer;
+  private final Mutations mutations;
+  private final ReplicationMonitor replication;
+
+  /** The job that may copy in slices. The log has room for one. */
+  private @Nullable Job staging;
+
+  private boolean reconciled;
+
+  public TreeCopies(
+      LeaderContext context,
+      Reconfigurator changes,
+      ChunkCloser closer,
+      Mutations mutations,
+      ReplicationMonitor replication) {
+    this.context = context;
+    this.changes = changes;
+    this.closer = closer;
+    this.mutations = mutations;
+    this.replication = replication;
+  }
+
+  /** Returns the result of the logged copy, or fails if none was logged. */
+  public CompletableFuture<OperationResult> copy(Request request) {
+    Job job = jobs.get(new Key(request));
+    if (job != null) {
+      return job.result;
+    }
+    job = new Job(request, context.clock.nanos());
+    if (context.read(view -> view.result(request.id)).isPresent()) {
+      commit(job);
+      return job.result;
+    }
+    if (jobs.size() >= MAX_JOBS) {
+      throw new LeaseFsException(
+          ErrorCode.BUSY, "too many snapshots and clones are in progress", "try again");
+    }
+    context.requireHeapRoom();
+    checkReconciled(request);
+    jobs.put(new Key(request), job);
+    step(job);
+    return job.result;
+  }
+
+  /** Drops a staged copy that no job continues. Called as the term begins, and once a second. */
+  public void tick() {
+    if (staging == null && context.read(view -> view.snapshots().hasStagedCopy())) {
+      dropStaged();
+    }
+  }
+
+  public void close() {
+    List<Job> unfinished = List.copyOf(jobs.values());
+    jobs.clear();
+    unfinished.forEach(job -> job.result.completeExceptionally(context.notServing()));
+  }
+
+  /** After a restore from a backup, replicas may be newer than the records that a copy shares. */
+  private void checkReconciled(Request request) {
+    reconciled =
+        reconciled
+            || !context.read(view -> view.restores().hasResumed())
+            || (changes.restored().hasReports() && replication.refresh());
+    if (!reconciled) {
+      throw new LeaseFsException(
+          ErrorCode.STARTING,
+          request.source
+              + ": was restored from a backup, and its replicas have not been checked yet",
+          "start all chunkservers and try again");
+    }
+  }
+
+  private void step(Job job) {
+    record Source(FileId tree, Usage usage, List<ChunkEntry> unsettled) {}
+    Source source;
+    try {
+      source =
+          context.read(
+              view -> {
+                FileId tree =
+                    view.snapshots()
+                        .checkCopy(operation(job, call(job)), view.access(job.request.caller));
+                return new Source(
+                    tree, view.usage(job.request.source), view.snapshots().unsettledChunks(tree));
+              });
+    } catch (LeaseFsException refused) {
+      // No writer is disturbed, and the log stores the refusal for retries.
+      commit(job);
+      return;
+    }
+    Usage usage = source.usage();
+    boolean large = usage.files() + usage.folders() + usage.chunks() > context.settings.copySlice();
+    if (large && staging != null && staging != job) {
+      resume(job);
+      retry(job, waitsFor(job, "another large snapshot or clone"));
+      return;
+    }
+    if (!pause(job, source.tree())) {
+      endStaging(job);
+      retry(job, waitsFor(job, "the writers that an earlier snapshot or clone has delayed"));
+      return;
+    }
+    if (large) {
+      staging = job;
+    }
+    if (!job.announced
+        && (large
+            || !source.unsettled().isEmpty()
+            || job.request.kind == CopyTree.Kind.SNAPSHOT
+            || job.request.kind == CopyTree.Kind.RESTORE)) {
+      announce(job, source.unsettled());
+    }
+    if (!source.unsettled().isEmpty()) {
+      seal(job, source.unsettled());
+    } else if (large) {
+      stage(job);
+    } else {
+      commit(job);
+    }
+  }
+
+  private boolean pause(Job job, FileId tree) {
+    if (!tree.equals(job.paused)) {
+      resume(job);
+      if (context.writePauses.tryPause(tree)) {
+        job.paused = tree;
+        job.timedFromNanos = context.clock.nanos();
+      }
+    }
+    return job.paused != null;
+  }
+
+  private static LeaseFsException waitsFor(Job job, String what) {
+    return LeaseFsException.at(job.request.source.text(), ErrorCode.TIMED_OUT, "waits for " + what);
+  }
+
+  private void seal(Job job, List<ChunkEntry> unsettled) {
+    ChunkHandle last = unsettled.getLast().handle();
+    if (isLate(job)) {
+      fail(
+          job,
+          new LeaseFsException(
+              ErrorCode.TOO_FEW_SERVERS,
+              job.request.source + ": chunk " + last + " cannot be sealed",
+              "see 'leasefs fsck' for the replicas that it lacks"));
+      return;
+    }
+    for (ChunkEntry chunk : unsettled) {
+      if (chunk.pending().isEmpty()) {
+        closer.sealUnused(chunk, Operation.ChangeReason.CLOSE);
+      }
+    }
+    changes
+        .waiters()
+        .await(
+            last,
+            ChunkEntry::isShareable,
+            context.clock.nanos() + RESEAL_NANOS,
+            done -> {
+              if (done) {
+                context.background(() -> step(job));
+              } else {
+                context.after(RETRY_NANOS, () -> step(job));
+              }
+            });
+  }
+
+  /** Whatever ends the slices, the last operation finds it again and has the log store it. */
+  private void stage(Job job) {
+    try {
+      context.requireHeapRoom();
+    } catch (LeaseFsException full) {
+      fail(job, full);
+      return;
+    }
+    context.propose(
+        new StageCopy(operation(job, call(job))),
+        (committed, _) -> {
+          if (committed != null
+              && committed.result()
+                  instanceof OperationResult.Applied(OperationResult.Counted(long copied))
+              && copied > 0) {
+            context.background(() -> stage(job));
+          } else {
+            commit(job);
+          }
+        });
+  }
+
+  private void commit(Job job) {
+    CompletableFuture<OperationResult> logged = new CompletableFuture<>();
+    var _ =
+        logged.whenComplete(
+            (result, failure) -> {
+              if (failure != null) {
+                fail(job, failure);
+              } else if (result instanceof OperationResult.Rejected rejected
+                  && rejected.code() == ErrorCode.BUSY) {
+                // A change that was already on its way has opened a chunk or added entries.
+                endStaging(job);
+                retry(job, new LeaseFsException(ErrorCode.TIMED_OUT, rejected.message()));
+              } else {
+                end(
+                    job,
+                    result instanceof OperationResult.Rejected refusal
+                        ? refusal.code().name()
+                        : "OK");
+                job.result.complete(result);
+              }
+            });
+    try {
+      mutations.mutate(job.request.id, job.request.caller, call -> operation(job, call), logged);
+    } catch (LeaseFsException e) {
+      LeaderCheck.refuse(context, logged, e);
+    }
+  }
+
+  private void retry(Job job, LeaseFsException ifLate) {
+    if (isLate(job)) {
+      fail(job, ifLate);
+    } else {
+      context.after(RETRY_NANOS, () -> step(job));
+    }
+  }
+
+  private boolean isLate(Job job) {
+    return context.clock.nanos() - job.timedFromNanos
+        > context.settings.terms().grantorValidityNanos() + SEAL_NANOS;
+  }
+
+  private void fail(Job job, Throwable failure) {
+    end(
+        job,
+        failure instanceof LeaseFsException known
+            ? known.code().name()
+            : ErrorCode.INTERNAL.name());
+    job.result.completeExceptionally(failure);
+  }
+
+  private void end(Job job, String result) {
+    if (!context.serving()) {
+      return;
+    }
+    jobs.remove(new Key(job.request), job);
+    endStaging(job);
+    resume(job);
+    if (job.announced) {
+      event(
+          EventKind.SNAPSHOT_DONE,
+          job,
+          Map.of(
+              "result",
+              result,
+              "tookNanos",
+              Long.toString(context.clock.nanos() - job.begunNanos)));
+    }
+  }
+
+  private void endStaging(Job job) {
+    if (staging == job) {
+      staging = null;
+      tick();
+    }
+  }
+
+  private void dropStaged() {
+    context.propose(new DropStagedCopy(), (_, _) -> {});
+  }
+
+  private void resume(Job job) {
+    FileId tree = job.paused;
+    if (tree != null) {
+      job.paused = null;
+      context.writePauses.resume(tree);
+    }
+  }
+
+  private ClientCall call(Job job) {
+    return new ClientCall(
+        job.request.id,
+        context.settings.clientTtlNanos(),
+        context.role().term(),
+        job.request.caller,
+        true);
+  }
+
+  private CopyTree operation(Job job, ClientCall call) {
+    Request request = job.request;
+    return new CopyTree(
+        call,
+        request.kind,
+        request.source,
+        request.target,
+        context.settings.copySlice(),
+        context.clock.wallMillis());
+  }
+
+  private void announce(Job job, List<ChunkEntry> unsettled) {
+    job.announced = true;
+    event(EventKind.SNAPSHOT_BEGUN, job, Map.of("openChunks", Integer.toString(unsettled.size())));
+    for (ChunkEntry chunk : unsettled) {
+      context.event(
+          EventKind.SNAPSHOT_SEALING,
+          chunk.active().primary(),
+          Optional.of(chunk.handle()),
+          chunk.active().version(),
+          Map.of("path", job.request.target.text()));
+    }
+  }
+
+  private void event(EventKind kind, Job job, Map<String, String> more) {
+    Map<String, String> fields = new TreeMap<>(more);
+    fields.put("path", job.request.target.text());
+    fields.put(
+        "operation",
+        switch (job.request.kind) {
+          case SNAPSHOT -> "snapshot";
+          case RESTORE -> "restore";
+          case CLONE, CLONE_REPLACING, CLONE_INTO_EMPTY -> "clone";
+        });
+    context.event(kind, Optional.empty(), Optional.empty(), 0, fields);
+  }
+}

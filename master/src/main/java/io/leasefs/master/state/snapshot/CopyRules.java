@@ -1,0 +1,266 @@
+package io.leasefs.master.state.snapshot;
+
+import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.log.Operation.CopyTree;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.InodeTree;
+import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.OperationPermissions;
+import io.leasefs.master.state.namespace.SnapshotTable;
+import org.jspecify.annotations.Nullable;
+
+/** Decides whether one snapshot, restore or clone is allowed. It changes nothing. */
+final class CopyRules {
+  /** Repair and access checks visit all references of a chunk, so clones cannot add more. */
+  static final int MAX_SHARERS = 10_000;
+
+  /** The name in the restored directory under which its former entries go to the trash. */
+  static final String FORMER_ENTRIES = ".before-restore";
+
+  private final Namespace namespace;
+  private final ChunkTable chunks;
+  private final FileAccess access;
+  private final CopyTree copy;
+  private final FilePath target;
+  private final int targetBytes;
+
+  CopyRules(Namespace namespace, ChunkTable chunks, FileAccess access, CopyTree copy) {
+    this.namespace = namespace;
+    this.chunks = chunks;
+    this.access = access;
+    this.copy = copy;
+    this.target = copy.target();
+    this.targetBytes = Namespace.bytes(namespace.canonical(target).text()).length;
+  }
+
+  /** Checks all that does not depend on the entries of the source, and returns the source. */
+  Inode checkRequest() {
+    access.check(copy.source(), 0);
+    access.check(target, 0);
+    return switch (copy.kind()) {
+      case SNAPSHOT -> checkSnapshot();
+      case RESTORE -> checkRestore();
+      case CLONE, CLONE_REPLACING -> checkClone();
+      case CLONE_INTO_EMPTY -> checkCloneInto();
+    };
+  }
+
+  /** Checks one inode of the source. */
+  void checkEntry(Inode top, Inode inode) {
+    if (isClone(copy)) {
+      access.require(
+          copy.source(),
+          inode.named(),
+          inode instanceof Inode.Directory ? FileAccess.LIST : FileMode.READ);
+      if (inode.named() instanceof Inode.File file) {
+        checkSharers(file);
+      }
+    }
+    int length = targetBytes;
+    if (top instanceof Inode.Directory directory
+        && length + directory.pathBytesBelow > FilePath.MAX_PATH_BYTES) {
+      for (Inode at = inode; at != top && at != null; at = at.parent) {
+        length += 1 + at.name.length;
+      }
+      if (length > FilePath.MAX_PATH_BYTES) {
+        throw InodeTree.tooLong(target);
+      }
+    }
+  }
+
+  static boolean isClone(CopyTree copy) {
+    return copy.kind() != CopyTree.Kind.SNAPSHOT && copy.kind() != CopyTree.Kind.RESTORE;
+  }
+
+  /** The snapshot at this path, if the caller may manage it. */
+  static Inode.Directory requireSnapshot(Namespace namespace, FileAccess access, FilePath path) {
+    access.check(path, 0);
+    Inode.Directory directory = namespace.requireDirectory(path.parent().parent());
+    requireOwner(access, path, directory);
+    return SnapshotReads.require(directory, path);
+  }
+
+  private static void requireOwner(FileAccess access, FilePath path, Inode directory) {
+    if (!access.isUnrestricted() && !access.owns(directory)) {
+      throw access.denied(path, "does not own " + access.describe(directory));
+    }
+  }
+
+  private Inode checkSnapshot() {
+    Inode.Directory directory = namespace.requireDirectory(copy.source());
+    if (!target.equals(SnapshotApi.path(copy.source(), target.name()))) {
+      throw invalid(target + ": is not a snapshot of " + copy.source());
+    }
+    requireOwner(access, copy.source(), directory);
+    checkWritable(directory, copy.source());
+    Inode.Directory holder = SnapshotTable.of(directory);
+    if (holder == null && directory.children.get(SnapshotTable.NAME) != null) {
+      throw LeaseFsException.at(
+          target.parent().text(),
+          ErrorCode.ALREADY_EXISTS,
+          "is an ordinary entry; rename it before taking a snapshot");
+    }
+    var _ = namespace.slotFor(target, true);
+    if (holder != null && holder.children.size() >= SnapshotApi.MAX_PER_DIRECTORY) {
+      throw limit("a directory has at most " + SnapshotApi.MAX_PER_DIRECTORY + " snapshots");
+    }
+    if (namespace.snapshots().count() >= SnapshotApi.MAX_SNAPSHOTS) {
+      throw limit("a cluster has at most " + SnapshotApi.MAX_SNAPSHOTS + " snapshots");
+    }
+    namespace.quotas().checkSnapshot(directory);
+    return directory;
+  }
+
+  private Inode checkRestore() {
+    if (!copy.source().parent().parent().equals(target)) {
+      throw invalid(copy.source() + ": is not a snapshot of " + target);
+    }
+    Inode.Directory snapshot = requireSnapshot(namespace, access, copy.source());
+    Inode.Directory directory = namespace.requireDirectory(target);
+    namespace
+        .snapshots()
+        .within(directory)
+        .filter(holder -> holder.parent != directory)
+        .findFirst()
+        .ifPresent(
+            holder -> {
+              throw SnapshotTable.inTheWay(target, namespace.pathOf(holder));
+            });
+    if (!access.isUnrestricted()) {
+      OperationPermissions permissions = new OperationPermissions(namespace, access);
+      FileAccess.forEachDirectory(directory, one -> permissions.checkDeleteEntries(target, one));
+    }
+    FilePath former = namespace.pathOf(directory).child(FORMER_ENTRIES);
+    for (Inode entry : directory.children) {
+      int length = Namespace.bytes(former.text()).length + 1 + entry.name.length;
+      if (!entry.holdsSnapshots()
+          && (length > FilePath.MAX_PATH_BYTES
+              || (entry instanceof Inode.Directory below && !InodeTree.pathsFit(below, length)))) {
+        throw InodeTree.tooLong(former);
+      }
+    }
+    checkQuota(directory, snapshot, directory);
+    namespace.quotas().checkRetainEntries(directory);
+    return snapshot;
+  }
+
+  private Inode checkClone() {
+    Inode source = requireCloneSource();
+    boolean replace = copy.kind() == CopyTree.Kind.CLONE_REPLACING;
+    new OperationPermissions(namespace, access).checkCreate(target, replace);
+    Namespace.checkNotReserved(namespace.entryPath(target).name());
+    Inode existing =
+        replace && source instanceof Inode.File && namespace.findOrNull(target) != null
+            ? namespace.requireFile(target)
+            : null;
+    Inode.Directory parent =
+        existing == null
+            ? namespace.slotFor(target, false).existing()
+            : namespace.requireEntry(target).parent;
+    if (parent == null) {
+      throw deleted(target);
+    }
+    checkWritable(parent, target);
+    if (parent.isWithin(source) || existing == source) {
+      throw invalid(copy.source() + ": cannot be cloned into itself (" + target + ")");
+    }
+    if (existing != null) {
+      namespace.writers().checkReplaceWithToken(target, existing.id, 0);
+      namespace.quotas().checkRetain(namespace.requireEntry(target));
+    }
+    checkQuota(parent, source, existing);
+    return source;
+  }
+
+  private Inode checkCloneInto() {
+    var _ = requireCloneSource();
+    Inode.File source = namespace.requireRegularFile(copy.source());
+    Inode.File file = namespace.requireRegularFile(target);
+    FileId id = new FileId(file.id);
+    if (!access.mayWrite(id)) {
+      access.require(target, file, FileMode.WRITE);
+    }
+    checkWritable(file, target);
+    if (file.chunks.length > 0) {
+      throw LeaseFsException.at(target.text(), ErrorCode.NOT_EMPTY, "is not empty");
+    }
+    if (namespace.writers().exclusiveOpening(id).isPresent()) {
+      namespace.writers().checkNoWriter(target, id);
+    }
+    if (namespace.writers().fenceFloor(id) > 0) {
+      throw LeaseFsException.at(
+          target.text(), ErrorCode.FENCED, "has a fencing token and cannot receive a clone");
+    }
+    if (source.durability() != file.durability() || source.chunkBytes() > file.chunkBytes()) {
+      throw invalid(
+          target + ": needs the durability and at least the chunk size of " + copy.source());
+    }
+    namespace.quotas().checkGrowth(file, namespace.usage(source).lengthBytes());
+    return source;
+  }
+
+  private Inode requireCloneSource() {
+    Inode source = namespace.require(copy.source());
+    if (source.holdsSnapshots()) {
+      throw invalid(copy.source() + ": name one snapshot to clone");
+    }
+    if (namespace.placeOf(source) == FileEntry.Place.DELETING) {
+      throw deleted(copy.source());
+    }
+    access.require(copy.source(), source, FileMode.READ);
+    return source;
+  }
+
+  private void checkSharers(Inode.File file) {
+    for (long chunk : file.chunks) {
+      if (chunks.sharerCount(new ChunkHandle(chunk)) >= MAX_SHARERS) {
+        throw LeaseFsException.at(
+            namespace.pathOf(file).text(),
+            ErrorCode.QUOTA_EXCEEDED,
+            ErrorReason.CLONE_LIMIT,
+            "already has " + MAX_SHARERS + ErrorReason.CLONE_LIMIT.text());
+      }
+    }
+  }
+
+  private void checkWritable(Inode inode, FilePath path) {
+    if (namespace.snapshots().isReadOnly(inode)) {
+      throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
+    }
+    if (namespace.placeOf(inode) != FileEntry.Place.VISIBLE) {
+      throw deleted(path);
+    }
+  }
+
+  private void checkQuota(
+      Inode.@Nullable Directory directory, Inode source, @Nullable Inode replaced) {
+    Usage usage = namespace.usage(source);
+    namespace
+        .quotas()
+        .checkAdd(directory, usage.lengthBytes(), usage.files() + usage.folders(), replaced);
+  }
+
+  private LeaseFsException limit(String rule) {
+    return LeaseFsException.at(
+        copy.source().text(), ErrorCode.QUOTA_EXCEEDED, rule + "; delete one first");
+  }
+
+  private static LeaseFsException deleted(FilePath path) {
+    return LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "has been deleted");
+  }
+
+  private static LeaseFsException invalid(String message) {
+    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message);
+  }
+}

@@ -1,0 +1,156 @@
+package io.leasefs.master.state.snapshot;
+
+import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.SnapshotApi.DiffPage;
+import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.master.log.Operation.CopyTree;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.namespace.FileReads;
+import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.SnapshotTable;
+import io.leasefs.master.state.namespace.Touch;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Answers questions about snapshots and copies. It must not be kept beyond a read of the state. */
+public final class SnapshotReads {
+  private final Namespace namespace;
+  private final ChunkTable chunks;
+
+  public SnapshotReads(Namespace namespace, ChunkTable chunks) {
+    this.namespace = namespace;
+    this.chunks = chunks;
+  }
+
+  /** See {@link SnapshotApi#listSnapshots}. */
+  public List<SnapshotStatus> list(
+      FileAccess access, FilePath path, boolean recursive, String after, int limit) {
+    access.checkList(path);
+    Inode.Directory top = namespace.requireDirectory(path);
+    Stream<Inode.Directory> holders =
+        recursive ? namespace.snapshots().within(top) : Stream.ofNullable(SnapshotTable.of(top));
+    NavigableMap<String, SnapshotStatus> page = new TreeMap<>();
+    holders
+        .filter(
+            holder -> access.isUnrestricted() || access.mayAccess(holder.parent, FileAccess.LIST))
+        .forEach(
+            holder -> {
+              FilePath holderPath = namespace.pathOf(holder);
+              for (Inode snapshot : holder.children) {
+                String key = holderPath.text() + "/" + snapshot.nameText();
+                if (key.compareTo(after) > 0) {
+                  page.put(key, status(holderPath.parent(), snapshot));
+                }
+                if (page.size() > limit) {
+                  page.pollLastEntry();
+                }
+              }
+            });
+    return List.copyOf(page.values());
+  }
+
+  private SnapshotStatus status(FilePath directory, Inode snapshot) {
+    Usage usage = namespace.usage(snapshot);
+    return new SnapshotStatus(
+        directory,
+        snapshot.nameText(),
+        snapshot.createdMillis,
+        usage.files(),
+        usage.folders(),
+        usage.lengthBytes(),
+        usage.storedBytes());
+  }
+
+  /** See {@link SnapshotApi#diffSnapshots}. */
+  public DiffPage diff(
+      FileAccess access, FilePath path, String from, Optional<String> to, Optional<String> cursor) {
+    access.checkList(path);
+    Inode.Directory directory = namespace.requireDirectory(path);
+    return new TreeDiff(access, path)
+        .page(
+            require(directory, SnapshotApi.path(path, from)),
+            to.map(name -> require(directory, SnapshotApi.path(path, name))).orElse(directory),
+            cursor);
+  }
+
+  static Inode.Directory require(Inode.Directory directory, FilePath path) {
+    Inode.Directory holder = SnapshotTable.of(directory);
+    if (holder != null
+        && path.parent().name().equals(SnapshotApi.DIRECTORY_NAME)
+        && holder.children.get(Namespace.bytes(path.name())) instanceof Inode.Directory snapshot) {
+      return snapshot;
+    }
+    throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "no such snapshot");
+  }
+
+  /** The status of the directory that holds the snapshots of this one, which listings omit. */
+  public Optional<FileStatus> holder(FilePath path) {
+    FileReads files = new FileReads(namespace, chunks);
+    return files.find(path) instanceof Inode.Directory directory
+        ? Optional.ofNullable(SnapshotTable.of(directory))
+            .map(holder -> files.status(path.child(SnapshotApi.DIRECTORY_NAME), holder))
+        : Optional.empty();
+  }
+
+  /** Throws if the log would reject the request for good; otherwise returns its source. */
+  public FileId checkCopy(CopyTree copy, FileAccess access) {
+    return new FileId(new CopyRules(namespace, chunks, access, copy).checkRequest().id);
+  }
+
+  /** The chunks that keep a file or tree from being copied. */
+  public List<ChunkEntry> unsettledChunks(FileId tree) {
+    Inode top = namespace.find(tree);
+    return top == null ? List.of() : unsettledChunks(top);
+  }
+
+  List<ChunkEntry> unsettledChunks(Inode top) {
+    Stream<ChunkHandle> candidates =
+        switch (top) {
+          case Inode.Link link -> Arrays.stream(link.file.chunks).mapToObj(ChunkHandle::new);
+          case Inode.File file -> Arrays.stream(file.chunks).mapToObj(ChunkHandle::new);
+          case Inode.Directory _ ->
+              Stream.of(chunks.unsealed(), chunks.changing(), chunks.fixed())
+                  .flatMap(Set::stream)
+                  .distinct();
+        };
+    return candidates
+        .map(chunks::get)
+        .filter(chunk -> !chunk.isShareable())
+        .filter(
+            chunk -> {
+              Inode file = namespace.requireFile(chunk.spec().file());
+              return file == top || (file.isListed() && namespace.tree.links.isWithin(file, top));
+            })
+        .toList();
+  }
+
+  /** Whether a client's operation changes this file, or anything in this directory. */
+  public boolean changes(List<Touch> touches, FileId tree) {
+    return new SnapshotGuard(namespace, chunks).changes(touches, tree);
+  }
+
+  public boolean isWithin(FileId file, FileId tree) {
+    Inode inode = namespace.find(file);
+    Inode top = namespace.find(tree);
+    return inode != null && top != null && namespace.tree.links.isWithin(inode, top);
+  }
+
+  public boolean hasStagedCopy() {
+    return namespace.snapshots().staged != null;
+  }
+}

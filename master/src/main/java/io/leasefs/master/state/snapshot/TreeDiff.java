@@ -1,0 +1,116 @@
+package io.leasefs.master.state.snapshot;
+
+import io.leasefs.common.api.SnapshotApi.DiffPage;
+import io.leasefs.common.api.SnapshotApi.Difference;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.Namespace;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Compares two trees by path, one page at a time. The cursor is the last path compared. */
+final class TreeDiff {
+  private static final int MAX_VISITS = 4096;
+  private static final int MAX_ENTRIES = 1000;
+
+  private final List<Difference> found = new ArrayList<>();
+  private final FileAccess access;
+  private final FilePath requested;
+  private String last = "";
+  private int visits;
+
+  TreeDiff(FileAccess access, FilePath requested) {
+    this.access = access;
+    this.requested = requested;
+  }
+
+  DiffPage page(Inode.Directory before, Inode.Directory after, Optional<String> cursor) {
+    if (cursor.isEmpty()) {
+      compare("", before, after);
+    }
+    boolean complete =
+        walk("", before, after, cursor.map(path -> List.of(path.split("/", -1))).orElse(List.of()));
+    return new DiffPage(found, complete ? Optional.empty() : Optional.of(last));
+  }
+
+  /** Compares the entries that follow the path {@code resume}; false if the page is full. */
+  private boolean walk(
+      String prefix, Inode.Directory before, Inode.Directory after, List<String> resume) {
+    access.require(requested, before, FileAccess.LIST);
+    access.require(requested, after, FileAccess.LIST);
+    byte[] name = resume.isEmpty() ? new byte[0] : Namespace.bytes(resume.getFirst());
+    if (!resume.isEmpty()
+        && !descend(
+            prefix + resume.getFirst(),
+            listed(before, name),
+            listed(after, name),
+            resume.subList(1, resume.size()))) {
+      return false;
+    }
+    for (Inode next = next(before, after, name);
+        next != null;
+        next = next(before, after, next.name)) {
+      Inode old = listed(before, next.name);
+      Inode now = listed(after, next.name);
+      last = prefix + next.nameText();
+      compare(last, old, now);
+      if (++visits >= MAX_VISITS
+          || found.size() >= MAX_ENTRIES
+          || !descend(last, old, now, List.of())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean descend(
+      String path, @Nullable Inode old, @Nullable Inode now, List<String> resume) {
+    return !(old instanceof Inode.Directory before && now instanceof Inode.Directory after)
+        || walk(path + "/", before, after, resume);
+  }
+
+  private static @Nullable Inode next(Inode.Directory before, Inode.Directory after, byte[] name) {
+    Inode old = before.children.nextListed(name);
+    Inode now = after.children.nextListed(name);
+    return old == null || (now != null && Arrays.compareUnsigned(now.name, old.name) < 0)
+        ? now
+        : old;
+  }
+
+  private static @Nullable Inode listed(Inode.Directory directory, byte[] name) {
+    Inode child = directory.children.get(name);
+    return child != null && child.isListed() ? child.named() : null;
+  }
+
+  private void compare(String path, @Nullable Inode old, @Nullable Inode now) {
+    if (old != null && now != null && old.getClass() == now.getClass()) {
+      if (differ(old, now)) {
+        add(Difference.Kind.MODIFIED, path, now);
+      }
+    } else {
+      add(Difference.Kind.DELETED, path, old);
+      add(Difference.Kind.CREATED, path, now);
+    }
+  }
+
+  /** A shared chunk never changes, so equal handles mean equal content. */
+  private static boolean differ(Inode old, Inode now) {
+    return !old.attributes.equals(now.attributes)
+        || !old.xattrs().equals(now.xattrs())
+        || !old.linkTarget().equals(now.linkTarget())
+        || (old instanceof Inode.File before
+            && now instanceof Inode.File after
+            && (before.modifiedMillis != after.modifiedMillis
+                || !Arrays.equals(before.chunks, after.chunks)));
+  }
+
+  private void add(Difference.Kind kind, String path, @Nullable Inode inode) {
+    if (inode != null) {
+      found.add(new Difference(kind, path, inode instanceof Inode.Directory));
+    }
+  }
+}

@@ -1,0 +1,377 @@
+package io.leasefs.tools.torture.run;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.RaftLinks;
+import io.leasefs.testkit.ServerChild;
+import io.leasefs.tools.torture.Frontend;
+import io.leasefs.tools.torture.Rounds;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Injects faults into a mini-cluster's servers. A seed determines their kinds, targets, times and
+ * durations. At most {@link #AT_ONCE} chunkservers, one master, one mount and the S3 gateway are
+ * faulty at a time. The kinds are injected in shuffled rounds. Not thread-safe.
+ */
+final class FaultInjector {
+  /** A kind of fault. */
+  enum Kind {
+    /** SIGKILL, with a restart later. */
+    KILL,
+    /** SIGSTOP, SIGCONT later. */
+    FREEZE,
+    /** Drops messages from, to, or both from and to the master, one peer or all clients. */
+    CUT,
+    /** Delays such messages by up to the lease TTL. */
+    DELAY,
+    /** Every write and fsync takes longer. */
+    SLOW_DISK,
+    /** Writes fail with no space left. */
+    FULL_DISK,
+    /** SIGKILL of a master, with a restart later. */
+    MASTER_KILL,
+    /** SIGSTOP of a master, SIGCONT later. */
+    MASTER_FREEZE,
+    /** A master is cut off from the other masters. */
+    MASTER_CUT,
+    /** SIGKILL of a mount, which is mounted again later. */
+    MOUNT_KILL,
+    /** SIGSTOP of a mount, SIGCONT later. */
+    MOUNT_FREEZE,
+    /** SIGKILL of the S3 gateway, with a restart later. */
+    S3_KILL,
+    /** SIGSTOP of the S3 gateway, SIGCONT later. */
+    S3_FREEZE,
+    /** Clock drift throughout the run; see {@link WrongClocks}. */
+    WRONG_CLOCKS;
+
+    boolean isOfMaster() {
+      return this == MASTER_KILL || this == MASTER_FREEZE || this == MASTER_CUT;
+    }
+
+    boolean isOfMount() {
+      return this == MOUNT_KILL || this == MOUNT_FREEZE;
+    }
+
+    boolean isOfFrontend() {
+      return isOfMount() || this == S3_KILL || this == S3_FREEZE;
+    }
+
+    /** Returns the name used on the command line. */
+    String text() {
+      return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+  }
+
+  /** The {@link System#nanoTime} by which a server's process was certainly dead. */
+  record Death(String server, long atNanos) {}
+
+  private static final int AT_ONCE = 2;
+  private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(5);
+
+  /** How long a run may be extended, in lease TTLs, until every kind has been injected. */
+  private static final int MAX_EXTENSION_TTLS = 40;
+
+  private static final long MILLION = 1_000_000;
+  private static final long SLOW_START_NANOS = 5_000 * MILLION;
+
+  private record Healing(String server, Runnable act) {}
+
+  private final MiniCluster cluster;
+  private final RaftLinks links;
+  private final List<Frontend> mounts;
+  private final List<Frontend> gateways;
+  private final LeaseTerms terms;
+  private final List<Kind> kinds;
+  private final Random random;
+  private final Rounds<Kind> rounds;
+  private final Consumer<String> story;
+  private final TreeMap<Long, Healing> healings = new TreeMap<>();
+  private final Set<String> faulty = new TreeSet<>();
+  private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+  private final List<Death> deaths = new ArrayList<>();
+  private final List<String> unhealed = new ArrayList<>();
+  private volatile OptionalLong healingSince = OptionalLong.empty();
+
+  /** {@code story} receives a line for each fault. */
+  FaultInjector(
+      MiniCluster cluster,
+      RaftLinks links,
+      List<Frontend> mounts,
+      List<Frontend> gateways,
+      LeaseTerms terms,
+      Set<Kind> kinds,
+      long seed,
+      Consumer<String> story) {
+    this.cluster = cluster;
+    this.links = links;
+    this.mounts = mounts;
+    this.gateways = gateways;
+    this.terms = terms;
+    this.kinds = kinds.stream().filter(kind -> kind != Kind.WRONG_CLOCKS).sorted().toList();
+    this.random = new Random(seed);
+    this.rounds = new Rounds<>(this.kinds, random);
+    this.story = story;
+    this.kinds.forEach(kind -> counts.put(kind, 0));
+  }
+
+  /**
+   * Injects faults until the given time and the end of the first round, or until a server fails to
+   * restart. Then reverts all faults that it can.
+   */
+  void run(long endNanos) throws InterruptedException {
+    long nextFault = kinds.isEmpty() ? endNanos : System.nanoTime();
+    while (unhealed.isEmpty()) {
+      long now = System.nanoTime();
+      long untilNanos =
+          rounds.hasEveryItemRun() ? endNanos : endNanos + MAX_EXTENSION_TTLS * terms.ttlNanos();
+      if (!healings.isEmpty() && healings.firstKey() - now <= 0) {
+        heal();
+      } else if (now - untilNanos >= 0) {
+        break;
+      } else if (nextFault - now <= 0) {
+        injectNext(now);
+        nextFault = now + drawn(terms.ttlNanos() / 10, terms.ttlNanos());
+      } else {
+        long wake = Math.min(nextFault, untilNanos);
+        wake = healings.isEmpty() ? wake : Math.min(wake, healings.firstKey());
+        TimeUnit.NANOSECONDS.sleep(wake - now);
+      }
+    }
+    while (!healings.isEmpty()) {
+      heal();
+    }
+  }
+
+  private long drawn(long from, long to) {
+    return from + (long) (random.nextDouble() * (to - from));
+  }
+
+  private void injectNext(long now) {
+    List<ServerChild> healthy =
+        cluster.chunkServers().stream().filter(c -> !faulty.contains(c.name())).toList();
+    boolean tooMany = cluster.chunkServers().size() - healthy.size() >= AT_ONCE;
+    boolean masterFaulty =
+        cluster.masters().stream().map(ServerChild::name).anyMatch(faulty::contains);
+    Optional<Kind> next =
+        rounds.remaining().stream()
+            .filter(
+                kind ->
+                    kind.isOfFrontend()
+                        ? frontendsOf(kind).stream().allMatch(Frontend::isServing)
+                        : kind.isOfMaster() ? !masterFaulty : !tooMany)
+            .findFirst();
+    if (next.isEmpty()) {
+      return;
+    }
+    Kind kind = next.get();
+    if (kind.isOfFrontend()) {
+      injectIntoFrontend(kind, now);
+      return;
+    }
+    boolean ofMaster = kind.isOfMaster();
+    ServerChild victim = ofMaster ? chooseMaster() : healthy.get(random.nextInt(healthy.size()));
+    String name = victim.name();
+    long lasts = drawn(terms.heartbeatNanos(), 2 * terms.grantorValidityNanos());
+    switch (kind) {
+      case KILL -> {
+        kill(victim);
+        healings.put(now + lasts, new Healing(name, () -> cluster.restart(victim)));
+        recordFault(kind, name, "");
+      }
+      case MASTER_KILL -> {
+        kill(victim);
+        long soon = drawn(0, terms.ttlNanos());
+        healings.put(now + soon, new Healing(name, cluster::startMaster));
+        recordFault(kind, name, "");
+      }
+      case FREEZE, MASTER_FREEZE -> {
+        victim.freeze();
+        long frozenNanos = ofMaster ? drawn(0, terms.ttlNanos()) : lasts;
+        healings.put(now + frozenNanos, new Healing(name, victim::thaw));
+        recordFault(kind, name, " for " + frozenNanos / MILLION + " ms");
+      }
+      case MASTER_CUT -> {
+        links.isolate(victim);
+        healings.put(now + lasts, new Healing(name, () -> links.reconnect(victim)));
+        recordFault(kind, name, " for " + lasts / MILLION + " ms");
+      }
+      case CUT -> {
+        String party = party(name);
+        String direction = direction();
+        if (inject(name, "cut", List.of(party, direction), now + lasts)) {
+          recordFault(kind, name, " from " + party + " " + direction);
+        }
+      }
+      case DELAY -> {
+        String party = party(name);
+        String direction = direction();
+        // Log-uniform: 1 to 10 ms is as likely as 100 ms to 1 s.
+        double maxMillis = (double) terms.ttlNanos() / MILLION;
+        String millis = Long.toString((long) Math.pow(maxMillis, random.nextDouble()));
+        if (inject(name, "delay", List.of(party, millis, direction), now + lasts)) {
+          recordFault(kind, name, " from " + party + " " + direction + " by " + millis + " ms");
+        }
+      }
+      case SLOW_DISK -> {
+        String delay = Long.toString(drawn(1, 100));
+        if (inject(name, "slow-disk", List.of(delay), now + lasts)) {
+          recordFault(kind, name, " by " + delay + " ms");
+        }
+      }
+      case FULL_DISK -> {
+        if (inject(name, "full-disk", List.of(), now + lasts)) {
+          recordFault(kind, name, "");
+        }
+      }
+      case MOUNT_KILL, MOUNT_FREEZE, S3_KILL, S3_FREEZE, WRONG_CLOCKS ->
+          throw new IllegalStateException(kind + " is not injected into a running server");
+    }
+  }
+
+  private List<Frontend> frontendsOf(Kind kind) {
+    return kind.isOfMount() ? mounts : gateways;
+  }
+
+  /** The longest freezes outlast a mount's cache leases and, with the default TTL, its locks. */
+  private void injectIntoFrontend(Kind kind, long now) {
+    List<Frontend> candidates = frontendsOf(kind);
+    Frontend victim = candidates.get(random.nextInt(candidates.size()));
+    String name = victim.name();
+    if (kind == Kind.MOUNT_KILL || kind == Kind.S3_KILL) {
+      victim.kill();
+      healings.put(now + drawn(0, terms.ttlNanos()), new Healing(name, victim::restart));
+      recordFault(kind, name, "");
+    } else {
+      long lasts = drawn(0, (kind.isOfMount() ? 4 : 2) * terms.grantorValidityNanos());
+      victim.freeze();
+      healings.put(now + lasts, new Healing(name, victim::thaw));
+      recordFault(kind, name, " for " + lasts / MILLION + " ms");
+    }
+  }
+
+  /**
+   * Returns whether the server confirmed the fault. It is healed in either case, because a request
+   * that timed out may still take effect.
+   */
+  private boolean inject(String name, String command, List<String> arguments, long healAtNanos) {
+    faulty.add(name);
+    healings.put(healAtNanos, new Healing(name, () -> healFaults(name)));
+    return sendCommand(name, command, arguments);
+  }
+
+  /** Prefers the leader, whose faults matter most. */
+  private ServerChild chooseMaster() {
+    List<ServerChild> masters = cluster.masters();
+    if (masters.size() == 1) {
+      return masters.getFirst();
+    }
+    return random.nextBoolean() ? cluster.leader() : masters.get(random.nextInt(masters.size()));
+  }
+
+  private void recordFault(Kind kind, String server, String more) {
+    faulty.add(server);
+    counts.merge(kind, 1, Integer::sum);
+    var _ = rounds.done(kind);
+    story.accept(kind.text() + " " + server + more);
+  }
+
+  private void kill(ServerChild victim) {
+    victim.kill();
+    deaths.add(new Death(victim.name(), System.nanoTime()));
+  }
+
+  private String direction() {
+    return List.of("in", "out", "both").get(random.nextInt(3));
+  }
+
+  private String party(String name) {
+    List<String> parties = new ArrayList<>(List.of("master", "clients"));
+    cluster.chunkServers().stream().map(ServerChild::name).forEach(parties::add);
+    parties.remove(name);
+    return parties.get(random.nextInt(parties.size()));
+  }
+
+  private void heal() {
+    Healing healing = healings.pollFirstEntry().getValue();
+    healingSince = OptionalLong.of(System.nanoTime());
+    try {
+      healing.act().run();
+    } catch (LeaseFsException | UncheckedIOException e) {
+      String line = healing.server() + " did not come up again: " + e.getMessage();
+      unhealed.add(line);
+      story.accept(line);
+    }
+    healingSince = OptionalLong.empty();
+    faulty.remove(healing.server());
+  }
+
+  /**
+   * Whether a process has been starting for so long that it probably lacks CPU time. Any thread.
+   */
+  boolean hasSlowStart() {
+    return healingSince.stream().anyMatch(since -> System.nanoTime() - since > SLOW_START_NANOS)
+        || Stream.concat(mounts.stream(), gateways.stream())
+            .anyMatch(one -> one.startingNanos() > SLOW_START_NANOS);
+  }
+
+  private void healFaults(String name) {
+    if (!sendCommand(name, "heal", List.of())) {
+      // If the command fails, a restart clears the faults.
+      cluster
+          .chunkServer(name)
+          .ifPresent(
+              server -> {
+                kill(server);
+                cluster.restart(server);
+              });
+    }
+  }
+
+  /**
+   * Sends a fault command and returns whether it succeeded. The master may be down and is not used.
+   */
+  private boolean sendCommand(String name, String command, List<String> arguments) {
+    ServerChild server = cluster.chunkServer(name).orElseThrow();
+    LeaseFsConfig config = cluster.clientConfig();
+    try (LeaseFs client = LeaseFs.connect(config.withTimeout(COMMAND_TIMEOUT))) {
+      List<String> _ = LeaseFs.join(client.chunkServer(server.address()).fault(command, arguments));
+      return true;
+    } catch (LeaseFsException e) {
+      story.accept(name + " did not confirm the command '" + command + "': " + e.getMessage());
+      return false;
+    }
+  }
+
+  /** How often each chosen kind was injected, including those that never were. */
+  Map<Kind, Integer> counts() {
+    return Map.copyOf(counts);
+  }
+
+  /** Returns a line for each server that failed to restart. */
+  List<String> unhealed() {
+    return List.copyOf(unhealed);
+  }
+
+  List<Death> deaths() {
+    return List.copyOf(deaths);
+  }
+}
