@@ -551,7 +551,12 @@ public final class ChunkServerMain {
    * any.
    */
   private static ServerRecord serverRecord(Collection<Directory> directories) throws IOException {
-    ServerRecord record = ServerRecord.open(directories.stream().map(Directory::disk).toList());
+    ServerRecord record =
+        ServerRecord.open(
+            directories.stream().map(Directory::disk).toList(),
+            directories.stream()
+                .<ServerRecord.DirectoryFormat>map(one -> one.lock()::raiseFormat)
+                .toList());
     for (Directory directory : directories) {
       if (record.clusterId().isEmpty() && directory.lock().cluster().isPresent()) {
         record.storeCluster(directory.lock().cluster().get());

@@ -83,6 +83,7 @@ public final class CommandCatalogue {
             "chunk.Fsck",
             "chunk.Quarantine",
             "admin.Masters",
+            "admin.Upgrade",
             "admin.Identity",
             "admin.Whoami",
             "namespace.Trash",

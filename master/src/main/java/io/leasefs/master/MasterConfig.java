@@ -6,6 +6,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.ratis.RatisSettings;
@@ -68,6 +69,13 @@ record MasterConfig(
           .withDefault(RatisSettings.DEFAULT_ELECTION_TIMEOUT.toMillis() + "ms");
   static final ConfigKey<String> RESTORE =
       ConfigKey.text("restore", "backup file to load into an empty data directory").optional();
+  static final ConfigKey<Long> INITIAL_FEATURE_LEVEL =
+      ConfigKey.number(
+              "initial-feature-level",
+              "feature level of a new cluster; a lower one admits older servers",
+              FeatureLevel.AUTOMATIC.number(),
+              FeatureLevel.NEWEST.number())
+          .withDefault(FeatureLevel.NEWEST.toString());
 
   /** All keys, in the order in which they are shown. */
   static List<ConfigKey<?>> keys() {
@@ -93,6 +101,7 @@ record MasterConfig(
         LISTEN_RAFT,
         ELECTION_TIMEOUT,
         RESTORE,
+        INITIAL_FEATURE_LEVEL,
         ServerKeys.ALLOW_FAULTS,
         ServerKeys.FAULT_DRIFT,
         ServerKeys.FAULT_WALL);

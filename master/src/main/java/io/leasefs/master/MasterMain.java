@@ -6,7 +6,9 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.security.Caller;
 import io.leasefs.master.cache.CacheMetrics;
@@ -99,6 +101,7 @@ public final class MasterMain {
     EventLines lines = new EventLines(new LocalDisk(data).open(EVENTS, true));
 
     ReplicatedState state = new ReplicatedState();
+    state.listen(new DirectoryFormatListener(state, directory));
     process.startAudit(data);
     IdentityService.enforceRevocations(state, process.access());
     Supplier<String> cluster =
@@ -111,7 +114,8 @@ public final class MasterMain {
     EventLog events = eventLog(mine, clock, lines, group);
     SerialThread control = new SerialThread("control");
     Master master =
-        master(process, settings(mine, proposedCluster), clock, control, log, state, events);
+        master(
+            process, settings(config, mine, proposedCluster), clock, control, log, state, events);
 
     Endpoints endpoints = listen(process, master, group);
     AdminServer admin =
@@ -172,11 +176,12 @@ public final class MasterMain {
     return events;
   }
 
-  private static ControlSettings settings(MasterConfig mine, String proposedCluster) {
+  private static ControlSettings settings(
+      Config config, MasterConfig mine, String proposedCluster) {
     return new ControlSettings(
         mine.self(),
         proposedCluster,
-        version(),
+        Release.CURRENT.version(),
         mine.terms(),
         ControlSettings.CLIENT_TTL_NANOS,
         mine.chunkBytes(),
@@ -185,7 +190,8 @@ public final class MasterMain {
         mine.quarantineNanos(),
         MAX_PENDING,
         ControlSettings.COPY_SLICE,
-        mine.copyRate());
+        mine.copyRate(),
+        new FeatureLevel(config.get(MasterConfig.INITIAL_FEATURE_LEVEL).intValue()));
   }
 
   private static Master master(
@@ -374,10 +380,5 @@ public final class MasterMain {
     facts.put("external", endpoints.external());
     facts.put("admin", admin);
     return facts;
-  }
-
-  private static String version() {
-    String version = MasterMain.class.getPackage().getImplementationVersion();
-    return version == null ? "dev" : version;
   }
 }

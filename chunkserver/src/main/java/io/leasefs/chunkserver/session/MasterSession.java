@@ -9,6 +9,7 @@ import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.server.events.EventSink;
@@ -63,6 +64,7 @@ public final class MasterSession {
   /** The incarnation of the latest registration attempt. */
   private long registering;
 
+  private volatile boolean storingLevel;
   private volatile int heldLeases;
   private volatile boolean leaderAnswers;
   private volatile Optional<ClusterApi> masterOfStripes = Optional.empty();
@@ -224,6 +226,24 @@ public final class MasterSession {
         });
   }
 
+  /** After a failure, the next heartbeat tries again. */
+  private void storeFeatureLevel(FeatureLevel level) {
+    if (storingLevel || level.equals(record.featureLevel())) {
+      return;
+    }
+    storingLevel = true;
+    diskExecutor.execute(
+        () -> {
+          try {
+            record.storeFeatureLevel(level);
+          } catch (IOException e) {
+            executor.execute(() -> warn("the feature level cannot be stored: " + e));
+          } finally {
+            storingLevel = false;
+          }
+        });
+  }
+
   private void notStored(IOException e) {
     logger.error("the server's record cannot be written reason=\"{}\"", e.toString());
     post(new SessionEvent.NotStored(e.toString()));
@@ -295,6 +315,7 @@ public final class MasterSession {
       masterOfStripes =
           Optional.of(master(from.master())).filter(_ -> response.usesErasureCoding());
       copyRate.accept(response.copyRate());
+      storeFeatureLevel(response.featureLevel());
     }
     if (!responded && connection == streamConnection) {
       responded = true;

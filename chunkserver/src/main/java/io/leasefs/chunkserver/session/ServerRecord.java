@@ -6,6 +6,7 @@ import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FeatureLevel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -41,14 +42,23 @@ public final class ServerRecord {
           "(term: (\\d{1,19})\ncluster: (\\S*)\n(?:ordinal: (\\d{1,19})\n)?)"
               + "crc32c: ([0-9a-f]{8})\n");
 
+  /** The format number of one data directory, which keeps older releases from starting. */
+  public interface DirectoryFormat {
+    /** Blocks until the format of this level, or a newer one, is durable. */
+    void raise(FeatureLevel level) throws IOException;
+  }
+
   private final List<Disk> disks;
+  private final List<DirectoryFormat> formats;
+  private volatile FeatureLevel featureLevel = FeatureLevel.INITIAL;
   private long term;
   private volatile String clusterId = "";
   private long ordinal;
   private boolean onAllDisks;
 
-  private ServerRecord(List<Disk> disks) {
+  private ServerRecord(List<Disk> disks, List<DirectoryFormat> formats) {
     this.disks = List.copyOf(disks);
+    this.formats = List.copyOf(formats);
   }
 
   /**
@@ -65,7 +75,13 @@ public final class ServerRecord {
    * clusters.
    */
   public static ServerRecord open(List<Disk> disks) throws IOException {
-    ServerRecord record = new ServerRecord(disks);
+    return open(disks, List.of());
+  }
+
+  /** Like {@link #open(List)}, for directories whose formats follow the feature level. */
+  public static ServerRecord open(List<Disk> disks, List<DirectoryFormat> formats)
+      throws IOException {
+    ServerRecord record = new ServerRecord(disks, formats);
     int copies = 0;
     Exception failure = null;
     for (Disk disk : disks) {
@@ -158,6 +174,27 @@ public final class ServerRecord {
       write(term, clusterId, seen);
       ordinal = seen;
     }
+  }
+
+  /** The level whose files this server may write; 0 until a master has answered. Thread-safe. */
+  public FeatureLevel featureLevel() {
+    return featureLevel;
+  }
+
+  /** Adopts the cluster's level, once at least one directory has its format. */
+  void storeFeatureLevel(FeatureLevel level) throws IOException {
+    List<IOException> failures = new ArrayList<>();
+    for (DirectoryFormat format : formats) {
+      try {
+        format.raise(level);
+      } catch (IOException e) {
+        failures.add(e);
+      }
+    }
+    if (!failures.isEmpty() && failures.size() == formats.size()) {
+      throw failures.getFirst();
+    }
+    featureLevel = level;
   }
 
   private void write(long newTerm, String newCluster, long newOrdinal) throws IOException {

@@ -77,7 +77,11 @@ final class MastersCommand extends CommandGroup {
         "lagEntries",
         master.lagEntries(),
         "silentMillis",
-        master.silentNanos() / 1_000_000);
+        master.silentNanos() / 1_000_000,
+        "version",
+        ReleaseFields.version(master.release()),
+        "maxFeatureLevel",
+        ReleaseFields.maxLevel(master.release()));
   }
 
   @Command(
@@ -101,7 +105,17 @@ final class MastersCommand extends CommandGroup {
     @Override
     protected int run() {
       Listing listing =
-          out().listing("NAME", "STATE", "ADDRESS", "RAFT", "+ADMIN", ">TERM", ">APPLIED", ">LAG");
+          out()
+              .listing(
+                  "NAME",
+                  "STATE",
+                  "ADDRESS",
+                  "RAFT",
+                  "+ADMIN",
+                  ">TERM",
+                  ">APPLIED",
+                  ">LAG",
+                  "+VERSION");
       for (MasterStatus master : await(client().admin().masters().list())) {
         listing.add(
             master.id().name(),
@@ -113,7 +127,8 @@ final class MastersCommand extends CommandGroup {
             master.adminAddress().map(Object::toString).orElse("-"),
             Long.toString(master.term()),
             master.appliedIndex() < 0 ? "-" : Long.toString(master.appliedIndex()),
-            Long.toString(master.lagEntries()));
+            Long.toString(master.lagEntries()),
+            ReleaseFields.text(master.release()));
       }
       listing.finish();
       return ExitCode.DONE;

@@ -47,21 +47,40 @@ import picocli.CommandLine.Parameters;
 final class NodeCommand extends CommandGroup {
   private static Map<String, Object> json(NodeStatus node) {
     return Json.object(
-        "node", node.server().name(),
-        "state", node.state().name().toLowerCase(Locale.ROOT),
-        "address", node.address().toString(),
-        "internalAddress", node.endpoints().internal().toString(),
-        "externalAddress", node.endpoints().external().toString(),
-        "rack", node.rack(),
-        "session", node.session().toString(),
-        "incarnation", node.incarnation(),
-        "silentNanos", node.silentNanos(),
-        "leaseLeftNanos", node.leaseLeftNanos(),
-        "leases", node.leases(),
-        "replicas", node.replicas(),
-        "freeBytes", node.freeBytes(),
-        "totalBytes", node.totalBytes(),
-        "disks", node.disks().stream().map(Object::toString).toList());
+        "node",
+        node.server().name(),
+        "state",
+        node.state().name().toLowerCase(Locale.ROOT),
+        "address",
+        node.address().toString(),
+        "internalAddress",
+        node.endpoints().internal().toString(),
+        "externalAddress",
+        node.endpoints().external().toString(),
+        "rack",
+        node.rack(),
+        "version",
+        ReleaseFields.version(node.release()),
+        "maxFeatureLevel",
+        ReleaseFields.maxLevel(node.release()),
+        "session",
+        node.session().toString(),
+        "incarnation",
+        node.incarnation(),
+        "silentNanos",
+        node.silentNanos(),
+        "leaseLeftNanos",
+        node.leaseLeftNanos(),
+        "leases",
+        node.leases(),
+        "replicas",
+        node.replicas(),
+        "freeBytes",
+        node.freeBytes(),
+        "totalBytes",
+        node.totalBytes(),
+        "disks",
+        node.disks().stream().map(Object::toString).toList());
   }
 
   private static String state(NodeStatus node) {
@@ -88,7 +107,7 @@ final class NodeCommand extends CommandGroup {
           """
 
           A node is 'live', 'unresponsive' (missing heartbeats; 'silent' in JSON), 'draining',
-          'drained' or 'dead'.
+          'drained' or 'dead'. VERSION includes the highest feature level that the node supports.
 
           Examples:
             leasefs node ls
@@ -108,6 +127,7 @@ final class NodeCommand extends CommandGroup {
                   ">REPLICAS",
                   ">FREE",
                   ">LAST SEEN",
+                  "VERSION",
                   "+SESSION",
                   "+INCARNATION");
       for (NodeStatus node : await(client().admin().nodes())) {
@@ -122,6 +142,7 @@ final class NodeCommand extends CommandGroup {
             Long.toString(node.replicas()),
             node.totalBytes() == 0 ? "-" : Quantities.human(node.freeBytes()),
             node.silentNanos() < 0 ? "never" : Quantities.duration(node.silentNanos()) + " ago",
+            ReleaseFields.text(node.release()),
             node.session().toString(),
             Long.toString(node.incarnation()));
       }

@@ -12,6 +12,7 @@ import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.FeatureLevel;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -90,6 +91,8 @@ final class StatusCommand extends BaseCommand {
         health,
         "version",
         status.version(),
+        "featureLevel",
+        status.featureLevel().map(FeatureLevel::number).orElse(null),
         "leader",
         status.leader().name(),
         "term",
@@ -178,12 +181,14 @@ final class StatusCommand extends BaseCommand {
       if (!master.id().equals(s.leader())) {
         lines.add(
             String.format(
-                "         %s, %s, %s behind",
+                "         %s, %s, %s behind, version %s",
                 master.id(),
                 MastersCommand.state(master),
-                Quantities.count(master.lagEntries(), "entry", "entries")));
+                Quantities.count(master.lagEntries(), "entry", "entries"),
+                ReleaseFields.text(master.release())));
       }
     }
+    s.featureLevel().ifPresent(level -> lines.add(features(level, masters)));
     lines.add(
         String.format(
             "nodes    %d live, %d unresponsive, %d draining, %d dead",
@@ -217,6 +222,14 @@ final class StatusCommand extends BaseCommand {
       lines.add("raft     term " + s.term() + ", log index " + s.logIndex());
     }
     return String.join("\n", lines) + quarantined(s.quarantined()) + next(health);
+  }
+
+  private static String features(FeatureLevel level, List<MasterStatus> masters) {
+    boolean canRise =
+        masters.stream().anyMatch(master -> level.isBelow(master.release().maxLevel()));
+    return "features level "
+        + level
+        + (canRise ? ": once all servers are upgraded, run 'leasefs upgrade finalize'" : "");
   }
 
   static String limited(ClusterStatus status) {

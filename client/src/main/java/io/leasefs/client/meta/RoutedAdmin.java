@@ -12,6 +12,7 @@ import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ErasurePolicy;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
@@ -124,6 +125,11 @@ public final class RoutedAdmin implements AdminApi {
   @Override
   public CompletableFuture<Integer> raiseGeneration() {
     return ask("raise the generation", 0, AdminApi::raiseGeneration);
+  }
+
+  @Override
+  public CompletableFuture<FeatureLevel> finalizeUpgrade() {
+    return ask("finalize the upgrade", 0, AdminApi::finalizeUpgrade);
   }
 
   @Override

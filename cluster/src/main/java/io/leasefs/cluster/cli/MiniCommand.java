@@ -6,6 +6,8 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.context.ContextFile;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.s3.AccessKey;
 import io.leasefs.testkit.MiniCluster;
@@ -33,7 +35,7 @@ import picocli.CommandLine.Option;
 
         Starts a master and chunkservers on free ports and makes them the current context, so
         that commands in another terminal use them. Without --data or --keep, all files are
-        removed when it stops.
+        removed when it stops. Data of an older release is upgraded, and the upgrade is finalized.
 
         Examples:
           leasefs mini
@@ -43,6 +45,7 @@ public final class MiniCommand extends BaseCommand {
   private static final long POLL_MILLIS = 200;
 
   private static final long STOP_SECONDS = 10;
+  private static final int FINALIZE_ATTEMPTS = 15;
 
   @Option(
       names = "--nodes",
@@ -108,6 +111,9 @@ public final class MiniCommand extends BaseCommand {
     try (MiniCluster cluster = MiniCluster.start(config().withMasters(masters).withSecure(secure));
         var _ = MiniProcess.register(cluster.folder());
         MiniS3 gateway = s3Key.map(key -> new MiniS3(cluster, key)).orElse(null)) {
+      if (data != null && cluster.shortage().isEmpty()) {
+        finalizeUpgrade(cluster);
+      }
       String context = writeContext(cluster);
       Thread forget = new Thread(() -> forget(context, cluster), "forget the context");
       Runtime.getRuntime().addShutdownHook(forget);
@@ -119,6 +125,24 @@ public final class MiniCommand extends BaseCommand {
       int exitCode = watch(cluster);
       forget(context, cluster);
       return exitCode;
+    }
+  }
+
+  /** The data may be of an older release. A new leader needs a moment to hear from every server. */
+  private void finalizeUpgrade(MiniCluster cluster) throws InterruptedException {
+    try (LeaseFs client = cluster.connect()) {
+      for (int attempt = 1; ; attempt++) {
+        try {
+          var _ = LeaseFs.join(client.admin().finalizeUpgrade());
+          return;
+        } catch (LeaseFsException e) {
+          if (attempt == FINALIZE_ATTEMPTS || e.code() != ErrorCode.INVALID_ARGUMENT) {
+            warn(e.getMessage() + "; run 'leasefs upgrade finalize' later");
+            return;
+          }
+        }
+        Thread.sleep(POLL_MILLIS);
+      }
     }
   }
 

@@ -88,7 +88,7 @@ class OwnershipTest {
       AcceptMixedFiles ClientLeases SetErasurePolicy ErasurePolicies Reconstruction
       DeleteQuarantined CacheHolders Rebalance MoveLease AddMaster RemoveMaster TransferLeader
       CreateBackup ReadBackup ListRevoked SetRevoked Register Heartbeat Peer Copy ServerEvents Fault
-      GetStatistics GetCopyRate SetCopyRate
+      GetStatistics GetCopyRate SetCopyRate FinalizeUpgrade
       """;
 
   private static final FilePath PATH = new FilePath("/shared/new");

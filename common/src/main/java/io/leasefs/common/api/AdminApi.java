@@ -9,8 +9,10 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.ErasureScheme;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -67,7 +69,68 @@ public interface AdminApi {
       long quarantined,
       int nodesSilent,
       long limitedByServers,
-      Erasure.Totals erasure) {
+      Erasure.Totals erasure,
+      Optional<FeatureLevel> featureLevel) {
+    /** The status from a master that reports no feature level. */
+    public ClusterStatus(
+        String clusterId,
+        String version,
+        ServerId leader,
+        long term,
+        long logIndex,
+        long upMillis,
+        boolean reportsIn,
+        int nodesLive,
+        int nodesDraining,
+        int nodesDead,
+        long usedBytes,
+        long totalBytes,
+        long files,
+        long folders,
+        long chunks,
+        long replicas,
+        long underReplicated,
+        long stale,
+        long damaged,
+        long unavailable,
+        long leasesHeld,
+        long trashEntries,
+        Optional<ClusterEvent> lastReassignment,
+        long quarantined,
+        int nodesSilent,
+        long limitedByServers,
+        Erasure.Totals erasure) {
+      this(
+          clusterId,
+          version,
+          leader,
+          term,
+          logIndex,
+          upMillis,
+          reportsIn,
+          nodesLive,
+          nodesDraining,
+          nodesDead,
+          usedBytes,
+          totalBytes,
+          files,
+          folders,
+          chunks,
+          replicas,
+          underReplicated,
+          stale,
+          damaged,
+          unavailable,
+          leasesHeld,
+          trashEntries,
+          lastReassignment,
+          quarantined,
+          nodesSilent,
+          limitedByServers,
+          erasure,
+          Optional.empty());
+    }
+
     /** A status without erasure coding. */
     public ClusterStatus(
         String clusterId,
@@ -205,7 +268,42 @@ public interface AdminApi {
       long replicas,
       long freeBytes,
       long totalBytes,
-      List<DiskId> disks) {}
+      List<DiskId> disks,
+      Release release) {
+    /** A chunkserver of an unknown release. */
+    public NodeStatus(
+        ServerId server,
+        NodeState state,
+        Endpoints endpoints,
+        ServerAddress address,
+        String rack,
+        SessionId session,
+        long incarnation,
+        long silentNanos,
+        long leaseLeftNanos,
+        long leases,
+        long replicas,
+        long freeBytes,
+        long totalBytes,
+        List<DiskId> disks) {
+      this(
+          server,
+          state,
+          endpoints,
+          address,
+          rack,
+          session,
+          incarnation,
+          silentNanos,
+          leaseLeftNanos,
+          leases,
+          replicas,
+          freeBytes,
+          totalBytes,
+          disks,
+          Release.UNKNOWN);
+    }
+  }
 
   /** The state of a chunkserver as the master sees it. */
   enum NodeState {
@@ -341,6 +439,15 @@ public interface AdminApi {
    * granted by them may still be valid.
    */
   CompletableFuture<Integer> raiseGeneration();
+
+  /**
+   * Raises the feature level to the highest that the leader supports, and returns it. Older
+   * releases can then no longer run the cluster. Does nothing at that level; otherwise fails with
+   * INVALID_ARGUMENT while a master or chunkserver is too old or unreachable.
+   */
+  default CompletableFuture<FeatureLevel> finalizeUpgrade() {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("finalizeUpgrade"));
+  }
 
   /**
    * One page of the replicas that the log does not account for but that have not been deleted,

@@ -5,8 +5,10 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -50,8 +52,9 @@ public final class Heartbeat {
       long inventoryEpoch,
       Optional<ReportPage> page,
       long knownDeadWatermark,
-      Copies.Report copies) {
-    /** A request that says nothing about copies. */
+      Copies.Report copies,
+      Release release) {
+    /** A request of this release that says nothing about copies. */
     public Request(
         String clusterId,
         ServerId server,
@@ -100,7 +103,8 @@ public final class Heartbeat {
           inventoryEpoch,
           page,
           knownDeadWatermark,
-          Copies.Report.NONE);
+          Copies.Report.NONE,
+          Release.CURRENT);
     }
 
     public Request withCopies(Copies.Report report) {
@@ -128,7 +132,8 @@ public final class Heartbeat {
           inventoryEpoch,
           page,
           knownDeadWatermark,
-          report);
+          report,
+          release);
     }
   }
 
@@ -275,7 +280,8 @@ public final class Heartbeat {
       Optional<PageRequest> pageRequest,
       List<ChunkTokens.SigningKey> tokenKeys,
       boolean usesErasureCoding,
-      Copies.Rate copyRate) {
+      Copies.Rate copyRate,
+      FeatureLevel featureLevel) {
     /** A response with the default copy rate. */
     public Response(
         String clusterId,
@@ -313,7 +319,8 @@ public final class Heartbeat {
           pageRequest,
           tokenKeys,
           usesErasureCoding,
-          Copies.Rate.DEFAULT);
+          Copies.Rate.DEFAULT,
+          FeatureLevel.INITIAL);
     }
 
     /** A response of a cluster without erasure coding. */
@@ -373,7 +380,8 @@ public final class Heartbeat {
           pageRequest,
           keys,
           usesErasureCoding,
-          copyRate);
+          copyRate,
+          featureLevel);
     }
   }
 

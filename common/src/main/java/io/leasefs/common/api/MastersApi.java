@@ -1,5 +1,6 @@
 package io.leasefs.common.api;
 
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.nio.ByteBuffer;
@@ -61,7 +62,32 @@ public interface MastersApi {
       long term,
       long appliedIndex,
       long lagEntries,
-      long silentNanos) {
+      long silentNanos,
+      Release release) {
+    /** A master of an unknown release. */
+    public MasterStatus(
+        ServerId id,
+        MasterState state,
+        Optional<ServerAddress> address,
+        Optional<ServerAddress> adminAddress,
+        ServerAddress raftAddress,
+        long term,
+        long appliedIndex,
+        long lagEntries,
+        long silentNanos) {
+      this(
+          id,
+          state,
+          address,
+          adminAddress,
+          raftAddress,
+          term,
+          appliedIndex,
+          lagEntries,
+          silentNanos,
+          Release.UNKNOWN);
+    }
+
     /** Whether it is reachable and has a vote. */
     public boolean isUp() {
       return state == MasterState.LEADER || state == MasterState.FOLLOWER;

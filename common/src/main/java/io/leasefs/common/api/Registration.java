@@ -3,6 +3,7 @@ package io.leasefs.common.api;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.Lineage;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
@@ -33,7 +34,36 @@ public final class Registration {
       String bootId,
       List<DiskId> disks,
       long highestTerm,
-      long highestOrdinal) {}
+      long highestOrdinal,
+      Release release) {
+    /** A request of this release. */
+    public Request(
+        String clusterId,
+        ServerId server,
+        Endpoints endpoints,
+        String rack,
+        long incarnation,
+        long nonce,
+        Lineage lineage,
+        String bootId,
+        List<DiskId> disks,
+        long highestTerm,
+        long highestOrdinal) {
+      this(
+          clusterId,
+          server,
+          endpoints,
+          rack,
+          incarnation,
+          nonce,
+          lineage,
+          bootId,
+          disks,
+          highestTerm,
+          highestOrdinal,
+          Release.CURRENT);
+    }
+  }
 
   /** The new session and the cluster's lease parameters. */
   public record Response(

@@ -54,7 +54,11 @@ function header() {
         tab("trash", "Trash", link({ trash: "1" })),
         admin && tab("history", "Charts", link({ history: "1" })),
       ),
-    span("tools", status && `cluster ${status.clusterId.slice(0, 8)} · version ${status.version}`),
+    span(
+      "tools",
+      status &&
+        `cluster ${status.clusterId.slice(0, 8)} · version ${status.version} · level ${status.featureLevel.number}`,
+    ),
     user && h("button", { onClick: logOut }, `Log out ${user}`),
   );
 }

@@ -125,6 +125,7 @@ export function tiles(overview) {
 function serverCells(server) {
   const [tone, word] = SERVER_STATES[server.state];
   const { freeBytes, totalBytes } = server;
+  const { version, maxLevel } = server.release;
   // A leader that has never heard from a server has no disk report, and counts from its election.
   const heard = totalBytes > 0 || server.state === "LIVE";
   return [
@@ -142,6 +143,7 @@ function serverCells(server) {
           meter("Used space", totalBytes - freeBytes, totalBytes),
           `${bytes(freeBytes)} free`,
         ),
+    span("muted", version ? `${printable(version)} (level ${maxLevel.number})` : "unknown"),
   ];
 }
 
@@ -156,7 +158,17 @@ function restartHint(server) {
 export function serversCard(servers) {
   const live = servers.filter((server) => server.state === "LIVE");
   const others = servers.filter((server) => server.state !== "LIVE");
-  const headings = ["Name", "State", "Address", "Rack", "Heartbeat", "Leases", "Replicas", "Disk"];
+  const headings = [
+    "Name",
+    "State",
+    "Address",
+    "Rack",
+    "Heartbeat",
+    "Leases",
+    "Replicas",
+    "Disk",
+    "Version",
+  ];
   return card(
     "Chunkservers",
     span("tools", `${live.length} of ${servers.length} live`),

@@ -103,6 +103,7 @@ export interface TrashPage {
 export interface Status {
   clusterId: string;
   version: string;
+  featureLevel: { number: number };
   leader: string;
   term: number;
   reportsIn: boolean;
@@ -132,6 +133,7 @@ export interface Server {
   state: "LIVE" | "SILENT" | "DRAINING" | "DRAINED" | "DEAD";
   address: string;
   rack: string;
+  release: { version: string; maxLevel: { number: number } };
   silentNanos: number;
   leases: number;
   replicas: number;

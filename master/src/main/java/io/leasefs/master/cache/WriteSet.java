@@ -103,6 +103,7 @@ final class WriteSet {
           Operation.RemoveServer _ -> {}
       // These change nothing that clients cache.
       case Operation.FoundCluster _,
+          Operation.RaiseFeatureLevel _,
           Operation.RaiseGeneration _,
           Operation.MarkRestored _,
           Operation.AcceptMixedFiles _,

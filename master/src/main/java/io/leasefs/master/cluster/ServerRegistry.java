@@ -8,6 +8,7 @@ import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.session.ServerEntry;
@@ -47,6 +48,7 @@ public final class ServerRegistry {
     private List<DiskReport> disks = List.of();
     private Set<ChunkHandle> copying = Set.of();
     private boolean servesClients;
+    private Optional<Release> release = Optional.empty();
 
     /** When each competing registration for its name first arrived, by nonce; oldest first. */
     private final LinkedHashMap<Long, Long> competitors = new LinkedHashMap<>();
@@ -90,6 +92,11 @@ public final class ServerRegistry {
 
     public boolean draining() {
       return logged.draining();
+    }
+
+    /** As its current incarnation has reported it to this leader. */
+    public Optional<Release> release() {
+      return release;
     }
 
     public List<DiskReport> disks() {
@@ -243,6 +250,7 @@ public final class ServerRegistry {
       server.reportedInFull = false;
       server.connected = false;
       server.everConnected = false;
+      server.release = Optional.empty();
       server.lastContactNanos = now;
     }
     server.logged = entry;
@@ -318,6 +326,10 @@ public final class ServerRegistry {
         server.disks = List.copyOf(disks);
       }
     }
+  }
+
+  public void releaseReported(Server server, Release release) {
+    server.release = Optional.of(release);
   }
 
   /** Records what a heartbeat says about copies. */

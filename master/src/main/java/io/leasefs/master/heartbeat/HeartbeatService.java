@@ -211,7 +211,8 @@ public final class HeartbeatService {
       return Status.WRONG_CLUSTER;
     }
     Optional<ServerEntry> logged = context.read(view -> view.server(request.server()));
-    if (logged.isEmpty()) {
+    // An older server may have registered while the upgrade was being finalized.
+    if (logged.isEmpty() || !request.release().mayJoin(context.read(StateView::featureLevel))) {
       return Status.UNKNOWN_SESSION;
     }
     if (request.incarnation() < logged.get().incarnation()) {
@@ -247,6 +248,7 @@ public final class HeartbeatService {
 
   private void applyReports(Server server, Request request) {
     ServerId id = server.id();
+    context.servers.releaseReported(server, request.release());
     context.servers.copiesReported(server, request.copies());
     context.copies.reported(request.copies().rate());
     List<ReplicaReport> reported = reports.apply(request);
@@ -392,7 +394,8 @@ public final class HeartbeatService {
             reports.pageRequest(request.server()),
             List.of(),
             context.read(view -> view.stripes().areUsed()),
-            context.copies.rate()));
+            context.copies.rate(),
+            context.read(StateView::featureLevel)));
   }
 
   private List<LeaseGrant> grants(Answer answer) {

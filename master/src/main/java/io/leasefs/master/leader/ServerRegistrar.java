@@ -6,8 +6,11 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.cluster.UpgradePolicy;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.Operation.FoundCluster;
 import io.leasefs.master.log.Operation.RegisterServer;
@@ -50,7 +53,10 @@ final class ServerRegistrar {
     if (context.read(StateView::clusterId).isEmpty() && !context.settings.clusterId().isEmpty()) {
       initializing = true;
       context.propose(
-          new FoundCluster(context.settings.clusterId(), context.clock.wallMillis()),
+          new FoundCluster(
+              context.settings.clusterId(),
+              context.clock.wallMillis(),
+              UpgradePolicy.initialLevel(context.settings.initialLevel(), context.peerReleases())),
           (_, _) -> initializing = false);
     }
   }
@@ -107,6 +113,11 @@ final class ServerRegistrar {
       Registration.Request request,
       CompletableFuture<Registration.Response> answer,
       String cluster) {
+    FeatureLevel level = context.read(StateView::featureLevel);
+    if (!request.release().mayJoin(level)) {
+      answer.completeExceptionally(Release.tooOld(request.server(), level));
+      return;
+    }
     Optional<LeaseFsException> taken =
         context.servers.claim(
             request.server(), request.nonce(), context.settings.terms(), context.clock.nanos());

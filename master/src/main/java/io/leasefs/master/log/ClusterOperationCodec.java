@@ -3,6 +3,7 @@ package io.leasefs.master.log;
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -19,12 +20,14 @@ final class ClusterOperationCodec {
   static OperationProto.FoundCluster toProto(Operation.FoundCluster o) {
     return OperationProto.FoundCluster.newBuilder()
         .setClusterId(o.clusterId())
+        .setFeatureLevel(o.level().number())
         .setWallMillis(o.wallMillis())
         .build();
   }
 
   static Operation toModel(OperationProto.FoundCluster from) {
-    return new Operation.FoundCluster(from.getClusterId(), from.getWallMillis());
+    return new Operation.FoundCluster(
+        from.getClusterId(), from.getWallMillis(), new FeatureLevel(from.getFeatureLevel()));
   }
 
   static OperationProto.RaiseGeneration toProto(Operation.RaiseGeneration o) {

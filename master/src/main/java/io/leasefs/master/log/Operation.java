@@ -12,6 +12,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.ErasureScheme;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
@@ -74,8 +75,8 @@ public sealed interface Operation {
    * @param caller empty without TLS
    * @param onlyInTerm whether it is rejected in any other term, because a later leader may have
    *     refused the request without logging anything; false in older entries
-   * @param upgradesRules whether the state follows the current rules from this call on; a leader
-   *     sets it until the state does
+   * @param upgradesRules whether the state is at feature level 1 from this call on; a leader sets
+   *     it until the state does
    */
   record ClientCall(
       RequestId id,
@@ -150,7 +151,15 @@ public sealed interface Operation {
   // ---------------------------------------------------------------- cluster and servers
 
   /** The first entry of a cluster, which sets its id. Rejected if it already has one. */
-  record FoundCluster(String clusterId, long wallMillis) implements Operation {}
+  record FoundCluster(String clusterId, long wallMillis, FeatureLevel level) implements Operation {
+    /** The entry that every release can read. */
+    public FoundCluster(String clusterId, long wallMillis) {
+      this(clusterId, wallMillis, FeatureLevel.INITIAL);
+    }
+  }
+
+  /** Finalizes an upgrade. Does nothing at or above this level. */
+  record RaiseFeatureLevel(FeatureLevel level) implements Operation {}
 
   /**
    * Starts a new generation after part of the log was lost. Later ordinals and chunk versions carry

@@ -1,8 +1,10 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -66,12 +68,9 @@ public interface OperationLog extends AutoCloseable {
   /** Whether the newest configuration in the log, applied or not, has no other peer. */
   boolean alone();
 
-  /**
-   * Whether the group can continue after a call that upgrades the rules, which stops a master of an
-   * earlier release. False during a rolling upgrade.
-   */
-  default boolean mayUpgradeRules() {
-    return true;
+  /** The other members of the group, each with its release unless it is unreachable. */
+  default Map<ServerId, Optional<Release>> peerReleases() {
+    return Map.of();
   }
 
   /** Ordinal of the last applied entry. */

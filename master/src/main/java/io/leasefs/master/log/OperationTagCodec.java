@@ -1,6 +1,7 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.rpc.codec.IdentityCodec;
 import io.leasefs.proto.v1.OperationProto;
 
@@ -14,6 +15,9 @@ final class OperationTagCodec {
       case Operation.FileOperation o -> FileOperationCodec.encode(o);
       case Operation.ChunkOperation o -> ChunkOperationCodec.encode(o);
       case Operation.RestoreOperation o -> RestoreOperationCodec.encode(o);
+      case Operation.RaiseFeatureLevel o -> to.setRaiseFeatureLevel(o.level().number()).build();
+      case Operation.FoundCluster o when FeatureLevel.INITIAL.isBelow(o.level()) ->
+          to.setFoundClusterAtLevel(ClusterOperationCodec.toProto(o)).build();
       case Operation.FoundCluster o -> to.setFoundCluster(ClusterOperationCodec.toProto(o)).build();
       case Operation.RaiseGeneration o when o.wallMillis() != 0 ->
           to.setTimedRaiseGeneration(ClusterOperationCodec.toProto(o)).build();
@@ -61,6 +65,9 @@ final class OperationTagCodec {
   static Operation toModel(OperationProto from) {
     return switch (from.getOperationCase()) {
       case FOUND_CLUSTER -> ClusterOperationCodec.toModel(from.getFoundCluster());
+      case FOUND_CLUSTER_AT_LEVEL -> ClusterOperationCodec.toModel(from.getFoundClusterAtLevel());
+      case RAISE_FEATURE_LEVEL ->
+          new Operation.RaiseFeatureLevel(new FeatureLevel(from.getRaiseFeatureLevel()));
       case RAISE_GENERATION -> ClusterOperationCodec.toModel(from.getRaiseGeneration());
       case TIMED_RAISE_GENERATION -> ClusterOperationCodec.toModel(from.getTimedRaiseGeneration());
       case MARK_RESTORED -> new Operation.MarkRestored();

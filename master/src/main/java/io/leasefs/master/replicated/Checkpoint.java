@@ -2,6 +2,8 @@ package io.leasefs.master.replicated;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.master.state.MetadataState;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
@@ -20,8 +22,11 @@ import java.util.zip.CRC32C;
 
 /** Writes and reads checkpoints; the format is in this package's description. */
 public final class Checkpoint {
-  /** The format that is written, and the newest that is read. */
-  public static final int FORMAT = 10;
+  /** The newest format. */
+  public static final int FORMAT = 11;
+
+  /** The format that is written until the upgrade is finalized. */
+  private static final int LEVEL_1_FORMAT = 10;
 
   private static final byte[] MAGIC = "LEASEFSC".getBytes(StandardCharsets.US_ASCII);
   private static final int BLOCK = 1 << 16;
@@ -32,15 +37,16 @@ public final class Checkpoint {
   /** Writes a whole checkpoint and flushes; the caller makes it durable. */
   public static void write(MetadataState state, OutputStream out) throws IOException {
     try (StateSnapshot snapshot = state.snapshot()) {
-      write(snapshot::next, out);
+      write(state.featureLevel(), snapshot::next, out);
     }
   }
 
   /** Writes pieces of content until the first empty one. */
-  static void write(Supplier<byte[]> content, OutputStream out) throws IOException {
+  static void write(FeatureLevel level, Supplier<byte[]> content, OutputStream out)
+      throws IOException {
     DataOutputStream file = new DataOutputStream(out);
     file.write(MAGIC);
-    file.writeInt(FORMAT);
+    file.writeInt(level.has(Feature.STORED_LEVEL) ? FORMAT : LEVEL_1_FORMAT);
     long total = 0;
     for (byte[] piece = content.get(); piece.length > 0; piece = content.get()) {
       for (int at = 0; at < piece.length; at += BLOCK) {

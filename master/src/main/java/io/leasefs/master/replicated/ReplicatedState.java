@@ -1,6 +1,7 @@
 package io.leasefs.master.replicated;
 
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog.Committed;
@@ -104,7 +105,7 @@ public class ReplicatedState {
   public Snapshot snapshot() {
     lock.writeLock().lock();
     try {
-      return new Snapshot(state.snapshot());
+      return new Snapshot(state.snapshot(), state.featureLevel());
     } finally {
       lock.writeLock().unlock();
     }
@@ -113,14 +114,16 @@ public class ReplicatedState {
   /** The state at one point of the log. Any thread may write it, once, while the log continues. */
   public final class Snapshot implements AutoCloseable {
     private final StateSnapshot content;
+    private final FeatureLevel level;
 
-    private Snapshot(StateSnapshot content) {
+    private Snapshot(StateSnapshot content, FeatureLevel level) {
       this.content = content;
+      this.level = level;
     }
 
     /** Holds the read lock to encode one piece at a time, and never during I/O. */
     public void writeTo(OutputStream out) throws IOException {
-      Checkpoint.write(this::next, out);
+      Checkpoint.write(level, this::next, out);
     }
 
     private byte[] next() {

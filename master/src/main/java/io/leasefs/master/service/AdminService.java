@@ -15,9 +15,11 @@ import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.UpgradePolicy;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
@@ -253,6 +255,24 @@ public final class AdminService implements AdminApi {
   @Override
   public CompletableFuture<Integer> raiseGeneration() {
     return loop.raiseGeneration();
+  }
+
+  @Override
+  public CompletableFuture<FeatureLevel> finalizeUpgrade() {
+    return loop.<Void>later((leader, reply) -> raiseFeatureLevel(leader.context(), reply))
+        .thenApply(_ -> FeatureLevel.NEWEST);
+  }
+
+  private static void raiseFeatureLevel(LeaderContext context, CompletableFuture<Void> reply) {
+    FeatureLevel level = FeatureLevel.NEWEST;
+    if (!context.read(StateView::featureLevel).isBelow(level)) {
+      LeaderCheck.answer(context, reply, () -> reply.complete(null));
+      return;
+    }
+    UpgradePolicy.refusal(level, context.peerReleases(), ClusterSummary.releases(context))
+        .ifPresentOrElse(
+            refusal -> LeaderCheck.refuse(context, reply, refusal),
+            () -> propose(context, new Operation.RaiseFeatureLevel(level), reply, () -> {}));
   }
 
   @Override

@@ -6,6 +6,8 @@ import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.Release;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.leader.LeaderState;
@@ -14,7 +16,9 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.LeaderContext;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /** Builds the cluster status and the list of servers, at a cost independent of the chunk count. */
 final class ClusterSummary {
@@ -78,7 +82,8 @@ final class ClusterSummary {
         leader.orphans().quarantinedCount(),
         silent,
         counts.chunksLimitedByServers(),
-        leader.stripes().totals(leader.replication().counts().degradedStripes()));
+        leader.stripes().totals(leader.replication().counts().degradedStripes()),
+        Optional.of(view.featureLevel()));
   }
 
   static List<NodeStatus> nodes(LeaderContext context, Layouts layouts) {
@@ -103,9 +108,19 @@ final class ClusterSummary {
               server.totalBytes(),
               server.disks().isEmpty()
                   ? server.logged().disks()
-                  : server.disks().stream().map(DiskReport::disk).toList()));
+                  : server.disks().stream().map(DiskReport::disk).toList(),
+              server.release().orElse(Release.UNKNOWN)));
     }
     return nodes;
+  }
+
+  /** All chunkservers, each with its release unless it is unreachable. */
+  static Map<ServerId, Optional<Release>> releases(LeaderContext context) {
+    Map<ServerId, Optional<Release>> releases = new TreeMap<>();
+    for (Server server : context.servers.all()) {
+      releases.put(server.id(), server.release().filter(_ -> !context.suspect(server.id())));
+    }
+    return releases;
   }
 
   private static NodeState state(LeaderContext context, Server server) {

@@ -175,6 +175,7 @@ public final class MetadataState extends StateView {
   private OperationResult route(long at, long term, Operation operation) {
     return switch (operation) {
       case FoundCluster o -> applied(found(o));
+      case Operation.RaiseFeatureLevel o -> applied(raise(o.level()));
       case RaiseGeneration o -> applied(raise(o, at));
       case Operation.RestoreOperation o -> applied(restoreChanges.apply(o, at));
       case RegisterServer o -> applied(sessionChanges.register(o, at));
@@ -271,6 +272,11 @@ public final class MetadataState extends StateView {
           ErrorCode.ALREADY_EXISTS, "this log already belongs to cluster " + clusterId);
     }
     clusterId = operation.clusterId();
+    return raise(operation.level());
+  }
+
+  private Value raise(FeatureLevel level) {
+    namespace.raiseFeatureLevel(level);
     return Done.DONE;
   }
 

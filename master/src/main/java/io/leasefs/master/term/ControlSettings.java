@@ -2,6 +2,7 @@ package io.leasefs.master.term;
 
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerId;
 
 /**
@@ -19,6 +20,7 @@ import io.leasefs.common.model.ServerId;
  * @param maxPending the maximum number of client requests in progress; further ones get BUSY
  * @param copySlice the most inodes and chunks that one log entry of a snapshot or clone copies
  * @param copyRate applies unless an operator has set another
+ * @param initialLevel the feature level of a new cluster
  */
 public record ControlSettings(
     ServerId self,
@@ -32,7 +34,8 @@ public record ControlSettings(
     long quarantineNanos,
     int maxPending,
     int copySlice,
-    Copies.Rate copyRate) {
+    Copies.Rate copyRate,
+    FeatureLevel initialLevel) {
   /** Takes some tens of milliseconds to apply. */
   public static final int COPY_SLICE = 8192;
 

@@ -11,6 +11,7 @@ import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -19,6 +20,7 @@ import io.leasefs.master.cluster.LogWitness.Heard;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.cluster.UpgradePolicy;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.lease.Reconfiguration;
 import io.leasefs.master.log.Operation;
@@ -139,7 +141,13 @@ public final class LeaderContext implements Reconfiguration.Servers {
 
   /** Whether the next client call is to raise the level to {@link FeatureLevel#AUTOMATIC}. */
   public boolean upgradesRules() {
-    return read(StateView::featureLevel).isBelow(FeatureLevel.AUTOMATIC) && log.mayUpgradeRules();
+    return read(StateView::featureLevel).isBelow(FeatureLevel.AUTOMATIC)
+        && UpgradePolicy.mayRaiseAutomatically(peerReleases());
+  }
+
+  /** The other masters, each with its release unless it is unreachable. */
+  public Map<ServerId, Optional<Release>> peerReleases() {
+    return log.peerReleases();
   }
 
   /** Throws with the reason UNSUPPORTED unless an operation may use the feature. */

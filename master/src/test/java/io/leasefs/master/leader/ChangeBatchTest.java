@@ -7,6 +7,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.replicated.Checkpoint;
 import java.io.ByteArrayInputStream;
@@ -20,7 +21,7 @@ class ChangeBatchTest {
   private static final FilePath DIRECTORY = FilePath.parse("/d");
   private static final PathChange MKDIR = new PathChange.Mkdir(false, 0755);
 
-  private final World world = World.with("cs1", "cs2", "cs3");
+  private final World world = World.at(FeatureLevel.INITIAL, "cs1", "cs2", "cs3");
 
   @Test
   void newKindsAreNotLoggedWhileAnOlderMasterIsInTheGroup() {

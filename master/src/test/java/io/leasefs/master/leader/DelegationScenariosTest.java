@@ -17,6 +17,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -151,7 +152,7 @@ class DelegationScenariosTest {
 
   @Test
   void noSessionOpensWhileAnOlderMasterIsInTheGroup() {
-    World mixed = World.with();
+    World mixed = World.at(FeatureLevel.INITIAL);
     mixed.log.hasOlderMember = true;
 
     assertThat(mixed.refusal(mixed.client.openDelegationSession(new ClientId(1, 1), "mount")))

@@ -42,10 +42,12 @@ import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
@@ -125,6 +127,10 @@ final class World {
   }
 
   World() {
+    this(FeatureLevel.NEWEST);
+  }
+
+  World(FeatureLevel initialLevel) {
     settings =
         new ControlSettings(
             new ServerId("m1"),
@@ -138,7 +144,8 @@ final class World {
             QUARANTINE,
             1000,
             COPY_SLICE,
-            Copies.Rate.DEFAULT);
+            Copies.Rate.DEFAULT,
+            initialLevel);
     Clock clock =
         new Clock() {
           @Override
@@ -190,7 +197,11 @@ final class World {
 
   /** A world whose master leads and in which these servers have registered and reported. */
   static World with(String... names) {
-    World world = new World();
+    return at(FeatureLevel.NEWEST, names);
+  }
+
+  static World at(FeatureLevel level, String... names) {
+    World world = new World(level);
     world.log.lead();
     world.settle();
     for (String name : names) {
@@ -333,8 +344,8 @@ final class World {
     boolean hasOlderMember;
 
     @Override
-    public boolean mayUpgradeRules() {
-      return !hasOlderMember;
+    public Map<ServerId, Optional<Release>> peerReleases() {
+      return hasOlderMember ? Map.of(new ServerId("m2"), Optional.of(Release.UNKNOWN)) : Map.of();
     }
 
     private long term = 1;
@@ -510,6 +521,7 @@ final class World {
     final List<Command> commands = new ArrayList<>();
     String rack;
     long freeBytes = 1L << 40;
+    Release release = Release.CURRENT;
     boolean running;
     boolean dead;
     boolean answersSeals = true;
@@ -624,7 +636,8 @@ final class World {
           "boot",
           List.of(disk),
           highestTerm,
-          highestOrdinal);
+          highestOrdinal,
+          release);
     }
 
     private void beat(long mine) {
@@ -713,7 +726,8 @@ final class World {
               0,
               Optional.empty(),
               0,
-              new Copies.Report(progressing(), false, Copies.Rate.DEFAULT));
+              new Copies.Report(progressing(), false, Copies.Rate.DEFAULT),
+              release);
       sendFull = false;
       released.clear();
       acknowledged.clear();

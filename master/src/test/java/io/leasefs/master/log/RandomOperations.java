@@ -18,6 +18,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -168,7 +169,12 @@ public final class RandomOperations {
       case 34, 35 -> writeFiles();
       default ->
           switch (random.nextInt(8)) {
-            case 0 -> new Operation.FoundCluster("cluster", wall);
+            case 0 ->
+                switch ((int) (wall % 3)) {
+                  case 0 -> new Operation.FoundCluster("cluster", wall);
+                  case 1 -> new Operation.FoundCluster("cluster", wall, FeatureLevel.NEWEST);
+                  default -> new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST);
+                };
             case 1 ->
                 new Operation.RaiseGeneration(
                     state.generation() + random.nextInt(2), wall % 4 == 0 ? 0 : wall);

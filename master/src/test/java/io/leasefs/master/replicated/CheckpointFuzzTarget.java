@@ -3,6 +3,7 @@ package io.leasefs.master.replicated;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.master.log.RandomOperations;
 import io.leasefs.master.state.MetadataState;
 import io.leasefs.master.state.format.StateSnapshot;
@@ -76,7 +77,7 @@ public final class CheckpointFuzzTarget implements Supplier<List<byte[]>>, Consu
     }
     ByteArrayOutputStream file = new ByteArrayOutputStream();
     try {
-      Checkpoint.write(List.of(content, new byte[0]).iterator()::next, file);
+      Checkpoint.write(FeatureLevel.NEWEST, List.of(content, new byte[0]).iterator()::next, file);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -5,6 +5,7 @@ import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.model.FeatureLevel;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
@@ -52,6 +53,10 @@ public final class ClusterMetrics {
     total("replicas.quarantined", "replicas in quarantine", ClusterStatus::quarantined);
     total("leases", "chunk leases", ClusterStatus::leasesHeld);
     total("term", "Raft term of the leader", ClusterStatus::term);
+    total(
+        "feature.level",
+        "feature level of the cluster",
+        now -> now.featureLevel().orElse(FeatureLevel.INITIAL).number());
     total("stripes", "erasure coded stripes", now -> now.erasure().stripes());
     total("stripes.degraded", "stripes that lack a member", now -> now.erasure().degradedStripes());
     total(
@@ -79,6 +84,20 @@ public final class ClusterMetrics {
     perServer("free.bytes", "free space on the server's disks", NodeStatus::freeBytes);
     perServer(
         "heartbeat.age.seconds", "time since the last heartbeat", node -> node.silentNanos() / 1e9);
+    family(
+        "cluster.server.max.feature.level",
+        "highest feature level that the server supports; 0 if unknown",
+        now ->
+            now.nodes.stream()
+                .map(
+                    node ->
+                        MultiGauge.Row.of(
+                            Tags.of(
+                                "server",
+                                node.server().name(),
+                                "version",
+                                node.release().version()),
+                            node.release().maxLevel().number())));
     family(
         "cluster.servers",
         "chunkservers by state",

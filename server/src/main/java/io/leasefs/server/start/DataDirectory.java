@@ -2,6 +2,7 @@ package io.leasefs.server.start;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.disk.MountTable;
 import java.io.IOException;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A server's data directory, locked for the life of the process and marked with its owner's
  * identity. This class manages the files {@code VERSION} and {@code lock}; all others belong to the
- * server. Used by the main thread, except that one other thread may call {@link #joinCluster}.
+ * server. Thread-safe.
  */
 public final class DataDirectory implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(DataDirectory.class);
@@ -124,6 +125,20 @@ public final class DataDirectory implements AutoCloseable {
     identity = updated;
   }
 
+  /** Durably raises the format to that of a feature level. It never falls. */
+  public synchronized void raiseFormat(FeatureLevel level) throws IOException {
+    DirectoryIdentity raised = identity.raisedTo(level);
+    if (!raised.equals(identity)) {
+      DurableFile.replace(path.resolve(VERSION), raised.toBytes());
+      identity = raised;
+      logger.info(
+          "directory format raised path={} format={} featureLevel={}",
+          path,
+          raised.format(),
+          level);
+    }
+  }
+
   /** Unlocks the directory. */
   @Override
   public void close() throws IOException {
@@ -215,7 +230,8 @@ public final class DataDirectory implements AutoCloseable {
         }
       }
       DirectoryIdentity fresh =
-          new DirectoryIdentity(DirectoryIdentity.newestFormat(role), role, server, cluster);
+          new DirectoryIdentity(
+              DirectoryIdentity.formatAt(FeatureLevel.INITIAL, role), role, server, cluster);
       DurableFile.replace(file, fresh.toBytes());
       return fresh;
     }
@@ -239,7 +255,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     DirectoryIdentity now =
         new DirectoryIdentity(found.format(), role, server, found.cluster().or(() -> cluster))
-            .inNewestFormat();
+            .raisedTo(FeatureLevel.INITIAL);
     if (!now.equals(found)) {
       DurableFile.replace(file, now.toBytes());
     }

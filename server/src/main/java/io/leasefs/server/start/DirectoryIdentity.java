@@ -4,6 +4,8 @@ import static com.google.common.base.Preconditions.checkArgument;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FeatureLevel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -39,18 +41,26 @@ public record DirectoryIdentity(int format, String role, String server, Optional
   private static final Pattern FIRST_LINE = Pattern.compile("format: (\\d{1,9})");
 
   /**
-   * The newest format that this release reads, which is also the one it writes.
+   * The format of a directory at this feature level.
    *
    * <p>Master formats: in 2, a close names the chunk that it seals; in 3, raising the generation
    * ends sessions and advances versions; in 4, registrations have a lineage; 5 has batched log
    * entries and checkpoint format 3; 6 has callers in the log and checkpoint format 5; 7 has
-   * checkpoint format 6; 8 has checkpoint format 7.
+   * checkpoint format 6; 8 has checkpoint format 7; 9 has feature level 2.
    *
    * <p>Chunkserver formats: in 2, the file {@code server} has an ordinal; 3 stores sealed replicas
-   * in packs.
+   * in packs; 4 has feature level 2.
    */
-  public static int newestFormat(String role) {
+  static int formatAt(FeatureLevel level, String role) {
+    if (level.has(Feature.STORED_LEVEL)) {
+      return role.equals(MASTER) ? 9 : 4;
+    }
     return role.equals(MASTER) ? 8 : 3;
+  }
+
+  /** The newest format that this release reads. */
+  public static int newestFormat(String role) {
+    return formatAt(FeatureLevel.NEWEST, role);
   }
 
   public DirectoryIdentity {
@@ -79,9 +89,9 @@ public record DirectoryIdentity(int format, String role, String server, Optional
     return lines.toString().getBytes(StandardCharsets.UTF_8);
   }
 
-  /** This identity with the newest format number, which older releases refuse. */
-  DirectoryIdentity inNewestFormat() {
-    return new DirectoryIdentity(newestFormat(role), role, server, cluster);
+  /** This identity with at least the format of this level, which older releases refuse. */
+  DirectoryIdentity raisedTo(FeatureLevel level) {
+    return new DirectoryIdentity(Math.max(format, formatAt(level, role)), role, server, cluster);
   }
 
   /**

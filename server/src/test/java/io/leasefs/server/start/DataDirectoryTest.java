@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -143,5 +144,20 @@ class DataDirectoryTest {
     assertThat(e.hint()).isNotEmpty();
     assertThat(e.code().exitCode()).isEqualTo(2);
     return String.valueOf(e.getMessage());
+  }
+
+  @Test
+  void formatRisesOnlyWithTheFeatureLevelAndNeverFalls() throws IOException {
+    Path version = temporary.resolve("VERSION");
+    try (var directory = DataDirectory.open(temporary, "master", "m1", Optional.empty())) {
+      directory.raiseFormat(FeatureLevel.AUTOMATIC);
+      assertThat(version).content().startsWith("format: 8\n");
+      directory.raiseFormat(FeatureLevel.NEWEST);
+      directory.joinCluster("c1");
+    }
+    try (var directory = DataDirectory.open(temporary, "master", "m1", Optional.empty())) {
+      directory.raiseFormat(FeatureLevel.AUTOMATIC);
+    }
+    assertThat(version).content().startsWith("format: 9\n");
   }
 }

@@ -56,7 +56,7 @@ class DirectoryIdentityTest {
 
   @Test
   void newerFormatIsRefusedWhateverElseItHolds() {
-    String body = "format: 9\nwhatever the future wants\n";
+    String body = "format: 10\nwhatever the future wants\n";
     CRC32C crc = new CRC32C();
     crc.update(body.getBytes(UTF_8));
     byte[] newer = (body + String.format("crc32c: %08x\n", crc.getValue())).getBytes(UTF_8);
@@ -65,14 +65,14 @@ class DirectoryIdentityTest {
             LeaseFsException.class, () -> DirectoryIdentity.fromBytes(newer, FILE));
     assertThat(e)
         .hasMessage(
-            "/data/VERSION: the directory has format 9, this program knows formats up to 8");
+            "/data/VERSION: the directory has format 10, this program knows formats up to 9");
     assertThat(e.hint()).contains("newer");
   }
 
   @Test
   void chunkserversFolderOfTheMastersFormatIsNewer() {
-    byte[] newer = new DirectoryIdentity(4, "chunkserver", "cs1", Optional.empty()).toBytes();
+    byte[] newer = new DirectoryIdentity(5, "chunkserver", "cs1", Optional.empty()).toBytes();
     assertThatThrownBy(() -> DirectoryIdentity.fromBytes(newer, FILE))
-        .hasMessageContaining("format 4, this program knows formats up to 3");
+        .hasMessageContaining("format 5, this program knows formats up to 4");
   }
 }

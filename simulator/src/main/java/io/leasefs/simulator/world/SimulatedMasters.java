@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.Master;
@@ -273,7 +274,8 @@ public final class SimulatedMasters {
             10_000_000_000L,
             10_000,
             copySlice > 0 ? copySlice : ControlSettings.COPY_SLICE,
-            Copies.Rate.DEFAULT);
+            Copies.Rate.DEFAULT,
+            FeatureLevel.NEWEST);
     Master master =
         new Master(
             settings,

@@ -8,6 +8,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -59,6 +60,7 @@ public final class ClusterCodec {
         .setNonce(value.nonce())
         .setLineage(ProtoCodec.toProto(value.lineage()))
         .setBootId(value.bootId())
+        .setRelease(ProtoCodec.toProto(value.release()))
         .addAllDisks(each(value.disks(), DiskId::text))
         .setHighestTerm(value.highestTerm())
         .setHighestOrdinal(value.highestOrdinal())
@@ -77,7 +79,8 @@ public final class ClusterCodec {
         value.getBootId(),
         each(value.getDisksList(), DiskId::new),
         value.getHighestTerm(),
-        value.getHighestOrdinal());
+        value.getHighestOrdinal(),
+        ProtoCodec.toModel(value.getRelease()));
   }
 
   public static RegisterResponse toProto(Registration.Response value) {
@@ -138,7 +141,8 @@ public final class ClusterCodec {
             .setHighestOrdinal(value.highestOrdinal())
             .setInventoryEpoch(value.inventoryEpoch())
             .setKnownDeadWatermark(value.knownDeadWatermark())
-            .setCopies(CopiesCodec.toProto(value.copies()));
+            .setCopies(CopiesCodec.toProto(value.copies()))
+            .setRelease(ProtoCodec.toProto(value.release()));
     value.page().ifPresent(page -> builder.setPage(ReportPageCodec.toProto(page)));
     value
         .heldInFull()
@@ -176,7 +180,8 @@ public final class ClusterCodec {
         value.getInventoryEpoch(),
         value.hasPage() ? Optional.of(ReportPageCodec.toModel(value.getPage())) : Optional.empty(),
         value.getKnownDeadWatermark(),
-        CopiesCodec.toModel(value.getCopies()));
+        CopiesCodec.toModel(value.getCopies()),
+        ProtoCodec.toModel(value.getRelease()));
   }
 
   public static HeldLeaseProto toProto(Heartbeat.HeldLease value) {
@@ -361,6 +366,7 @@ public final class ClusterCodec {
             .setDeadWatermark(value.deadWatermark())
             .setUsesErasureCoding(value.usesErasureCoding())
             .setCopyRate(CopiesCodec.toProto(value.copyRate()))
+            .setFeatureLevel(value.featureLevel().number())
             .addAllTokenKeys(each(value.tokenKeys(), TokenCodec::toProto))
             .addAllDeadExceptions(each(value.deadExceptions(), SessionId::value))
             .setAppliedOrdinal(value.appliedOrdinal());
@@ -392,7 +398,8 @@ public final class ClusterCodec {
             : Optional.empty(),
         each(value.getTokenKeysList(), TokenCodec::toModel),
         value.getUsesErasureCoding(),
-        CopiesCodec.toModel(value.getCopyRate()));
+        CopiesCodec.toModel(value.getCopyRate()),
+        new FeatureLevel(value.getFeatureLevel()));
   }
 
   public static CommandProto toProto(Heartbeat.Command value) {

@@ -273,6 +273,7 @@ public final class MasterCodec {
             .setNodesSilent(value.nodesSilent())
             .setLimitedByServers(value.limitedByServers())
             .setErasure(ErasureCodec.toProto(value.erasure()));
+    value.featureLevel().ifPresent(level -> builder.setFeatureLevel(level.number()));
     value
         .lastReassignment()
         .ifPresent(event -> builder.setLastReassignment(ProtoCodec.toProto(event)));
@@ -309,7 +310,10 @@ public final class MasterCodec {
         value.getQuarantined(),
         value.getNodesSilent(),
         value.getLimitedByServers(),
-        ErasureCodec.toModel(value.getErasure()));
+        ErasureCodec.toModel(value.getErasure()),
+        value.hasFeatureLevel()
+            ? Optional.of(new FeatureLevel(value.getFeatureLevel()))
+            : Optional.empty());
   }
 
   public static NodeStatusProto toProto(AdminApi.NodeStatus value) {
@@ -328,6 +332,7 @@ public final class MasterCodec {
         .setFreeBytes(value.freeBytes())
         .setTotalBytes(value.totalBytes())
         .addAllDisks(each(value.disks(), DiskId::text))
+        .setRelease(ProtoCodec.toProto(value.release()))
         .build();
   }
 
@@ -346,7 +351,8 @@ public final class MasterCodec {
         value.getReplicas(),
         value.getFreeBytes(),
         value.getTotalBytes(),
-        each(value.getDisksList(), DiskId::new));
+        each(value.getDisksList(), DiskId::new),
+        ProtoCodec.toModel(value.getRelease()));
   }
 
   public static LeaseStatusProto toProto(AdminApi.LeaseStatus value) {

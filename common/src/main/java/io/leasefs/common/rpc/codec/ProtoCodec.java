@@ -13,6 +13,7 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
@@ -23,6 +24,7 @@ import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
@@ -48,6 +50,7 @@ import io.leasefs.proto.v1.MemberProto;
 import io.leasefs.proto.v1.PeerAddressProto;
 import io.leasefs.proto.v1.PublicationProto;
 import io.leasefs.proto.v1.QuotaProto;
+import io.leasefs.proto.v1.ReleaseProto;
 import io.leasefs.proto.v1.RenameModeProto;
 import io.leasefs.proto.v1.RequestIdProto;
 import io.leasefs.proto.v1.ServerAddressProto;
@@ -434,5 +437,16 @@ public final class ProtoCodec {
         value.hasChunk() ? Optional.of(new ChunkHandle(value.getChunk())) : Optional.empty(),
         value.getVersion(),
         fields);
+  }
+
+  public static ReleaseProto toProto(Release value) {
+    return ReleaseProto.newBuilder()
+        .setVersion(value.version())
+        .setMaxFeatureLevel(value.maxLevel().number())
+        .build();
+  }
+
+  public static Release toModel(ReleaseProto value) {
+    return new Release(value.getVersion(), new FeatureLevel(value.getMaxFeatureLevel()));
   }
 }

@@ -14,6 +14,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
@@ -40,6 +41,8 @@ import io.leasefs.proto.v1.DrainRequest;
 import io.leasefs.proto.v1.ErasurePoliciesRequest;
 import io.leasefs.proto.v1.EventsRequest;
 import io.leasefs.proto.v1.EventsResponse;
+import io.leasefs.proto.v1.FinalizeUpgradeRequest;
+import io.leasefs.proto.v1.FinalizeUpgradeResponse;
 import io.leasefs.proto.v1.GetCopyRateRequest;
 import io.leasefs.proto.v1.LeasesRequest;
 import io.leasefs.proto.v1.LeasesResponse;
@@ -294,6 +297,19 @@ public interface AdminRpcs extends AdminApi {
   @Override
   default CompletableFuture<Integer> raiseGeneration() {
     return RAISE_GENERATION.call(calls(), RaiseGenerationRequest.getDefaultInstance());
+  }
+
+  Rpc<FinalizeUpgradeRequest, FeatureLevel> FINALIZE_UPGRADE =
+      TABLE.add(
+          AdminServiceGrpc.getFinalizeUpgradeMethod(),
+          Access.ADMINS.withAudit(),
+          (admin, request) -> admin.finalizeUpgrade(),
+          level -> FinalizeUpgradeResponse.newBuilder().setFeatureLevel(level.number()).build(),
+          response -> new FeatureLevel(response.getFeatureLevel()));
+
+  @Override
+  default CompletableFuture<FeatureLevel> finalizeUpgrade() {
+    return FINALIZE_UPGRADE.call(calls(), FinalizeUpgradeRequest.getDefaultInstance());
   }
 
   Rpc<QuarantinedRequest, List<QuarantinedCopy>> QUARANTINED =

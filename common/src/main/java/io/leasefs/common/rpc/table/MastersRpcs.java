@@ -142,7 +142,8 @@ public final class MastersRpcs implements MastersApi {
             .setTerm(master.term())
             .setAppliedIndex(master.appliedIndex())
             .setLagEntries(master.lagEntries())
-            .setSilentNanos(master.silentNanos());
+            .setSilentNanos(master.silentNanos())
+            .setRelease(ProtoCodec.toProto(master.release()));
     master.address().ifPresent(address -> to.setAddress(ProtoCodec.toProto(address)));
     master.adminAddress().ifPresent(address -> to.setAdminAddress(ProtoCodec.toProto(address)));
     return to.build();
@@ -164,6 +165,7 @@ public final class MastersRpcs implements MastersApi {
         from.getTerm(),
         from.getAppliedIndex(),
         from.getLagEntries(),
-        from.getSilentNanos());
+        from.getSilentNanos(),
+        ProtoCodec.toModel(from.getRelease()));
   }
 }

@@ -1,11 +1,14 @@
 package io.leasefs.master.log.ratis;
 
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.master.log.Voters;
 import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.state.StateView;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -89,6 +92,10 @@ final class LocalMember {
     return cluster;
   }
 
+  FeatureLevel featureLevel() {
+    return state.read(StateView::featureLevel);
+  }
+
   boolean isOtherCluster(PeerStatus peer) {
     return !peer.cluster().isEmpty() && !cluster().isEmpty() && !peer.cluster().equals(cluster());
   }
@@ -114,7 +121,7 @@ final class LocalMember {
         withAddresses && settled && leads() ? now.addresses : Map.of(),
         withAddresses ? endpoints : Optional.empty(),
         withAddresses ? admin : Optional.empty(),
-        true);
+        Release.CURRENT);
   }
 
   @SuppressWarnings(

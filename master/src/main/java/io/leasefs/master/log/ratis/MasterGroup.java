@@ -8,6 +8,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Voters;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -258,7 +260,7 @@ public final class MasterGroup {
     peers.close();
   }
 
-  boolean knowsCurrentRules() {
-    return peers.knowCurrentRules();
+  Map<ServerId, Optional<Release>> peerReleases() {
+    return peers.releases();
   }
 }

@@ -5,6 +5,7 @@ import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Voters;
@@ -80,6 +81,9 @@ final class Membership {
     }
     if (self.isOtherCluster(status) || status.phase() == PeerStatus.Phase.VOTING) {
       throw refusal(id + " already belongs to a group of masters", hint);
+    }
+    if (!status.release().mayJoin(self.featureLevel())) {
+      throw Release.tooOld(id, self.featureLevel());
     }
   }
 

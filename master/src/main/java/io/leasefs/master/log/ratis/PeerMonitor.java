@@ -3,6 +3,7 @@ package io.leasefs.master.log.ratis;
 import io.leasefs.common.api.MastersApi.MasterState;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.io.IOException;
@@ -10,7 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -121,16 +124,18 @@ final class PeerMonitor implements AutoCloseable {
     }
   }
 
-  /** Whether no running member is of an earlier release, and a majority is known not to be. */
-  boolean knowCurrentRules() {
-    Set<ServerId> members = self.addresses().keySet();
-    List<Boolean> answers =
-        members.stream()
-            .map(peers::get)
-            .filter(peer -> peer != null && peer.reachable)
-            .map(peer -> peer.status.knowsCurrentRules())
-            .toList();
-    return !answers.contains(false) && 2 * (1 + answers.size()) > members.size();
+  /** The other members, each with its release unless it is unreachable. */
+  Map<ServerId, Optional<Release>> releases() {
+    Map<ServerId, Optional<Release>> releases = new TreeMap<>();
+    for (ServerId id : self.addresses().keySet()) {
+      releases.put(
+          id,
+          Optional.ofNullable(peers.get(id))
+              .filter(peer -> peer.reachable)
+              .map(peer -> peer.status.release()));
+    }
+    releases.remove(self.id);
+    return releases;
   }
 
   /** The masters that can vote now. */
@@ -163,7 +168,8 @@ final class PeerMonitor implements AutoCloseable {
                 status.term(),
                 status.appliedIndex(),
                 Math.max(0, newest - status.appliedIndex()),
-                peer == null ? 0 : System.nanoTime() - peer.lastContactNanos));
+                peer == null ? 0 : System.nanoTime() - peer.lastContactNanos,
+                reachable ? status.release() : Release.UNKNOWN));
       }
     }
     return masters;

@@ -1,6 +1,7 @@
 package io.leasefs.master.log.ratis;
 
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.util.Map;
@@ -11,7 +12,6 @@ import java.util.Optional;
  *
  * @param cluster empty until the master knows its cluster
  * @param members empty unless this is the leader and no membership change is in progress
- * @param knowsCurrentRules false for a master of an earlier release
  */
 record PeerStatus(
     ServerId id,
@@ -23,7 +23,7 @@ record PeerStatus(
     Map<ServerId, ServerAddress> members,
     Optional<Endpoints> endpoints,
     Optional<ServerAddress> admin,
-    boolean knowsCurrentRules) {
+    Release release) {
   enum Phase {
     /** Ratis is not running yet. */
     STARTING,
@@ -38,6 +38,15 @@ record PeerStatus(
 
   static PeerStatus starting(ServerId id, Phase phase, boolean hasLog) {
     return new PeerStatus(
-        id, "", phase, 0, hasLog, -1, Map.of(), Optional.empty(), Optional.empty(), true);
+        id,
+        "",
+        phase,
+        0,
+        hasLog,
+        -1,
+        Map.of(),
+        Optional.empty(),
+        Optional.empty(),
+        Release.CURRENT);
   }
 }

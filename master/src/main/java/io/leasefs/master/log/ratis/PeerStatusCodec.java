@@ -1,5 +1,7 @@
 package io.leasefs.master.log.ratis;
 
+import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.codec.ProtoCodec;
@@ -22,7 +24,8 @@ final class PeerStatusCodec {
             .setPhase(status.phase().name())
             .setTerm(status.term())
             .setHasLog(status.hasLog())
-            .setKnowsCurrentRules(status.knowsCurrentRules())
+            .setKnowsCurrentRules(status.release().supports(FeatureLevel.AUTOMATIC))
+            .setRelease(ProtoCodec.toProto(status.release()))
             .setAppliedIndex(status.appliedIndex());
     status
         .members()
@@ -56,6 +59,8 @@ final class PeerStatusCodec {
         from.hasAdminAddress()
             ? Optional.of(ProtoCodec.toModel(from.getAdminAddress()))
             : Optional.empty(),
-        from.getKnowsCurrentRules());
+        !from.hasRelease() && from.getKnowsCurrentRules()
+            ? new Release("", FeatureLevel.AUTOMATIC)
+            : ProtoCodec.toModel(from.getRelease()));
   }
 }

@@ -2,6 +2,7 @@ package io.leasefs.master.log.ratis;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.security.Role;
@@ -18,6 +19,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -369,8 +371,8 @@ public final class RatisOperationLog implements OperationLog {
   }
 
   @Override
-  public boolean mayUpgradeRules() {
-    return group.knowsCurrentRules();
+  public Map<ServerId, Optional<Release>> peerReleases() {
+    return group.peerReleases();
   }
 
   @Override

@@ -119,10 +119,19 @@ public final class Namespace {
       return;
     }
     boolean hadOrigins = has(Feature.REVISED_RULES);
-    featureLevel = level;
+    setFeatureLevel(level);
     if (!hadOrigins) {
       chargeTrash();
     }
+  }
+
+  /** A master must stop at a level that it does not know, because it would diverge. */
+  private void setFeatureLevel(FeatureLevel level) {
+    if (FeatureLevel.NEWEST.isBelow(level)) {
+      throw new IllegalStateException(
+          "feature level " + level + " needs a newer version of LeaseFS");
+    }
+    featureLevel = level;
   }
 
   /** Level 0 records no origins, so the trash is charged to what is left of its paths. */
@@ -736,7 +745,7 @@ public final class Namespace {
 
   public void readOrigins(StateSource source) {
     if (source.format() >= 7) {
-      featureLevel = new FeatureLevel((int) source.number());
+      setFeatureLevel(new FeatureLevel((int) source.number()));
       for (long left = source.number(); left > 0; left--) {
         readOrigin(known(source.number()), InodeCodec.directory(inodes, source.number()));
       }

@@ -1,0 +1,62 @@
+package io.leasefs.cli.admin;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.CommandGroup;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Json;
+import io.leasefs.common.api.AdminApi.ClusterStatus;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FeatureLevel;
+import picocli.CommandLine.Command;
+
+@Command(
+    description = "Finish an upgrade of the servers.",
+    subcommands = UpgradeCommand.Finalize.class,
+    footer =
+        """
+
+        Examples:
+          leasefs status   # shows the feature level
+          leasefs upgrade finalize
+        """)
+final class UpgradeCommand extends CommandGroup {
+  @Command(
+      name = "finalize",
+      description = "Raise the feature level. This cannot be undone.",
+      footer =
+          """
+
+          Enables the features and stored formats of the servers' release. Afterwards no server
+          can go back to an older one. Every master and chunkserver must be upgraded and running.
+
+          Examples:
+            leasefs upgrade finalize
+            leasefs upgrade finalize --json
+          """)
+  static final class Finalize extends BaseCommand {
+    @Override
+    protected int run() {
+      ClusterStatus status = await(client().admin().status());
+      FeatureLevel before =
+          status
+              .featureLevel()
+              .orElseThrow(
+                  () ->
+                      new LeaseFsException(
+                          ErrorCode.INVALID_ARGUMENT,
+                          "cannot raise the feature level: the leader, "
+                              + status.leader()
+                              + ", is too old",
+                          "upgrade all masters and chunkservers first"));
+      FeatureLevel level = await(client().admin().finalizeUpgrade());
+      out()
+          .answer(
+              Json.object("featureLevel", level.number(), "previousFeatureLevel", before.number()),
+              before.isBelow(level)
+                  ? "raised the feature level from " + before + " to " + level
+                  : "the feature level is already " + level);
+      return ExitCode.DONE;
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package io.leasefs.common.model;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.util.Objects;
+
+/**
+ * The software that a server runs.
+ *
+ * @param version empty if the server has not reported it
+ * @param maxLevel the highest feature level that it is known to support
+ */
+public record Release(String version, FeatureLevel maxLevel) {
+  /** Of a server that has not answered yet, or is too old to report its release. */
+  public static final Release UNKNOWN = new Release("", FeatureLevel.INITIAL);
+
+  /** Of this process. */
+  public static final Release CURRENT =
+      new Release(
+          Objects.requireNonNullElse(Release.class.getPackage().getImplementationVersion(), "dev"),
+          FeatureLevel.NEWEST);
+
+  public boolean supports(FeatureLevel level) {
+    return !maxLevel.isBelow(level);
+  }
+
+  /** Whether a cluster at this level admits the server. Only finalized levels exclude any. */
+  public boolean mayJoin(FeatureLevel level) {
+    return supports(level) || !FeatureLevel.AUTOMATIC.isBelow(level);
+  }
+
+  /** The error for a server that {@link #mayJoin} excludes. */
+  public static LeaseFsException tooOld(ServerId server, FeatureLevel level) {
+    return new LeaseFsException(
+        ErrorCode.INVALID_ARGUMENT,
+        server + " is too old for the cluster's feature level " + level,
+        "start it with the version of LeaseFS that the leader runs");
+  }
+}

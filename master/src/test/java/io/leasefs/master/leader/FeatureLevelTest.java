@@ -1,0 +1,128 @@
+package io.leasefs.master.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Release;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.UpgradePolicy;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.replicated.Checkpoint;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class FeatureLevelTest {
+  private static final ClientId CLIENT = new ClientId(1, 1);
+  private static final long SECOND = 1_000_000_000L;
+
+  private final World world = World.at(FeatureLevel.AUTOMATIC, "cs1", "cs2", "cs3");
+
+  @Test
+  void newClusterStartsAtTheNewestLevelUnlessAMasterIsOlder() {
+    assertThat(World.with().state.featureLevel()).isEqualTo(FeatureLevel.NEWEST);
+
+    World mixed = new World();
+    mixed.log.hasOlderMember = true;
+    mixed.log.lead();
+    mixed.settle();
+    assertThat(mixed.state.clusterId()).isPresent();
+    assertThat(mixed.state.featureLevel()).isEqualTo(FeatureLevel.INITIAL);
+  }
+
+  @Test
+  void checkpointKeepsItsFormatUntilTheUpgradeIsFinalized() throws IOException {
+    world.get(world.client.mkdir(world.request(), FilePath.parse("/d"), false, 0755));
+    assertLevel(FeatureLevel.AUTOMATIC, 10);
+
+    world.get(world.operator.finalizeUpgrade());
+    assertLevel(FeatureLevel.NEWEST, 11);
+  }
+
+  @Test
+  void finalizingAgainLogsNothingAndNeedsNoServer() {
+    world.get(world.operator.finalizeUpgrade());
+    world.server("cs1").kill();
+    long applied = world.state.lastApplied();
+
+    assertThat(world.get(world.operator.finalizeUpgrade())).isEqualTo(FeatureLevel.NEWEST);
+    assertThat(world.state.lastApplied()).isEqualTo(applied);
+  }
+
+  @Test
+  void refusalNamesTheServersThatAreTooOldOrUnreachable() {
+    world.log.hasOlderMember = true;
+    world.server("cs1").release = Release.UNKNOWN;
+    world.server("cs2").kill();
+    world.pass(2 * SECOND);
+
+    assertThatThrownBy(() -> world.get(world.operator.finalizeUpgrade()))
+        .hasMessageEndingWith(
+            "(masters too old: m2; chunkservers too old: cs1; chunkservers unreachable: cs2)");
+    assertThat(world.state.featureLevel()).isEqualTo(FeatureLevel.INITIAL);
+  }
+
+  @Test
+  void levelOneNeedsAMajorityOfTheMastersAndFinalizingNeedsAll() {
+    ServerId down = new ServerId("m3");
+    Map<ServerId, Optional<Release>> peers =
+        Map.of(new ServerId("m2"), Optional.of(Release.CURRENT), down, Optional.empty());
+
+    assertThat(UpgradePolicy.mayRaiseAutomatically(peers)).isTrue();
+    assertThat(UpgradePolicy.mayRaiseAutomatically(Map.of(down, Optional.empty()))).isFalse();
+    assertThat(UpgradePolicy.refusal(FeatureLevel.NEWEST, peers, Map.of()).orElseThrow())
+        .hasMessageEndingWith("(masters unreachable: m3)");
+  }
+
+  @Test
+  void olderChunkserverThatJoinedDuringFinalizingLosesItsSessionAndGetsNoOther() {
+    World.FakeServer old = world.server("cs1");
+    old.release = Release.UNKNOWN;
+    world.log.follow(new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST));
+    world.pass(30 * SECOND);
+
+    assertThat(world.state.server(old.id).orElseThrow().session()).isEmpty();
+    assertThatThrownBy(() -> world.get(world.loop.register(old.registration())))
+        .hasMessageContaining("cs1 is too old for the cluster's feature level");
+  }
+
+  @Test
+  void missingFeatureIsUnsupportedAndNamesTheCommand() {
+    world.log.hasOlderMember = true;
+
+    assertThatThrownBy(() -> world.get(world.client.openDelegationSession(CLIENT, "mount")))
+        .cause()
+        .hasMessageContaining("'leasefs upgrade finalize'")
+        .isInstanceOfSatisfying(
+            LeaseFsException.class, e -> assertThat(e.reason()).isEqualTo(ErrorReason.UNSUPPORTED));
+  }
+
+  @Test
+  void levelNeverFallsAndAnUnknownOneStopsTheMaster() {
+    world.get(world.operator.finalizeUpgrade());
+    world.log.follow(new Operation.RaiseFeatureLevel(FeatureLevel.AUTOMATIC));
+    assertThat(world.state.featureLevel()).isEqualTo(FeatureLevel.NEWEST);
+
+    assertThatThrownBy(
+            () -> world.log.follow(new Operation.RaiseFeatureLevel(new FeatureLevel(99))))
+        .isInstanceOf(IllegalStateException.class);
+  }
+
+  private void assertLevel(FeatureLevel level, int checkpointFormat) throws IOException {
+    var out = new ByteArrayOutputStream();
+    Checkpoint.write(world.state, out);
+    byte[] bytes = out.toByteArray();
+    assertThat(ByteBuffer.wrap(bytes).getInt("LEASEFSC".length())).isEqualTo(checkpointFormat);
+    assertThat(Checkpoint.read(new ByteArrayInputStream(bytes)).featureLevel()).isEqualTo(level);
+    assertThat(world.get(world.client.greet(CLIENT)).featureLevel()).isEqualTo(level);
+  }
+}
