@@ -4,7 +4,6 @@ import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Feature;
@@ -16,14 +15,11 @@ import io.leasefs.master.lease.CacheLeaseTable;
 import io.leasefs.master.lease.CacheLeaseTable.Holder;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.state.CacheSessionEntry;
 import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.LeaderContext;
-import io.leasefs.master.term.ProposalGate;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -32,18 +28,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Serves cache sessions, and makes every operation and lookup wait until the leases and delegations
- * that it conflicts with have ended. Does no work while there is no session. Control loop only.
- */
-public final class CacheLeases implements ProposalGate {
+/** Opens, renews and ends cache sessions, and grants their leases. Control loop only. */
+public final class CacheLeases {
   private static final Logger logger = LoggerFactory.getLogger(CacheLeases.class);
 
   /** Short enough for a change to outlast a silent holder within one attempt of its client. */
@@ -55,34 +45,15 @@ public final class CacheLeases implements ProposalGate {
   private static final int MAX_SESSIONS = 4_096;
   private static final long MAX_LEASE_BYTES = 32 << 20;
 
-  /**
-   * An operation or another request at the gate.
-   *
-   * @param blocker revokes what is in its way, and returns a holder to wait for, or null
-   * @param refuse fails it instead; empty for the master's own work, which no client would repeat
-   */
-  private record Waiter(
-      Supplier<@Nullable Holder> blocker,
-      Runnable proceed,
-      Optional<Consumer<LeaseFsException>> refuse,
-      CompletableFuture<?> result) {}
-
   /** A renewal whose reply waits for revocations. */
   private record Poll(
       long acknowledged, boolean renewed, CompletableFuture<Caching.Renewal> reply) {}
 
   private final LeaderContext context;
   private final CacheLeaseTable table;
-  private final PendingWrites pending = new PendingWrites();
-
-  /** The requests that are not operations, and keep delegations from being granted. */
-  private final PendingWrites recalling = new PendingWrites();
-
+  private final CacheGate gate;
   private final Map<Holder, Poll> polls = new LinkedHashMap<>();
   private final Set<Holder> toNotify = new LinkedHashSet<>();
-
-  /** Each waiter, under one of the holders that block it. */
-  private final Map<Holder, List<Waiter>> waiting = new LinkedHashMap<>();
 
   private final DelegationGrants grants;
   private final CacheEvents events;
@@ -92,9 +63,7 @@ public final class CacheLeases implements ProposalGate {
 
   private int opening;
   private long timerNanos = Long.MAX_VALUE;
-  private int waitingChanges;
   private long revocations;
-  private long delayedChanges;
   private long expiredSessions;
   private volatile CacheStats stats = CacheStats.NONE;
 
@@ -110,12 +79,14 @@ public final class CacheLeases implements ProposalGate {
               toNotify.add(holder);
             },
             events);
-    this.grants = new DelegationGrants(context, this, table, List.of(pending, recalling));
+    this.gate =
+        new CacheGate(context, table, () -> table.sessionCount() + opening > 0, this::publish);
+    this.grants = new DelegationGrants(context, this, table, List.of(gate.pending, gate.recalling));
   }
 
   /** Must run before the first proposal of the term. */
   public void start() {
-    context.setGate(this);
+    context.setGate(gate);
     for (CacheSessionEntry session : context.read(StateView::cacheSessions)) {
       table.inherit(session, context.startNanos);
     }
@@ -127,242 +98,11 @@ public final class CacheLeases implements ProposalGate {
   /** Fails everything that is waiting when the term ends. */
   public void close() {
     polls.values().forEach(poll -> poll.reply().completeExceptionally(context.notServing()));
-    waiting.values().stream()
-        .flatMap(List::stream)
-        .forEach(change -> change.result().completeExceptionally(context.notServing()));
+    gate.close();
   }
 
-  @Override
-  public CompletableFuture<Committed> pass(
-      Operation operation, Function<Operation, CompletableFuture<Committed>> append) {
-    if (table.sessionCount() == 0 && opening == 0) {
-      // The log applies this before any session that is opened later.
-      return append.apply(operation);
-    }
-    WriteSet writes = context.read(view -> new WriteSet(operation, view));
-    pending.add(writes);
-    writes.scopes.forEach(table::revoke);
-    CompletableFuture<Committed> result = new CompletableFuture<>();
-    enter(
-        new Waiter(
-            () -> blocker(operation, writes),
-            () -> appendPending(writes, append.apply(operation), result),
-            Authors.isFromClient(operation)
-                ? Optional.of(
-                    failure ->
-                        appendPending(writes, CompletableFuture.failedFuture(failure), result))
-                : Optional.empty(),
-            result));
-    return result;
-  }
-
-  private @Nullable Holder blocker(Operation operation, WriteSet writes) {
-    if (Authors.delegationOf(operation).filter(this::needsNoCheck).isPresent()) {
-      return null;
-    }
-    Predicate<Holder> isAuthor =
-        holder -> context.read(view -> Authors.isFrom(holder.session(), operation, view));
-    Holder sharing = table.blocker(writes.scopes, isAuthor);
-    if (!table.hasDelegations()) {
-      return sharing;
-    }
-    // What it names by id may have moved since it arrived.
-    Holder delegate =
-        table.recall(context.read(view -> new WriteSet(operation, view)).reach, isAuthor);
-    return delegate != null ? delegate : sharing;
-  }
-
-  /**
-   * The log will reject the batch of an ended session. The delegations of an inherited session have
-   * kept all other leases out.
-   */
-  private boolean needsNoCheck(SessionId author) {
-    Holder holder = table.find(author);
-    return holder != null
-        ? table.isInherited(holder)
-        : context.read(
-            view -> author.value() <= view.lastApplied() && view.cacheSession(author).isEmpty());
-  }
-
-  private void appendPending(
-      WriteSet writes, CompletableFuture<Committed> appended, CompletableFuture<Committed> result) {
-    var _ =
-        appended.whenComplete(
-            (committed, failure) -> {
-              if (failure == null) {
-                // A queued task would make the reply wait for the control thread.
-                context.backgroundDirectly(() -> pending.remove(writes));
-                result.complete(committed);
-                return;
-              }
-              // An operation with an unknown outcome may still be applied, and the term is about
-              // to end.
-              if (failure instanceof LeaseFsException known
-                  && known.code() != ErrorCode.OUTCOME_UNKNOWN) {
-                context.background(() -> pending.remove(writes));
-              }
-              result.completeExceptionally(failure);
-            });
-  }
-
-  /**
-   * Runs a request once the delegations that it reaches have been returned. Nothing there is
-   * delegated until it has ended, even if its caller gives up.
-   *
-   * @param holder the session whose delegations it does not recall, and without which it is fenced
-   * @param request completes the future that it is given
-   */
-  public <T> void afterRecall(
-      Function<StateView, List<Scope>> reach,
-      Optional<SessionId> holder,
-      CompletableFuture<T> reply,
-      Consumer<CompletableFuture<T>> request) {
-    Optional<Holder> own =
-        holder.map(table::find).filter(one -> one.session().delegates() && !one.isEnding());
-    if (holder.isPresent() && own.isEmpty()) {
-      throw new LeaseFsException(
-          ErrorCode.FENCED, "the delegations of session " + holder.get() + " have ended");
-    }
-    WriteSet reads = context.read(view -> WriteSet.recalling(view, reach.apply(view)));
-    if (reads.reach.isEmpty() || own.filter(table::isInherited).isPresent()) {
-      request.accept(reply);
-      return;
-    }
-    recalling.add(reads);
-    CompletableFuture<T> ended = new CompletableFuture<>();
-    var _ =
-        ended.whenComplete(
-            (value, failure) -> {
-              context.background(() -> recalling.remove(reads));
-              if (failure == null) {
-                reply.complete(value);
-              } else {
-                reply.completeExceptionally(failure);
-              }
-            });
-    admit(
-        ended,
-        () -> recall(reach, holder),
-        () -> {
-          if (reply.isDone()) {
-            ended.cancel(false);
-          } else {
-            request.accept(ended);
-          }
-        });
-  }
-
-  /** Runs a session's lookup once other sessions have returned the path. */
-  public void beforeLookup(
-      Caching.Session session, FilePath path, CompletableFuture<?> reply, Runnable lookup) {
-    if (table.hasDelegations()) {
-      List<Scope> scope = List.of(new Scope(path, false));
-      admit(reply, () -> recall(_ -> scope, Optional.of(session.id())), lookup);
-    } else {
-      lookup.run();
-    }
-  }
-
-  /** Runs a request once the shared leases in a tree have ended. */
-  void afterRevocation(FilePath directory, CompletableFuture<?> reply, Runnable request) {
-    WriteSet tree = WriteSet.revoking(directory);
-    if (isFull()) {
-      throw tooManyWaiters();
-    }
-    pending.add(tree);
-    tree.scopes.forEach(table::revoke);
-    admit(
-        reply,
-        () -> table.blocker(tree.scopes, _ -> false),
-        () -> {
-          pending.remove(tree);
-          request.run();
-        });
-  }
-
-  private @Nullable Holder recall(
-      Function<StateView, List<Scope>> reach, Optional<SessionId> exempt) {
-    Set<Scope> scopes = context.read(view -> WriteSet.recalling(view, reach.apply(view)).reach);
-    return table.recall(scopes, holder -> exempt.equals(Optional.of(holder.session().session())));
-  }
-
-  private void admit(
-      CompletableFuture<?> reply, Supplier<@Nullable Holder> blocker, Runnable request) {
-    if (isFull() && blocker.get() != null) {
-      LeaderCheck.refuse(context, reply, tooManyWaiters());
-      publish();
-      return;
-    }
-    Runnable guarded =
-        () -> {
-          try {
-            request.run();
-          } catch (RuntimeException failure) {
-            LeaderCheck.refuse(context, reply, failure);
-          }
-        };
-    enter(new Waiter(blocker, guarded, Optional.of(reply::completeExceptionally), reply));
-  }
-
-  /** Operations need no such check, because their proposers bound them. */
-  private boolean isFull() {
-    return waitingChanges >= context.settings.maxPending();
-  }
-
-  private static LeaseFsException tooManyWaiters() {
-    return new LeaseFsException(
-        ErrorCode.BUSY, "too many requests are waiting for leases to end", "try again");
-  }
-
-  private void enter(Waiter waiter) {
-    if (!proceedOrWait(waiter)) {
-      delayedChanges++;
-    }
-    publish();
-  }
-
-  private boolean proceedOrWait(Waiter waiter) {
-    Holder blocker = waiter.blocker().get();
-    if (blocker != null) {
-      waiting.computeIfAbsent(blocker, _ -> new ArrayList<>()).add(waiter);
-      waitingChanges++;
-      return false;
-    }
-    waiter.proceed().run();
-    return true;
-  }
-
-  private void resumeChanges(Holder holder) {
-    List<Waiter> waiters = waiting.remove(holder);
-    if (waiters != null) {
-      waitingChanges -= waiters.size();
-      waiters.forEach(this::proceedOrWait);
-    }
-  }
-
-  /**
-   * A live holder may take longer than its waiters' timeouts. They are told to ask again, which
-   * also discards the attempts that their clients have given up.
-   */
-  private void reportSlowReturn(Holder holder) {
-    if (!holder.session().delegates()
-        || table.returningNanos(holder, context.clock.nanos()) < holder.session().ttlNanos() / 2) {
-      return;
-    }
-    List<Waiter> waiters = waiting.get(holder);
-    if (waiters == null) {
-      return;
-    }
-    var refusals = waiters.stream().flatMap(waiter -> waiter.refuse().stream()).toList();
-    waiters.removeIf(waiter -> waiter.refuse().isPresent());
-    waitingChanges -= refusals.size();
-    LeaseFsException slow =
-        new LeaseFsException(
-            ErrorCode.TIMED_OUT,
-            ErrorReason.WAITING_FOR_DELEGATION,
-            "waiting for a mount to send its delayed changes; 'leasefs why PATH' names it");
-    refusals.forEach(refuse -> refuse.accept(slow));
-    publish();
+  public CacheGate gate() {
+    return gate;
   }
 
   /** Whether others may be waiting for this client to send its delayed changes. */
@@ -482,7 +222,7 @@ public final class CacheLeases implements ProposalGate {
     }
     Poll poll =
         new Poll(acknowledged, table.renew(holder, acknowledged, context.clock.nanos()), reply);
-    resumeChanges(holder);
+    gate.resumeChanges(holder);
     publish();
     context.afterBarrier(
         (leading, failure) -> {
@@ -492,7 +232,7 @@ public final class CacheLeases implements ProposalGate {
             reply.complete(Caching.Renewal.ENDED);
           } else {
             park(holder, poll, session.pollNanos());
-            reportSlowReturn(holder);
+            gate.reportSlowReturn(holder);
           }
         });
   }
@@ -501,7 +241,7 @@ public final class CacheLeases implements ProposalGate {
     Holder holder = find(session);
     if (holder != null && table.isInherited(holder) && !holder.isEnding()) {
       table.renewInherited(holder, context.clock.nanos());
-      reportSlowReturn(holder);
+      gate.reportSlowReturn(holder);
     }
   }
 
@@ -564,7 +304,7 @@ public final class CacheLeases implements ProposalGate {
     table.release(holder, session.releases(), List.of()); // A late release must not end this lease.
     boolean leased =
         view.isCacheable(path)
-            && !pending.mayChange(view, path, found.map(FileLayout::status))
+            && !gate.pending.mayChange(view, path, found.map(FileLayout::status))
             && table.grant(holder, path);
     context.background(this::publish); // outside the state's lock
     return new Caching.Lookup(found, leased, holder.revocations());
@@ -630,7 +370,7 @@ public final class CacheLeases implements ProposalGate {
       logger.info(
           "cache session expired client={} waitingChanges={}",
           holder.session().client(),
-          waiting.getOrDefault(holder, List.of()).size());
+          gate.waitingFor(holder));
     }
     if (!expired.isEmpty()) {
       end(expired, true);
@@ -656,7 +396,7 @@ public final class CacheLeases implements ProposalGate {
       }
     }
     logEnd(holders, expired && holders.stream().anyMatch(Holder::isEnding));
-    holders.forEach(this::resumeChanges);
+    holders.forEach(gate::resumeChanges);
     publish();
   }
 
@@ -671,7 +411,7 @@ public final class CacheLeases implements ProposalGate {
           }
           List<Holder> fenced = holders.stream().filter(Holder::isEnding).toList();
           fenced.forEach(table::remove);
-          fenced.forEach(this::resumeChanges);
+          fenced.forEach(gate::resumeChanges);
           publish();
         });
   }
@@ -684,9 +424,9 @@ public final class CacheLeases implements ProposalGate {
         new CacheStats(
             table.sessionCount(),
             table.leaseCount(),
-            waitingChanges,
+            gate.waitingChanges(),
             revocations,
-            delayedChanges,
+            gate.delayedChanges(),
             expiredSessions,
             events.stats());
   }

@@ -47,10 +47,12 @@ public final class DelegationGrants {
       reply.complete(refusal());
       return;
     }
-    caches.afterRevocation(
-        path.get(),
-        reply,
-        () -> reply.complete(context.read(view -> grant(session, view, directory, caller))));
+    caches
+        .gate()
+        .afterRevocation(
+            path.get(),
+            reply,
+            () -> reply.complete(context.read(view -> grant(session, view, directory, caller))));
   }
 
   private Caching.Lookup grant(

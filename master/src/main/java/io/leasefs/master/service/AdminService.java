@@ -323,6 +323,7 @@ public final class AdminService implements AdminApi {
         (leader, reply) ->
             leader
                 .caches()
+                .gate()
                 .afterRecall(
                     _ -> List.of(new Scope(path, false)),
                     Optional.empty(),

@@ -113,6 +113,7 @@ final class CacheLookups {
               () -> reply.complete(context.read(view -> reads.apply(leader.caches(), view)));
           leader
               .caches()
+              .gate()
               .beforeLookup(session, path, reply, () -> LeaderCheck.answer(context, reply, answer));
         });
   }

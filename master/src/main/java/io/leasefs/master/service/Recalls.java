@@ -35,6 +35,7 @@ final class Recalls {
         (leader, reply) ->
             leader
                 .caches()
+                .gate()
                 .afterRecall(
                     _ -> List.of(scope),
                     Optional.empty(),
@@ -56,6 +57,7 @@ final class Recalls {
         (leader, reply) ->
             leader
                 .caches()
+                .gate()
                 .afterRecall(
                     view ->
                         file.map(view::paths).orElse(List.of()).stream()

@@ -117,6 +117,7 @@ final class SnapshotService implements SnapshotApi {
           // The pause of the source could keep a holder of either tree from sending its changes.
           leader
               .caches()
+              .gate()
               .afterRecall(
                   _ ->
                       List.of(new Scope(request.source(), true), new Scope(request.target(), true)),
