@@ -4,7 +4,6 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.FrameStream;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
-import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.ChunkTokens.Access;
 import io.leasefs.common.api.ChunkTokens.Request;
 import io.leasefs.common.api.ChunkTokens.Token;
@@ -12,6 +11,7 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -117,7 +117,7 @@ final class TokenFrameStream implements FrameStream {
 
   private void answered(NamedAnswer named) {
     if (named.answer() instanceof FrameAnswer.Refused refused
-        && ChunkTokens.isStale(refused.code(), refused.message())) {
+        && refused.reason() == ErrorReason.STALE_TOKEN) {
       tokens.invalidate(new Request(Access.WRITE, named.chunk(), named.session()));
     }
     answers.accept(named);

@@ -77,7 +77,12 @@ public final class ChunkTokens {
         ErrorCode.BUSY, ErrorReason.STALE_TOKEN, ErrorReason.STALE_TOKEN.text());
   }
 
-  /** Whether a refusal that arrived as a code and a message is {@link #stale}. */
+  /**
+   * Whether a refusal that arrived as a code and a message is {@link #stale}.
+   *
+   * @deprecated use {@link FrameAnswer.Refused#reason}
+   */
+  @Deprecated
   public static boolean isStale(ErrorCode code, @Nullable String message) {
     return message != null && ErrorReason.decode(code, message) == ErrorReason.STALE_TOKEN;
   }

@@ -1,6 +1,7 @@
 package io.leasefs.common.api;
 
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkSeal;
 import java.util.Optional;
 
@@ -33,5 +34,9 @@ public sealed interface FrameAnswer {
    * INVALID_ARGUMENT, CORRUPT (payload does not match its checksum), NO_SPACE, BUSY,
    * UNKNOWN_SESSION.
    */
-  record Refused(ErrorCode code, String message) implements FrameAnswer {}
+  record Refused(ErrorCode code, String message, ErrorReason reason) implements FrameAnswer {
+    public Refused(ErrorCode code, String message) {
+      this(code, message, ErrorReason.decode(code, message));
+    }
+  }
 }

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A specific cause of a failure, for callers that need more than its {@link ErrorCode}.
  *
- * <p>Failed RPCs, logged results and batch results carry the reason by name. Older servers and
- * answers to frames carry only a code and a message, from which {@link #decode} recovers it. Older
- * clients match the same text, so neither names nor texts may change.
+ * <p>Failed RPCs, refused frames, logged results and batch results carry the reason by name. Older
+ * servers send only a code and a message, from which {@link #decode} recovers it. Older clients
+ * match the same text, so neither names nor texts may change.
  */
 public enum ErrorReason {
   /** The error code says all that is known. */

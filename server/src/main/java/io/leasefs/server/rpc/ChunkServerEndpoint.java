@@ -155,7 +155,8 @@ public final class ChunkServerEndpoint extends RpcService {
                     new ChunkHandle(header.getChunk()),
                     header.getSession(),
                     header.getSequence(),
-                    new FrameAnswer.Refused(e.code(), String.valueOf(e.getMessage())))));
+                    new FrameAnswer.Refused(
+                        e.code(), String.valueOf(e.getMessage()), e.reason()))));
         return false;
       }
     }

@@ -585,10 +585,7 @@ final class RawWriter implements ChunkWrites.Listener {
       case INVALID_ARGUMENT -> {
         boolean leavesGap =
             pending.op.kind() == MutationKind.WRITE || pending.op.kind() == MutationKind.TRUNCATE;
-        boolean gap =
-            leavesGap
-                && ErrorReason.decode(refused.code(), refused.message())
-                    != ErrorReason.SEQUENCE_REUSED;
+        boolean gap = leavesGap && refused.reason() != ErrorReason.SEQUENCE_REUSED;
         if (gap && pending.lateRefusals > 0) {
           pending.lateRefusals--;
           return;

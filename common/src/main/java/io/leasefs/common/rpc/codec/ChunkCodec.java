@@ -10,6 +10,8 @@ import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.VersionStart;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ReplicaId;
@@ -156,7 +158,8 @@ public final class ChunkCodec {
       builder.setRefused(
           RefusedProto.newBuilder()
               .setCode(ProtoCodec.toProto(refused.code()))
-              .setMessage(refused.message()));
+              .setMessage(refused.message())
+              .setReason(refused.reason().name()));
     } else {
       throw new IllegalStateException("no message for " + answer.getClass());
     }
@@ -191,11 +194,15 @@ public final class ChunkCodec {
               ProtoCodec.toModel(value.getChunkFull().getSeal()));
       case OUT_OF_ORDER -> new FrameAnswer.OutOfOrder();
       case EXPIRED -> new FrameAnswer.Expired();
-      case REFUSED ->
-          new FrameAnswer.Refused(
-              ProtoCodec.toModel(value.getRefused().getCode()), value.getRefused().getMessage());
+      case REFUSED -> toModel(value.getRefused());
       case ANSWER_NOT_SET -> throw ClusterCodec.unknown("answer");
     };
+  }
+
+  private static FrameAnswer toModel(RefusedProto value) {
+    ErrorCode code = ProtoCodec.toModel(value.getCode());
+    return new FrameAnswer.Refused(
+        code, value.getMessage(), ErrorReason.decode(value.getReason(), code, value.getMessage()));
   }
 
   private static FrameAnswer toModel(AppliedProto value) {

@@ -8,14 +8,17 @@ import com.google.protobuf.Parser;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.fixture.RandomValues;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.Endpoints;
@@ -273,5 +276,23 @@ class ProtoCodecTest {
   @SuppressWarnings("unchecked")
   private static <H extends MessageLite> EnvelopeMarshaller<H> marshaller(H none) {
     return new EnvelopeMarshaller<>((Parser<H>) none.getParserForType(), POOL);
+  }
+
+  @Test
+  void refusedFrameCarriesItsReasonWhateverTheMessage() {
+    var refused = new FrameAnswer.Refused(ErrorCode.BUSY, "reworded", ErrorReason.STALE_TOKEN);
+    var sent = new ChunkApi.NamedAnswer(new ChunkHandle(1), 2, 3, refused);
+    assertThat(ChunkCodec.toModel(ChunkCodec.toProto(sent))).isEqualTo(sent);
+  }
+
+  @Test
+  void reasonOfAnOlderServersRefusalComesFromItsMessage() {
+    var refused =
+        new FrameAnswer.Refused(
+            ErrorCode.BUSY, ErrorReason.STALE_TOKEN.text(), ErrorReason.STALE_TOKEN);
+    var sent = new ChunkApi.NamedAnswer(new ChunkHandle(1), 2, 3, refused);
+    var older = ChunkCodec.toProto(sent).toBuilder();
+    older.setRefused(older.getRefused().toBuilder().clearReason());
+    assertThat(ChunkCodec.toModel(older.build())).isEqualTo(sent);
   }
 }
