@@ -2,6 +2,7 @@ package io.leasefs.master.cache;
 
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.Touch;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -9,7 +10,6 @@ import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.ChangeRules;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.namespace.Touch;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.leasefs.master.leader;
 
+import io.leasefs.common.api.Touch;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
@@ -9,7 +10,6 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.ChangeRules;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.namespace.Touch;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

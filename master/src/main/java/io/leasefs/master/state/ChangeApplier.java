@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.Touch;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.SessionId;
@@ -17,7 +18,6 @@ import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.OperationPermissions;
-import io.leasefs.master.state.namespace.Touch;
 import io.leasefs.master.state.snapshot.SnapshotGuard;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,5 +1,6 @@
 package io.leasefs.master.state.snapshot;
 
+import io.leasefs.common.api.Touch;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -11,7 +12,6 @@ import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.SnapshotTable;
-import io.leasefs.master.state.namespace.Touch;
 import io.leasefs.master.state.namespace.TreeCopy;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package io.leasefs.master.state.namespace;
+package io.leasefs.common.api;
 
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
