@@ -1,7 +1,7 @@
 package io.leasefs.client.meta;
 
-import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.Touch;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileId;
@@ -28,55 +28,22 @@ final class AffectedPaths {
   }
 
   private void add(SmallFiles.Change change) {
-    if (change instanceof PathChange.At at) {
-      add(at.path(), at.change());
-    } else if (change instanceof SmallFiles.Create create) {
-      removes(create.path());
-    } else if (change instanceof SmallFiles.Put put) {
-      creates(put.file().path());
-    } else if (change instanceof SmallFiles.Close close) {
-      close.publication().ifPresent(publication -> creates(publication.target()));
+    for (Touch touch : Touch.of(change)) {
+      if (touch instanceof Touch.OfPath named && !(touch instanceof Touch.Limits)) {
+        resolve(named.path())
+            .ifPresent(path -> add(touch, path, change instanceof SmallFiles.Create));
+      }
     }
   }
 
-  private void add(FilePath path, PathChange change) {
-    if (change instanceof PathChange.Mkdir || change instanceof PathChange.CreateSymlink) {
-      creates(path);
-    } else if (change instanceof PathChange.CreateLink link) {
-      removes(path);
-      resolve(link.existing()).ifPresent(replaced::add);
-    } else if (change instanceof PathChange.Exchange exchange) {
-      creates(path);
-      creates(exchange.other());
-    } else if (change instanceof PathChange.Delete) {
-      removes(path);
-    } else if (change instanceof PathChange.Rename rename) {
-      removes(path);
-      creates(rename.target());
-    } else if (change instanceof PathChange.Publish publish) {
-      removes(path);
-      creates(publish.target());
-    } else if (change instanceof PathChange.SetAttributes
-        || change instanceof PathChange.SetTimes
-        || change instanceof PathChange.SetOwner
-        || change instanceof PathChange.SetXattr
-        || change instanceof PathChange.RemoveXattr) {
-      resolve(path).ifPresent(modified::add);
+  private void add(Touch touch, FilePath path, boolean staysOpen) {
+    if (!(touch instanceof Touch.Modifies || touch instanceof Touch.ChangesAccess)) {
+      replaced.add(path);
+      modified.add(path.parent());
     }
-  }
-
-  private void creates(FilePath named) {
-    removes(named);
-    resolve(named).ifPresent(modified::add);
-  }
-
-  private void removes(FilePath named) {
-    resolve(named)
-        .ifPresent(
-            path -> {
-              replaced.add(path);
-              modified.add(path.parent());
-            });
+    if (!(touch instanceof Touch.Removes || staysOpen)) {
+      modified.add(path);
+    }
   }
 
   /** Empty for a path by id whose start is not cached, or that the master will reject. */

@@ -128,6 +128,7 @@ final class WriteSet {
   private void add(StateView view, Operation.ClientCall call, Touch touch) {
     switch (touch) {
       case Touch.Creates it -> creates(view, it.path());
+      case Touch.Removes it -> replaces(view, it.path());
       case Touch.Replaces it -> replaces(view, it.path());
       case Touch.Modifies it -> modifies(view, it.path());
       case Touch.ChangesAccess it -> changesAccess(view, call, it.path());

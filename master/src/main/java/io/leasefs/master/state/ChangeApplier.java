@@ -56,7 +56,7 @@ final class ChangeApplier {
 
   Value apply(FileOperation single, FileAccess access, SessionId session, long ordinal, long term) {
     Rule<Value> rule = ChangeRules.of(single);
-    check(rule, access);
+    check(rule, ChangeRules.touches(single), access);
     var in =
         new ChangeContext(
             single.call(), session, ordinal, term, single.wallMillis(), () -> ordinal, "");
@@ -88,7 +88,7 @@ final class ChangeApplier {
       CacheSessionEntry session = delegated.requireSession(changes.session(), in);
       for (Delegating.Step step : changes.steps()) {
         Rule<Inode> rule = ChangeRules.of(step.change());
-        check(rule, access);
+        check(rule, Touch.of(step.change()), access);
         Inode inode = rule.effect().apply(this, delegated.admit(session, step, access, in));
         step.created().ifPresent(shown -> delegated.finish(shown, inode, in));
         results.add(new Applied(files.touched(inode)));
@@ -109,8 +109,9 @@ final class ChangeApplier {
     try {
       for (SmallFiles.Change member : members) {
         Rule<Inode> rule = ChangeRules.of(member);
-        check(rule, access);
-        List<Runnable> steps = results.size() + 1 < members.size() ? undoSteps(rule) : List.of();
+        check(rule, Touch.of(member), access);
+        List<Runnable> steps =
+            results.size() + 1 < members.size() ? undoSteps(rule, member) : List.of();
         results.add(new Applied(files.touched(rule.effect().apply(this, in))));
         undo.addAll(steps);
       }
@@ -121,22 +122,22 @@ final class ChangeApplier {
     }
   }
 
-  private List<Runnable> undoSteps(Rule<Inode> rule) {
+  private List<Runnable> undoSteps(Rule<Inode> rule, SmallFiles.Change member) {
     if (!rule.reversible()) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           "a change that cannot be undone must be the last of its group");
     }
-    return rule.touches().stream()
+    return Touch.of(member).stream()
         .map(touch -> namespace.undoAt(((Touch.OfPath) touch).path()))
         .toList();
   }
 
-  private void check(Rule<?> rule, FileAccess access) {
+  private void check(Rule<?> rule, List<Touch> touches, FileAccess access) {
     if (!access.isUnrestricted()) {
       rule.permission().accept(new OperationPermissions(namespace, access));
     }
-    guard.checkWritable(rule.touches());
-    guard.checkNotFrozen(rule.touches());
+    guard.checkWritable(touches);
+    guard.checkNotFrozen(touches);
   }
 }

@@ -2,11 +2,9 @@ package io.leasefs.master.state;
 
 import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.Delegating;
-import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Touch;
-import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
@@ -21,8 +19,8 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
- * States, for each change to the namespace, what it touches, which permissions it requires and how
- * it applies. Cache leases, snapshots and atomic groups work from these rules alone.
+ * States, for each change to the namespace, which permissions it requires and how it applies. Cache
+ * leases, snapshots and atomic groups work from these rules and {@link Touch} alone.
  */
 public final class ChangeRules {
   /**
@@ -33,16 +31,15 @@ public final class ChangeRules {
    * @param reversible whether {@code Namespace.undoAt} can undo it at the paths that it touches
    */
   record Rule<T>(
-      List<Touch> touches,
       Consumer<OperationPermissions> permission,
       BiFunction<ChangeApplier, ChangeContext, T> effect,
       boolean reversible) {
     Rule<T> reversibleIf(boolean condition) {
-      return new Rule<>(touches, permission, effect, condition);
+      return new Rule<>(permission, effect, condition);
     }
 
     Rule<Value> replying(BiFunction<ChangeApplier, T, Value> reply) {
-      return rule(touches, permission, (to, in) -> reply.apply(to, effect.apply(to, in)));
+      return rule(permission, (to, in) -> reply.apply(to, effect.apply(to, in)));
     }
   }
 
@@ -51,10 +48,30 @@ public final class ChangeRules {
   /** What a client's change or batch touches. Empty for other operations, including copies. */
   public static List<Touch> touches(Operation operation) {
     return switch (operation) {
-      case Operation.FileOperation single -> of(single).touches();
+      case Operation.FileOperation single -> touchesOf(single);
       case Operation.WriteFiles write ->
-          write.batch().members().stream().flatMap(one -> of(one).touches().stream()).toList();
+          write.batch().members().stream().flatMap(one -> Touch.of(one).stream()).toList();
       default -> List.of();
+    };
+  }
+
+  private static List<Touch> touchesOf(Operation.FileOperation operation) {
+    return switch (operation) {
+      case Operation.ChangePath o -> Touch.of(o.path(), o.change());
+      case Operation.CreateFile o -> Touch.of(o.change());
+      case Operation.CloseFile o -> Touch.ofClose(o.file(), false, o.publication());
+      case Operation.OpenForWrite o -> List.of(new Touch.Modifies(o.path()));
+      case Operation.OpenExclusive o -> List.of(new Touch.Modifies(o.path()));
+      case Operation.RecoverLease _, Operation.AllocateSpare _ -> List.of();
+      case Operation.AddChunk o -> List.of(new Touch.Extends(o.file()));
+      case Operation.AttachSpare o -> List.of(new Touch.Extends(o.file()));
+      case Operation.MakeHole o -> List.of(new Touch.Writes(o.file()));
+      case Operation.Truncate o -> List.of(new Touch.Writes(o.file()));
+      case Operation.Concat o -> {
+        List<Touch> touches = new ArrayList<>(List.of(new Touch.Modifies(o.target())));
+        o.sources().forEach(source -> touches.add(new Touch.Removes(source)));
+        yield touches;
+      }
     };
   }
 
@@ -66,18 +83,14 @@ public final class ChangeRules {
               .reversibleIf(!c.parents() && !c.overwrite());
       case SmallFiles.Put c ->
           rule(
-              List.of(new Touch.Replaces(c.file().path())),
               may -> may.checkCreate(c.file().path(), c.replace()),
               (to, in) -> to.smallFiles.put(c, in));
       case SmallFiles.Close c ->
-          closing(
-              c.file(),
-              c.content().isPresent(),
-              c.publication(),
+          rule(
+              may -> may.checkClose(c.file(), c.content().isPresent(), c.publication()),
               (to, in) -> to.smallFiles.close(c, in));
       case Delegating.Rewrite c ->
           rule(
-              List.of(new Touch.Writes(c.file())),
               may -> may.checkClose(c.file(), true, Optional.empty()),
               (to, in) -> to.smallFiles.rewrite(c, in));
       case ChangeGroup _, Delegating.Changes _ ->
@@ -89,89 +102,55 @@ public final class ChangeRules {
     return switch (change) {
       case PathChange.Require c ->
           reversible(
-              List.of(),
               may -> may.checkAccess(path, c.xattrs().isPresent() ? FileMode.READ : 0),
               (to, _) -> to.paths.require(path, c));
       case PathChange.Mkdir c ->
-          rule(
-                  List.of(new Touch.Creates(path)),
-                  may -> may.checkCreate(path, false),
-                  (to, in) -> to.paths.mkdir(path, c, in))
+          rule(may -> may.checkCreate(path, false), (to, in) -> to.paths.mkdir(path, c, in))
               .reversibleIf(!c.parents());
       case PathChange.CreateSymlink c ->
           reversible(
-              List.of(new Touch.Creates(path)),
-              may -> may.checkCreate(path, false),
-              (to, in) -> to.paths.symlink(path, c, in));
+              may -> may.checkCreate(path, false), (to, in) -> to.paths.symlink(path, c, in));
       case PathChange.CreateLink c ->
-          rule(
-              List.of(new Touch.Creates(path), new Touch.Modifies(c.existing())),
-              may -> may.checkLink(path, c.existing()),
-              (to, in) -> to.paths.link(path, c, in));
+          rule(may -> may.checkLink(path, c.existing()), (to, in) -> to.paths.link(path, c, in));
       case PathChange.Exchange c ->
           rule(
-              List.of(new Touch.Replaces(path), new Touch.Replaces(c.other())),
               may -> may.checkExchange(path, c.other()),
               (to, in) -> to.paths.exchange(path, c, in));
       case PathChange.Rename c ->
-          rule(
-              List.of(new Touch.Replaces(path), new Touch.Replaces(c.target())),
-              may -> may.checkRename(path, c),
-              (to, in) -> to.paths.rename(path, c, in));
+          rule(may -> may.checkRename(path, c), (to, in) -> to.paths.rename(path, c, in));
       case PathChange.Publish c ->
           rule(
-              List.of(new Touch.Replaces(path), new Touch.Replaces(c.target())),
               may -> may.checkPublish(path, c.target(), c.replace(), c.options()),
               (to, in) -> to.paths.publish(path, c, in.user(), in.trashOrdinal(), in.wallMillis()));
       case PathChange.Delete c ->
           rule(
-              List.of(new Touch.Replaces(path)),
               may -> may.checkDelete(path, c.recursive()),
               (to, in) -> to.paths.delete(path, c, in));
       case PathChange.Restore _ ->
-          rule(
-              List.of(new Touch.Creates(path)),
-              may -> may.checkCreate(path, false),
-              (to, in) -> to.paths.restore(path, in));
+          rule(may -> may.checkCreate(path, false), (to, in) -> to.paths.restore(path, in));
       case PathChange.SetAttributes c ->
           reversible(
-              List.of(
-                  c.mode().isPresent() ? new Touch.ChangesAccess(path) : new Touch.Modifies(path)),
               may -> may.checkSetAttributes(path, c),
               (to, in) -> to.paths.setAttributes(path, c, in));
       case PathChange.SetTimes c ->
           reversible(
-              List.of(new Touch.Modifies(path)),
-              may -> may.checkSetTimes(path),
-              (to, in) -> to.paths.setTimes(path, c.times(), in));
+              may -> may.checkSetTimes(path), (to, in) -> to.paths.setTimes(path, c.times(), in));
       case PathChange.SetOwner c ->
-          reversible(
-              List.of(new Touch.ChangesAccess(path)),
-              may -> may.checkSetOwner(path, c),
-              (to, in) -> to.paths.setOwner(path, c, in));
+          reversible(may -> may.checkSetOwner(path, c), (to, in) -> to.paths.setOwner(path, c, in));
       case PathChange.SetXattr c ->
           reversible(
-              List.of(new Touch.Modifies(path)),
               may -> may.checkChangeXattrs(path),
               (to, in) -> to.paths.setXattr(path, c, in.wallMillis()));
       case PathChange.RemoveXattr c ->
           reversible(
-              List.of(new Touch.Modifies(path)),
               may -> may.checkChangeXattrs(path),
               (to, in) -> to.paths.removeXattr(path, c.name(), in.wallMillis()));
       case PathChange.SetQuota c ->
-          rule(
-              List.of(new Touch.Limits(path)),
-              may -> may.checkSetQuota(path),
-              (to, _) -> to.paths.setQuota(path, c.quota()));
+          rule(may -> may.checkSetQuota(path), (to, _) -> to.paths.setQuota(path, c.quota()));
       case PathChange.HoldOpen _ ->
-          rule(
-              List.of(),
-              may -> may.checkHoldOpen(path),
-              (to, in) -> to.paths.holdOpen(path, in.session()));
+          rule(may -> may.checkHoldOpen(path), (to, in) -> to.paths.holdOpen(path, in.session()));
       case PathChange.Hold c ->
           rule(
-              List.of(),
               c.held() ? may -> may.checkHold(path) : _ -> {},
               (to, in) -> to.paths.hold(path, c.held(), in.session()));
     };
@@ -188,55 +167,33 @@ public final class ChangeRules {
           of(o.path(), o.change()).replying((to, inode) -> to.files.touched(inode));
       case Operation.CreateFile o -> creating(o.change(), (to, in) -> to.files.create(o, in));
       case Operation.CloseFile o ->
-          closing(
-              o.file(),
-              false,
-              o.publication(),
+          rule(
+              may -> may.checkClose(o.file(), false, o.publication()),
               (to, in) -> to.files.close(o, in.session(), in.ordinal()));
       case Operation.OpenForWrite o ->
           rule(
-              List.of(new Touch.Modifies(o.path())),
               may -> may.checkOpen(o.path()),
               (to, in) -> to.files.open(o, in.session(), in.ordinal()));
       case Operation.OpenExclusive o ->
           rule(
-              List.of(new Touch.Modifies(o.path())),
               may -> may.checkOpen(o.path()),
               (to, in) -> to.files.openExclusive(o, in.session(), in.ordinal()));
       case Operation.RecoverLease o ->
           rule(
-              List.of(),
               may -> may.checkAccess(o.path(), FileMode.WRITE),
               (to, _) -> to.files.recoverLease(o));
       // These need no permission, because they fail unless the file is open in the session.
       case Operation.AddChunk o ->
-          rule(
-              List.of(new Touch.Extends(o.file())),
-              _ -> {},
-              (to, in) -> to.files.addChunk(o, in.session(), in.ordinal()));
+          rule(_ -> {}, (to, in) -> to.files.addChunk(o, in.session(), in.ordinal()));
       case Operation.AllocateSpare o ->
-          rule(List.of(), _ -> {}, (to, in) -> to.spares.allocate(o, in.session(), in.ordinal()));
-      case Operation.AttachSpare o ->
-          rule(
-              List.of(new Touch.Extends(o.file())),
-              _ -> {},
-              (to, in) -> to.spares.attach(o, in.session()));
+          rule(_ -> {}, (to, in) -> to.spares.allocate(o, in.session(), in.ordinal()));
+      case Operation.AttachSpare o -> rule(_ -> {}, (to, in) -> to.spares.attach(o, in.session()));
       case Operation.MakeHole o ->
-          rule(
-              List.of(new Touch.Writes(o.file())),
-              _ -> {},
-              (to, in) -> to.files.makeHole(o, in.session(), in.ordinal()));
+          rule(_ -> {}, (to, in) -> to.files.makeHole(o, in.session(), in.ordinal()));
       case Operation.Truncate o ->
-          rule(
-              List.of(new Touch.Writes(o.file())),
-              _ -> {},
-              (to, in) -> to.files.truncate(o, in.session(), in.ordinal()));
-      case Operation.Concat o -> {
-        List<Touch> touches = new ArrayList<>(List.of(new Touch.Modifies(o.target())));
-        o.sources().forEach(source -> touches.add(new Touch.Replaces(source)));
-        yield rule(
-            touches, may -> may.checkConcat(o), (to, in) -> to.files.concat(o, in.ordinal()));
-      }
+          rule(_ -> {}, (to, in) -> to.files.truncate(o, in.session(), in.ordinal()));
+      case Operation.Concat o ->
+          rule(may -> may.checkConcat(o), (to, in) -> to.files.concat(o, in.ordinal()));
     };
   }
 
@@ -244,7 +201,6 @@ public final class ChangeRules {
       SmallFiles.Create create, BiFunction<ChangeApplier, ChangeContext, T> effect) {
     FilePath path = create.path();
     return rule(
-        List.of(create.overwrite() ? new Touch.Replaces(path) : new Touch.Creates(path)),
         may -> {
           may.checkCreate(path, create.overwrite());
           if (create.overwrite()) {
@@ -254,34 +210,15 @@ public final class ChangeRules {
         effect);
   }
 
-  private static <T> Rule<T> closing(
-      FileId file,
-      boolean addsContent,
-      Optional<Publication> publication,
-      BiFunction<ChangeApplier, ChangeContext, T> effect) {
-    List<Touch> touches = new ArrayList<>();
-    if (addsContent) {
-      // The file may be cached, because the content is accepted after its opening has expired.
-      touches.add(new Touch.Writes(file));
-    }
-    if (publication.isPresent()) {
-      touches.add(new Touch.Moves(file));
-      touches.add(new Touch.Replaces(publication.get().target()));
-    }
-    return rule(touches, may -> may.checkClose(file, addsContent, publication), effect);
-  }
-
   private static <T> Rule<T> rule(
-      List<Touch> touches,
       Consumer<OperationPermissions> permission,
       BiFunction<ChangeApplier, ChangeContext, T> effect) {
-    return new Rule<>(touches, permission, effect, false);
+    return new Rule<>(permission, effect, false);
   }
 
   private static Rule<Inode> reversible(
-      List<Touch> touches,
       Consumer<OperationPermissions> permission,
       BiFunction<ChangeApplier, ChangeContext, Inode> effect) {
-    return new Rule<>(touches, permission, effect, true);
+    return new Rule<>(permission, effect, true);
   }
 }
