@@ -2,6 +2,7 @@ package io.leasefs.client.delegation;
 
 import com.google.common.collect.Iterables;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.SendTime;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi;
@@ -14,8 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 
 /**
  * One session and its delegations. It renews them, and returns one by sending its changes and locks
@@ -31,9 +30,6 @@ final class DelegationSession {
   /** How long a recall waits for the writers of files, which can also go on without delegation. */
   private static final long WRITERS_NANOS = 500_000_000L;
 
-  /** A reading of both clocks. The wall clock shows a suspension, and never extends a lease. */
-  record Time(long nanos, long wallMillis) {}
-
   final Caching.Session id;
   final DelegatedTrees trees;
   final Journal journal;
@@ -47,7 +43,7 @@ final class DelegationSession {
   private final Holder holder;
   private final Monitor monitor;
   private final Map<FileId, NameLoans> loansByRoot = new HashMap<>();
-  private Time renewed;
+  private SendTime renewed;
 
   /** The recalls that have arrived, and those of them whose delegations have been returned. */
   private long revocations;
@@ -71,7 +67,7 @@ final class DelegationSession {
   private CompletableFuture<Void> locksChanged = new CompletableFuture<>();
 
   DelegationSession(
-      Holder holder, Delegating.Session session, MasterApi.Greeting defaults, Time requested) {
+      Holder holder, Delegating.Session session, MasterApi.Greeting defaults, SendTime requested) {
     this.holder = holder;
     this.monitor = holder.monitor;
     this.id = session.leases();
@@ -98,13 +94,8 @@ final class DelegationSession {
     return !ended;
   }
 
-  /** Like the holder of a lock, it stops a tenth of the TTL early. */
   long remainingNanos() {
-    long elapsed =
-        Math.max(
-            holder.now() - renewed.nanos(),
-            TimeUnit.MILLISECONDS.toNanos(Math.abs(holder.wallMillis() - renewed.wallMillis())));
-    return ended ? 0 : Math.max(0, id.ttlNanos() / 10 * 9 - elapsed);
+    return ended ? 0 : renewed.remainingNanos(holder.edges.clock(), id.ttlNanos());
   }
 
   /** Takes a grant, unless its recall may have arrived first. */
@@ -153,34 +144,18 @@ final class DelegationSession {
     long reported = acknowledged;
     monitor.send(
         () ->
-            timed(
-                holder,
+            holder.router.askTimed(
                 "renewal of delegations",
                 id.pollNanos(),
                 master -> master.renewCacheSession(id, reported)),
-        reply -> renewed(reply.getKey(), reported, reply.getValue()),
+        timed -> renewed(timed.reply(), reported, timed.requested()),
         failure -> {
           end();
           renewAfterPause();
         });
   }
 
-  /** Pairs a reply with the time at which the successful attempt was sent. */
-  static <T> CompletableFuture<Map.Entry<T, Time>> timed(
-      Holder holder,
-      String what,
-      long waitNanos,
-      Function<MasterApi, CompletableFuture<T>> request) {
-    return holder.router.ask(
-        what,
-        waitNanos,
-        master -> {
-          Time sent = new Time(holder.now(), holder.wallMillis());
-          return request.apply(master).thenApply(reply -> Map.entry(reply, sent));
-        });
-  }
-
-  private void renewed(Caching.Renewal reply, long reported, Time requested) {
+  private void renewed(Caching.Renewal reply, long reported, SendTime requested) {
     if (reply.ended() || ended) {
       end();
       renewAfterPause();

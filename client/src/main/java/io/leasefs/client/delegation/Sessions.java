@@ -97,17 +97,18 @@ final class Sessions {
                 .thenCompose(sent -> holder.router.greeting())
                 .thenCompose(
                     greeting ->
-                        DelegationSession.timed(
-                                holder,
+                        holder
+                            .router
+                            .askTimed(
                                 "opening a delegation session",
                                 0,
                                 master ->
                                     master.openDelegationSession(
                                         holder.router.client(), holder.settings.name()))
                             .thenApply(
-                                reply ->
+                                timed ->
                                     new DelegationSession(
-                                        holder, reply.getKey(), greeting, reply.getValue()))),
+                                        holder, timed.reply(), greeting, timed.requested()))),
         fresh -> {
           session = fresh;
           if (closed) {

@@ -1,8 +1,8 @@
 package io.leasefs.client.lock;
 
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.LockApi.ClaimId;
-import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -13,7 +13,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,8 +36,6 @@ final class LockSession {
 
   /** Any wait makes the router give up on a silent master sooner than for other requests. */
   private static final long SHORT_ATTEMPT = 1;
-
-  private record Answer<T>(T value, long sentNanos) {}
 
   private final LockClient client;
   private final LockClient.Settings settings;
@@ -120,18 +117,18 @@ final class LockSession {
 
   void open() {
     client.onDone(
-        ask(
+        client.router.askTimed(
             "open a lock session",
             0,
             master ->
                 master.openLockSession(settings.owner(), settings.ttlNanos(), settings.detached())),
         answer -> {
-          id = answer.value();
-          if (extend(answer.sentNanos())) {
-            claims.forEach((number, claim) -> claim.request(new ClaimId(answer.value(), number)));
+          id = answer.reply();
+          if (extend(answer.requested().nanos())) {
+            claims.forEach((number, claim) -> claim.request(new ClaimId(answer.reply(), number)));
             scheduleRenewal();
           }
-          opened.complete(answer.value());
+          opened.complete(answer.reply());
         },
         failure -> {
           end().forEach(claim -> claim.fail(failure));
@@ -223,9 +220,9 @@ final class LockSession {
     }
   }
 
-  private CompletableFuture<Answer<List<Long>>> requestRenewal() {
+  private CompletableFuture<MasterRouter.Timed<List<Long>>> requestRenewal() {
     SessionId known = Objects.requireNonNull(id);
-    return ask(
+    return client.router.askTimed(
         "renew locks",
         SHORT_ATTEMPT,
         master -> {
@@ -237,9 +234,9 @@ final class LockSession {
         });
   }
 
-  private void renewed(Answer<List<Long>> answer) {
-    if (extend(answer.sentNanos())) {
-      for (long number : answer.value()) {
+  private void renewed(MasterRouter.Timed<List<Long>> answer) {
+    if (extend(answer.requested().nanos())) {
+      for (long number : answer.reply()) {
         LockClaim claim = claims.get(number);
         if (claim != null) {
           claim.revoked();
@@ -279,17 +276,5 @@ final class LockSession {
     if (expiryTimer != null) {
       expiryTimer.cancel();
     }
-  }
-
-  /** Pairs the answer with the time at which the successful attempt was sent. */
-  private <T> CompletableFuture<Answer<T>> ask(
-      String what, long waitNanos, Function<MasterApi, CompletableFuture<T>> request) {
-    return client.router.ask(
-        what,
-        waitNanos,
-        master -> {
-          long sentNanos = client.now();
-          return request.apply(master).thenApply(value -> new Answer<>(value, sentNanos));
-        });
   }
 }

@@ -22,15 +22,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The entries cached under one session. Thread-safe; a hit takes no lock. */
 final class CacheSession {
-  /**
-   * A reading of both clocks. The monotonic one stops while the machine is suspended, so the wall
-   * clock may also end a lease. It never extends one.
-   */
-  record Time(long nanos, long wallMillis) {
-    static Time now(Clock clock) {
-      return new Time(clock.nanos(), clock.wallMillis());
-    }
-  }
 
   /**
    * A leased lookup.
@@ -64,7 +55,7 @@ final class CacheSession {
   private final Consumer<FilePath> dropped;
   private final Map<String, Entry> entries = new ConcurrentHashMap<>();
   private final Map<String, Directory> directories = new ConcurrentHashMap<>();
-  private volatile Time renewed;
+  private volatile SendTime renewed;
 
   // Guarded by this.
   private final NavigableSet<String> sortedPaths = new TreeSet<>();
@@ -75,7 +66,11 @@ final class CacheSession {
   private boolean ended;
 
   CacheSession(
-      Caching.Session id, int maxNames, Clock clock, Time requested, Consumer<FilePath> dropped) {
+      Caching.Session id,
+      int maxNames,
+      Clock clock,
+      SendTime requested,
+      Consumer<FilePath> dropped) {
     this.maxNames = maxNames;
     this.id = id;
     this.releases = id.releases();
@@ -112,16 +107,13 @@ final class CacheSession {
     return page;
   }
 
-  /** Returns how long the entries stay valid without a renewal, by the stricter clock's margin. */
+  /** Returns how long the entries stay valid without a renewal. */
   long remainingNanos() {
-    return Math.max(0, id.ttlNanos() / 10 * 9 - (clock.nanos() - renewed.nanos()));
+    return renewed.remainingNanos(clock, id.ttlNanos());
   }
 
-  /** The wall clock has no bound on its drift, so it gets a margin of a tenth. */
   private boolean isValid() {
-    Time since = renewed;
-    return clock.nanos() - since.nanos() < id.ttlNanos()
-        && Math.abs(clock.wallMillis() - since.wallMillis()) < id.ttlNanos() / 1_000_000 / 10 * 9;
+    return remainingNanos() > 0;
   }
 
   /** The session as a request for leases must name it. */
@@ -230,7 +222,7 @@ final class CacheSession {
   }
 
   /** Applies a reply and returns the number of revocations to acknowledge. */
-  synchronized long apply(Caching.Renewal reply, Time requested) {
+  synchronized long apply(Caching.Renewal reply, SendTime requested) {
     reply.revoked().forEach(this::remove);
     revocations += reply.revoked().size();
     if (reply.renewed()) {

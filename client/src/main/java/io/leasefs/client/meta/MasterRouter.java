@@ -186,6 +186,21 @@ public final class MasterRouter {
     return start(what, waitNanos, a -> question.apply(edges.network().master(a)));
   }
 
+  /** A reply, and the time at which the successful attempt was sent. */
+  public record Timed<T>(T reply, SendTime requested) {}
+
+  /** Asks for a lease or its renewal. */
+  public <T> CompletableFuture<Timed<T>> askTimed(
+      String what, long waitNanos, Function<MasterApi, CompletableFuture<T>> question) {
+    return ask(
+        what,
+        waitNanos,
+        master -> {
+          SendTime sent = SendTime.now(edges.clock());
+          return question.apply(master).thenApply(reply -> new Timed<>(reply, sent));
+        });
+  }
+
   /** Sends an administrative request that is safe to repeat. */
   public <T> CompletableFuture<T> askAdmin(
       String what, long waitNanos, Function<AdminApi, CompletableFuture<T>> question) {

@@ -3,7 +3,6 @@ package io.leasefs.client.meta;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.CacheSession.Entry;
-import io.leasefs.client.meta.CacheSession.Time;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
@@ -41,8 +40,6 @@ public final class MetadataCache {
   private static final long REFUSED_NANOS = 60_000_000_000L;
 
   private static final long CLOSE_NANOS = 1_000_000_000L;
-
-  private record Timed<T>(T reply, Time requested) {}
 
   private final ClientEdges edges;
   private final MasterRouter router;
@@ -337,7 +334,8 @@ public final class MetadataCache {
       opened = result;
     }
     Futures.onDone(
-        timed(what, 0, master -> master.openCacheSession(router.client(), name, maxEntries)),
+        router.askTimed(
+            what, 0, master -> master.openCacheSession(router.client(), name, maxEntries)),
         open -> {
           CacheSession session =
               new CacheSession(
@@ -369,7 +367,7 @@ public final class MetadataCache {
       return;
     }
     Futures.onDone(
-        timed(
+        router.askTimed(
             "renewal of cache leases",
             session.id.pollNanos(),
             master -> master.renewCacheSession(session.id, acknowledged)),
@@ -402,17 +400,5 @@ public final class MetadataCache {
   private synchronized void reset() {
     current = null;
     opened = null;
-  }
-
-  /** Pairs a reply with the time at which the successful attempt was sent. */
-  private <T> CompletableFuture<Timed<T>> timed(
-      String what, long waitNanos, Function<MasterApi, CompletableFuture<T>> request) {
-    return router.ask(
-        what,
-        waitNanos,
-        master -> {
-          Time requested = Time.now(edges.clock());
-          return request.apply(master).thenApply(reply -> new Timed<>(reply, requested));
-        });
   }
 }

@@ -23,7 +23,7 @@ class CacheSessionTest {
   @Test
   void aGrantThatArrivesAfterItsRevocationIsDropped() {
     Clock clock = new NanoTimeClock();
-    CacheSession.Time now = CacheSession.Time.now(clock);
+    SendTime now = SendTime.now(clock);
     CacheSession session =
         new CacheSession(
             new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE),
@@ -87,7 +87,7 @@ class CacheSessionTest {
     Clock clock = new NanoTimeClock();
     Caching.Session id =
         new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE, 1);
-    return new CacheSession(id, maxNames, clock, CacheSession.Time.now(clock), path -> {});
+    return new CacheSession(id, maxNames, clock, SendTime.now(clock), path -> {});
   }
 
   private static Caching.Listing listing(String directory, String... names) {
@@ -105,7 +105,7 @@ class CacheSessionTest {
   @Test
   void everyEntryThatLeavesTheCacheIsReported() {
     Clock clock = new NanoTimeClock();
-    CacheSession.Time now = CacheSession.Time.now(clock);
+    SendTime now = SendTime.now(clock);
     List<String> dropped = new ArrayList<>();
     Caching.Session id = new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE);
     CacheSession session = new CacheSession(id, 100, clock, now, path -> dropped.add(path.text()));
