@@ -58,9 +58,4 @@ public record GatewayConfig(
         allowAnonymous,
         lifecycleDay);
   }
-
-  public GatewayConfig withAnonymous() {
-    return new GatewayConfig(
-        cluster, keys, listen, admin, https, domain, uploadExpiry, skipTrash, true, lifecycleDay);
-  }
 }

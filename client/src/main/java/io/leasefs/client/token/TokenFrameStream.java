@@ -131,21 +131,7 @@ final class TokenFrameStream implements FrameStream {
   private static Frame copy(Frame frame) {
     ByteBuffer payload =
         ByteBuffer.allocate(frame.payload().remaining()).put(frame.payload().duplicate()).flip();
-    return new Frame(
-        frame.file(),
-        frame.chunk(),
-        frame.version(),
-        frame.token(),
-        frame.session(),
-        frame.sequence(),
-        frame.floor(),
-        frame.after(),
-        frame.kind(),
-        frame.offset(),
-        frame.seals(),
-        frame.checksums(),
-        payload,
-        frame.birth());
+    return frame.withPayload(payload);
   }
 
   @Override

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.cluster.loopback.KernelStandIn.OpenFile;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.fuse.fs.ClusterFileSystem;
@@ -343,7 +344,13 @@ class ClusterFileSystemTest {
     fs.setAttributes(
         file.inode(),
         new Changes(
-            OptionalInt.of(0400), none, none, OptionalLong.empty(), OptionalLong.of(5_000), false));
+            OptionalInt.of(0400),
+            none,
+            none,
+            OptionalLong.empty(),
+            OptionalLong.of(5_000),
+            false,
+            ExactTimes.NONE));
     mount.close(file);
 
     Stat stat = other.fs.lookUp(dir, "f");
@@ -477,13 +484,20 @@ class ClusterFileSystemTest {
 
   private static Changes length(long bytes) {
     OptionalInt none = OptionalInt.empty();
-    return new Changes(none, none, none, OptionalLong.of(bytes), OptionalLong.empty(), false);
+    return new Changes(
+        none, none, none, OptionalLong.of(bytes), OptionalLong.empty(), false, ExactTimes.NONE);
   }
 
   private static Changes ownerAndMode(int uid, int mode) {
     OptionalLong none = OptionalLong.empty();
     return new Changes(
-        OptionalInt.of(mode), OptionalInt.of(uid), OptionalInt.empty(), none, none, false);
+        OptionalInt.of(mode),
+        OptionalInt.of(uid),
+        OptionalInt.empty(),
+        none,
+        none,
+        false,
+        ExactTimes.NONE);
   }
 
   private static FileLock flock(FileLock.Type type) {

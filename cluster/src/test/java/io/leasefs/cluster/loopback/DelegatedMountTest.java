@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.cluster.loopback.KernelStandIn.OpenFile;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -318,7 +319,8 @@ class DelegatedMountTest {
         OptionalInt.empty(),
         OptionalLong.empty(),
         OptionalLong.of(millis),
-        false);
+        false,
+        ExactTimes.NONE);
   }
 
   private static void assertSame(Stat shown, FileStatus logged) {

@@ -57,4 +57,11 @@ public record Frame(
   public boolean pads() {
     return kind == MutationKind.WRITE && !payload.hasRemaining();
   }
+
+  /** Returns this frame with the same bytes in another buffer. */
+  public Frame withPayload(ByteBuffer copy) {
+    return new Frame(
+        file, chunk, version, token, session, sequence, floor, after, kind, offset, seals,
+        checksums, copy, birth);
+  }
 }

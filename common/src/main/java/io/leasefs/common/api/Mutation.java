@@ -105,7 +105,8 @@ public record Mutation(
     return withPayload(ByteBuffer.allocate(payload.remaining()).put(payload.duplicate()).flip());
   }
 
-  private Mutation withPayload(ByteBuffer replacement) {
+  /** Returns this mutation with another buffer. Its {@code payloadBytes} stay the same. */
+  public Mutation withPayload(ByteBuffer replacement) {
     return new Mutation(
         version,
         serial,

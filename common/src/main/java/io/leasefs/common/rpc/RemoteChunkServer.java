@@ -119,10 +119,6 @@ public final class RemoteChunkServer implements ChunkRpcs {
     return calls.receivedBytes().sum();
   }
 
-  public ServerAddress address() {
-    return calls.address();
-  }
-
   @Override
   public FrameStream mutate(Consumer<NamedAnswer> answers, Consumer<String> broken) {
     ClientStream<Envelope<FrameHeaderProto>, NamedAnswerProto> stream =

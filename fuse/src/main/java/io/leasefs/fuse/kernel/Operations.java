@@ -29,18 +29,7 @@ public interface Operations {
       OptionalLong lengthBytes,
       OptionalLong modifiedMillis,
       boolean touch,
-      ExactTimes times) {
-    /** Changes without exact times. */
-    public Changes(
-        OptionalInt mode,
-        OptionalInt uid,
-        OptionalInt gid,
-        OptionalLong lengthBytes,
-        OptionalLong modifiedMillis,
-        boolean touch) {
-      this(mode, uid, gid, lengthBytes, modifiedMillis, touch, ExactTimes.NONE);
-    }
-  }
+      ExactTimes times) {}
 
   /** The flags with which a file is opened. */
   record OpenFlags(

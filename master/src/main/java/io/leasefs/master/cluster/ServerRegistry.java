@@ -44,7 +44,6 @@ public final class ServerRegistry {
     private boolean connected;
     private boolean everConnected;
     private boolean reportedInFull;
-    private long openChunks;
     private List<DiskReport> disks = List.of();
     private Set<ChunkHandle> copying = Set.of();
     private boolean servesClients;
@@ -110,10 +109,6 @@ public final class ServerRegistry {
     /** Whether this leader has its full replica report. */
     public boolean reportedInFull() {
       return reportedInFull;
-    }
-
-    public long openChunks() {
-      return openChunks;
     }
 
     /** Whether its heartbeat stream was open and has since been reset or closed. */
@@ -317,11 +312,10 @@ public final class ServerRegistry {
   }
 
   /** Records a heartbeat from the server's current incarnation. */
-  public void heard(ServerId id, long receivedNanos, List<DiskReport> disks, long openChunks) {
+  public void heard(ServerId id, long receivedNanos, List<DiskReport> disks) {
     Server server = servers.get(id);
     if (server != null) {
       server.lastContactNanos = Math.max(server.lastContactNanos, receivedNanos);
-      server.openChunks = openChunks;
       if (!disks.isEmpty()) {
         server.disks = List.copyOf(disks);
       }

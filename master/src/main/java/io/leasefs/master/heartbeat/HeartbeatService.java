@@ -164,7 +164,7 @@ public final class HeartbeatService {
     boolean wasSilent =
         context.clock.nanos() - server.lastContactNanos()
             >= context.settings.terms().evidenceNanos();
-    context.servers.heard(id, context.clock.nanos(), request.disks(), request.openChunks());
+    context.servers.heard(id, context.clock.nanos(), request.disks());
     Request last = stream.newest;
     if (last == null || request.sequence() > last.sequence()) {
       stream.newest = request;

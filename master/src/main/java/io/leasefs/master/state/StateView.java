@@ -224,11 +224,6 @@ public abstract sealed class StateView permits MetadataState {
     return chunks.unsealed().contains(chunk);
   }
 
-  /** All chunks without a logged seal. */
-  public List<ChunkHandle> unsealedChunks() {
-    return List.copyOf(chunks.unsealed());
-  }
-
   /** All chunks with a lease. */
   public List<ChunkHandle> leases() {
     return List.copyOf(chunks.leased());
@@ -261,11 +256,6 @@ public abstract sealed class StateView permits MetadataState {
   /** All chunks with a pending change. */
   public List<ChunkHandle> pendingChanges() {
     return List.copyOf(chunks.changing());
-  }
-
-  /** All chunks with learners. */
-  public List<ChunkHandle> chunksWithLearners() {
-    return List.copyOf(chunks.learning());
   }
 
   /** The unsealed last chunks of files that have no writer; the leader must seal them. */

@@ -46,8 +46,7 @@ class ServerRegistryTest {
             new DiskReport(DISKS.get(0), 100, 200, false, false),
             new DiskReport(DISKS.get(1), 95, 200, false, false),
             new DiskReport(DISKS.get(2), 50, 200, false, false),
-            new DiskReport(DISKS.get(3), 0, 0, true, true)),
-        0);
+            new DiskReport(DISKS.get(3), 0, 0, true, true)));
     List<String> chosen = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       chosen.add(requireNonNull(server.roomiestDisk()).disk().text());

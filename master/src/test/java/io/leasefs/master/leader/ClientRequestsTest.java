@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -14,6 +15,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -74,7 +76,7 @@ class ClientRequestsTest {
     world.pass(SECOND);
     world.get(world.client.delete(world.request(), new FilePath("/logs"), true, true));
 
-    assertThat(world.state.unsealedChunks()).isEmpty();
+    assertThat(world.state.chunksAfter(new ChunkHandle(0), 100)).allMatch(ChunkEntry::isSealed);
     assertThat(
             world.refusal(
                 world.client.close(

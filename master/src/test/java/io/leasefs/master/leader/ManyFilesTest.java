@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.AdminApi.Finding;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.gc.ReplicaDeleter;
@@ -74,7 +75,9 @@ class ManyFilesTest {
     world.get(world.operator.drain(new ServerId("cs1"), false));
     world.pass(2 * SECOND);
 
-    assertThat(world.state.chunksWithLearners()).hasSize(128);
+    assertThat(world.state.chunksAfter(new ChunkHandle(0), 100_000))
+        .filteredOn(entry -> !entry.learners().isEmpty())
+        .hasSize(128);
     assertThat(world.state.chunkCountAt(new ServerId("cs1")))
         .isEqualTo(FILES - stuck.copies.size());
   }

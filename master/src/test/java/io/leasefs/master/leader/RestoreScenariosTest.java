@@ -143,7 +143,7 @@ class RestoreScenariosTest {
     world.get(world.client.emptyTrash(world.request(), 0));
     assertThat(mixed()).isEmpty();
     world.pass(5 * SECOND);
-    assertThat(world.state.restores().mixedCount()).isZero();
+    assertThat(world.state.restores().mixedAfter(new FileId(0), 1)).isEmpty();
   }
 
   @Test

@@ -963,7 +963,11 @@ public final class RandomOperations {
   }
 
   private Operation join() {
-    List<ChunkHandle> learning = state.chunksWithLearners();
+    List<ChunkHandle> learning =
+        state.chunksAfter(new ChunkHandle(0), 100_000).stream()
+            .filter(one -> !one.learners().isEmpty())
+            .map(ChunkEntry::handle)
+            .toList();
     if (learning.isEmpty()) {
       return new Operation.JoinReplica(new ChunkHandle(9), server(1), new ReplicaId(1), 1, 10, 20);
     }

@@ -424,7 +424,10 @@ class MetadataStateTest {
     assertThat(chunk.lease().orElseThrow().session()).isEqualTo(session(A));
     assertThat(chunk.initialMembers()).hasSize(3);
     assertThat(state.file(opened.file()).orElseThrow().openings()).hasSize(1);
-    assertThat(state.unsealedChunks()).containsExactly(chunk.handle());
+    assertThat(state.chunksAfter(new ChunkHandle(0), 100))
+        .filteredOn(entry -> !entry.isSealed())
+        .extracting(ChunkEntry::handle)
+        .containsExactly(chunk.handle());
   }
 
   @Test
@@ -942,7 +945,8 @@ class MetadataStateTest {
     done(recovery(chunk, A, B, D));
     done(activation(chunk, A, B, D));
     assertThat(chunk(chunk).active().members()).hasSize(3);
-    assertThat(state.chunksWithLearners()).isEmpty();
+    assertThat(state.chunksAfter(new ChunkHandle(0), 100))
+        .allMatch(entry -> entry.learners().isEmpty());
   }
 
   // ---------------------------------------------------------------- the tree

@@ -95,11 +95,6 @@ public final class DataDirectory implements AutoCloseable {
     return path;
   }
 
-  /** The identity stored in the directory. */
-  public synchronized DirectoryIdentity identity() {
-    return identity;
-  }
-
   /** The cluster that this directory belongs to, once it has joined one. */
   public synchronized Optional<String> cluster() {
     return identity.cluster();

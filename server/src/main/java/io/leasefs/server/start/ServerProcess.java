@@ -41,7 +41,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -94,9 +93,6 @@ public final class ServerProcess implements AutoCloseable {
 
   /** Guarded by this. */
   private Map<String, Object> facts = Map.of();
-
-  /** Guarded by this. */
-  private @Nullable Throwable halted;
 
   private ServerProcess(String role, Config config, boolean within) {
     this.role = role;
@@ -356,9 +352,6 @@ public final class ServerProcess implements AutoCloseable {
     try {
       logger.error("halt role={} reason={}", role, why, cause);
       if (within) {
-        synchronized (this) {
-          halted = cause;
-        }
         return;
       }
       System.err.println("leasefs: " + role + ": halted: " + why + ": " + cause);
@@ -377,18 +370,10 @@ public final class ServerProcess implements AutoCloseable {
   public void refuse(LeaseFsException why) {
     logger.error("refused role={} reason=\"{}\"", role, why.getMessage());
     if (within) {
-      synchronized (this) {
-        halted = why;
-      }
       return;
     }
     // Exit from a new thread, because stopping a part may wait for the calling thread.
     new Thread(() -> refuse(role, why), "refuse").start();
-  }
-
-  /** For an in-process server, the failure that would have ended its own process, if any. */
-  public synchronized Optional<Throwable> halted() {
-    return Optional.ofNullable(halted);
   }
 
   /** The process, for fault injection; empty if other servers share it. */

@@ -157,11 +157,6 @@ public final class SimulatedDisk implements Disk {
     return dead;
   }
 
-  /** Returns the number of modifying operations since the last crash. */
-  public synchronized long operations() {
-    return operations;
-  }
-
   /** Sets the disk's capacity. Writes that exceed it fail. */
   public synchronized void setTotalBytes(long bytes) {
     totalBytes = bytes;

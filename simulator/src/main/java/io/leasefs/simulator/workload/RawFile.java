@@ -343,11 +343,6 @@ public final class RawFile {
     return reach;
   }
 
-  /** How many operations are known to be applied. */
-  int acknowledged() {
-    return applied.size();
-  }
-
   /**
    * Returns the operations for the final audit: the unanswered ones and the newest answered ones.
    */

@@ -3,7 +3,6 @@ package io.leasefs.simulator.world;
 import io.leasefs.chunkserver.pipeline.PeerPayloads;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
-import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
@@ -106,7 +105,7 @@ final class ChunkServerStub implements ChunkApi {
             frame.payload().remaining(),
             end -> {
               watch.arrives(frame);
-              end.send(received(frame));
+              end.send(frame.withPayload(copy(frame.payload())));
             });
       }
 
@@ -132,25 +131,7 @@ final class ChunkServerStub implements ChunkApi {
     };
   }
 
-  /** Copies the payload, because a receiver has its own buffer. */
-  private static Frame received(Frame frame) {
-    return new Frame(
-        frame.file(),
-        frame.chunk(),
-        frame.version(),
-        frame.token(),
-        frame.session(),
-        frame.sequence(),
-        frame.floor(),
-        frame.after(),
-        frame.kind(),
-        frame.offset(),
-        frame.seals(),
-        frame.checksums(),
-        copy(frame.payload()),
-        frame.birth());
-  }
-
+  /** A receiver has its own buffer. */
   private static ByteBuffer copy(ByteBuffer payload) {
     if (payload.hasArray()) {
       // Avoids zeroing the new array first.
@@ -165,30 +146,19 @@ final class ChunkServerStub implements ChunkApi {
   private static PeerMessage received(PeerMessage message) {
     if (message instanceof PeerMessage.Forward forward) {
       return new PeerMessage.Forward(
-          forward.spec(), forward.chain(), forward.committedSerial(), received(forward.mutation()));
+          forward.spec(),
+          forward.chain(),
+          forward.committedSerial(),
+          forward.mutation().withCopiedPayload());
     }
     if (message instanceof PeerMessage.Recovery recovery) {
       return new PeerMessage.Recovery(
-          recovery.chunk(), recovery.version(), recovery.seed(), received(recovery.mutation()));
+          recovery.chunk(),
+          recovery.version(),
+          recovery.seed(),
+          recovery.mutation().withCopiedPayload());
     }
     return message;
-  }
-
-  private static Mutation received(Mutation mutation) {
-    return new Mutation(
-        mutation.version(),
-        mutation.serial(),
-        mutation.kind(),
-        mutation.offset(),
-        mutation.file(),
-        mutation.session(),
-        mutation.sequence(),
-        mutation.floor(),
-        mutation.chunkLength(),
-        mutation.detail(),
-        mutation.checksums(),
-        copy(mutation.payload()),
-        mutation.payloadBytes());
   }
 
   @Override

@@ -517,7 +517,7 @@ public final class ChunkFile {
           throw new CorruptBlockException(
               names.data() + ": the payload of record " + serial + " does not match");
         }
-        mutation = JournalCodec.withPayload(mutation, payload);
+        mutation = mutation.withPayload(payload);
       }
       records.add(mutation);
       bytes += 128 + mutation.payloadBytes();

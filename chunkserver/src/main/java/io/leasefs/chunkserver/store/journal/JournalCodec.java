@@ -372,7 +372,7 @@ public final class JournalCodec {
     }
     ByteBuffer kept = wanted ? payload.slice() : copy(payload);
     return new Mutated(
-        withPayload(mutation, kept),
+        mutation.withPayload(kept),
         mutated.place(),
         mutated.committedSerial(),
         mutated.fragments());
@@ -380,22 +380,6 @@ public final class JournalCodec {
 
   private static ByteBuffer copy(ByteBuffer bytes) {
     return ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip();
-  }
-
-  public static Mutation withPayload(Mutation mutation, ByteBuffer payload) {
-    return new Mutation(
-        mutation.version(),
-        mutation.serial(),
-        mutation.kind(),
-        mutation.offset(),
-        mutation.file(),
-        mutation.session(),
-        mutation.sequence(),
-        mutation.floor(),
-        mutation.chunkLength(),
-        mutation.detail(),
-        mutation.checksums(),
-        payload);
   }
 
   private static JournalRecord readFields(ByteBuffer from) throws IOException {

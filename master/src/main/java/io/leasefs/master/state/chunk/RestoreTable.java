@@ -69,10 +69,6 @@ public final class RestoreTable {
     return mixed.contains(file.value());
   }
 
-  public int mixedCount() {
-    return mixed.size();
-  }
-
   /** One page of the files that may be mixed, in the order of their ids. */
   public List<FileId> mixedAfter(FileId after, int limit) {
     return mixed.tailSet(after.value(), false).stream().limit(limit).map(FileId::new).toList();
