@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyDisk;
 import io.leasefs.chunkserver.fault.ProcessFaults;
@@ -18,8 +20,6 @@ import io.leasefs.common.config.LocalPaths;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
@@ -458,8 +458,7 @@ public final class ChunkServerMain {
         Path a = withoutLinks(extra.toAbsolutePath());
         Path b = withoutLinks(other.toAbsolutePath());
         if (a.startsWith(b) || b.startsWith(a)) {
-          throw new LeaseFsException(
-              ErrorCode.INVALID_ARGUMENT,
+          throw invalid(
               "the data directories " + other + " and " + extra + " overlap",
               "name each directory once, and none inside another");
         }

@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.chunkserver.read.BoundedExecutor;
 import io.leasefs.chunkserver.read.DataFinder;
 import io.leasefs.chunkserver.read.Pump;
@@ -70,9 +72,7 @@ final class ReadService {
   CompletableFuture<ReadEnd> read(ReadRequest request, Sink<ReadPart> parts) {
     if (request.offset() < 0 || request.lengthBytes() < 0) {
       return CompletableFuture.failedFuture(
-          new LeaseFsException(
-              ErrorCode.INVALID_ARGUMENT,
-              "read of " + request.lengthBytes() + " bytes at " + request.offset()));
+          invalid("read of " + request.lengthBytes() + " bytes at " + request.offset()));
     }
     if (open.incrementAndGet() > maxOpen) {
       open.decrementAndGet();

@@ -1,12 +1,13 @@
 package io.leasefs.cli;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.ErrorReport;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.Streams;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.StandardOutput;
 import io.leasefs.common.config.LocalPaths;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -123,9 +124,7 @@ public final class Cli {
     String command = where.replaceFirst("^leasefs ?", "");
     if (wantsJson(arguments)) {
       String hint = usage.similar() ? "did you mean: " + usage.hint() : usage.hint();
-      new ErrorReport(
-              new LeaseFsException(ErrorCode.INVALID_ARGUMENT, usage.message(), hint), command)
-          .print(streams.err(), true);
+      new ErrorReport(invalid(usage.message(), hint), command).print(streams.err(), true);
       return ExitCode.USAGE;
     }
     streams

@@ -1,5 +1,7 @@
 package io.leasefs.client;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.client.blocking.Callbacks;
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
@@ -10,7 +12,6 @@ import io.leasefs.client.write.UnclosedWriters;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import java.nio.ByteBuffer;
@@ -122,11 +123,10 @@ public final class BulkWriter implements AutoCloseable {
       PublishOptions publish) {
     masters.checkSupported(publish);
     if (closed) {
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, path + ": the bulk writer is closed");
+      throw invalid(path + ": the bulk writer is closed");
     }
     if (content.remaining() > MAX_FILE_BYTES) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           path + ": " + content.remaining() + " bytes exceed the bulk limit of " + MAX_FILE_BYTES,
           "write it with LeaseFs.put");
     }

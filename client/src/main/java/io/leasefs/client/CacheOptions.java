@@ -1,8 +1,8 @@
 package io.leasefs.client;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.Caching;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 
 /**
  * Settings of the metadata cache.
@@ -13,16 +13,14 @@ import io.leasefs.common.error.LeaseFsException;
 public record CacheOptions(String name, int maxEntries) {
   public CacheOptions {
     if (name.isEmpty() || name.length() > Caching.MAX_NAME_CHARS) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "the cache name must have 1 to "
               + Caching.MAX_NAME_CHARS
               + " characters, not "
               + name.length());
     }
     if (maxEntries < 1) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "the cache must hold at least 1 entry, not " + maxEntries);
+      throw invalid("the cache must hold at least 1 entry, not " + maxEntries);
     }
   }
 

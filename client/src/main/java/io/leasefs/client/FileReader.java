@@ -1,12 +1,13 @@
 package io.leasefs.client;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.BoundedBufferPool;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.read.DirectCursor;
 import io.leasefs.client.read.ReadAhead;
 import io.leasefs.client.read.ReadCancellation;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FileId;
@@ -128,9 +129,7 @@ public final class FileReader implements AutoCloseable {
     while (got < wanted) {
       int part = read(at + got, target);
       if (part < 0) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            path() + ": ends before " + (at + wanted) + ": at " + (at + got));
+        throw invalid(path() + ": ends before " + (at + wanted) + ": at " + (at + got));
       }
       got += part;
     }
@@ -233,7 +232,7 @@ public final class FileReader implements AutoCloseable {
 
   private void checkOpen() {
     if (closed) {
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, path() + ": the reader is closed");
+      throw invalid(path() + ": the reader is closed");
     }
   }
 

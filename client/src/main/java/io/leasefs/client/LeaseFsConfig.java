@@ -1,10 +1,10 @@
 package io.leasefs.client;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.config.Credentials;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -104,7 +104,7 @@ public record LeaseFsConfig(
 
   private static void check(boolean holds, String message) {
     if (!holds) {
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message);
+      throw invalid(message);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.leasefs.client;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.client.append.AsyncAppender;
 import io.leasefs.client.append.Written;
 import io.leasefs.client.blocking.Callbacks;
@@ -111,8 +113,7 @@ public final class RecordAppender implements AutoCloseable {
     synchronized (this) {
       if (closed) {
         permits.release(length);
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT, status().path() + ": the appender is closed");
+        throw invalid(status().path() + ": the appender is closed");
       }
       underWay.register();
       undelivered.add(result);

@@ -1,5 +1,7 @@
 package io.leasefs.console;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.client.AtomicPut;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
@@ -143,8 +145,7 @@ final class FileTransfers {
         throw put.notPut(e);
       }
       if (received != upload.size()) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
+        throw invalid(
             upload.path()
                 + ": the body is not "
                 + upload.size()

@@ -1,5 +1,6 @@
 package io.leasefs.console;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
 import static io.leasefs.console.DirectoryScan.MAX_SCANNED;
 import static io.leasefs.console.DirectoryScan.PAGE;
 
@@ -54,8 +55,7 @@ final class TrashBrowser {
             .orElseThrow(
                 () -> new LeaseFsException(ErrorCode.NOT_FOUND, path + ": not in the trash"));
     if (!latest.id().toString().equals(id)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           path + ": only the latest deletion of a path can be restored",
           "restore that one first, and rename it");
     }

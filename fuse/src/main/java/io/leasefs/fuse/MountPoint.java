@@ -1,5 +1,6 @@
 package io.leasefs.fuse;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.common.error.ErrorCode;
@@ -35,8 +36,7 @@ final class MountPoint {
     } catch (AccessDeniedException denied) {
       throw denied;
     } catch (FileSystemException unusable) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           typed + ": " + unusable.getReason(),
           "if an earlier mount has crashed, " + unmountHint(typed));
     }

@@ -1,5 +1,7 @@
 package io.leasefs.master;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.config.DataSize;
 import io.leasefs.common.error.ErrorCode;
@@ -111,28 +113,23 @@ record MasterConfig(
   static MasterConfig of(Config config) {
     long chunkBytes = config.get(CHUNK_SIZE).bytes();
     if (chunkBytes < ChunkSpec.MIN_CAPACITY || chunkBytes > ChunkSpec.MAX_CAPACITY) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--chunk-size " + chunkBytes + " is not between 1 MiB and 1 GiB",
-          "64MiB suits most");
+      throw invalid(
+          "--chunk-size " + chunkBytes + " is not between 1 MiB and 1 GiB", "64MiB suits most");
     }
     long tokenMillis = config.get(TOKEN_TTL).toMillis();
     if (tokenMillis < 1000 || tokenMillis > Duration.ofHours(24).toMillis()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "--token-ttl " + tokenMillis + "ms is not between 1s and 24h",
           "choose several times the lease TTL");
     }
     long electionMillis = config.get(ELECTION_TIMEOUT).toMillis();
     if (electionMillis < 200 || electionMillis > 10_000) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "--election-timeout " + electionMillis + "ms is not between 200ms and 10s",
           "1s suits a busy machine");
     }
     if (config.find(RESTORE).isPresent() && config.find(PEERS).isPresent()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "--restore cannot be combined with --peers",
           "restore a single master, then add the others");
     }
@@ -170,8 +167,7 @@ record MasterConfig(
     if (peers.size() > 1
         && (new HashSet<>(peers.values()).size() != text.split(",", -1).length
             || peers.values().stream().anyMatch(address -> address.port() == 0))) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "--peers: each master needs its own number and address, with a port other than 0");
     }
     return peers;

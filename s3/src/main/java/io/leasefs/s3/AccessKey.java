@@ -1,8 +1,8 @@
 package io.leasefs.s3;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.config.Credentials;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Optional;
@@ -18,13 +18,10 @@ public record AccessKey(String id, String secret, Optional<Credentials> identity
 
   public AccessKey {
     if (!id.matches("[\\w.@+-]{1,128}")) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "an access key has 1 to 128 letters, digits or characters of _.@+-");
+      throw invalid("an access key has 1 to 128 letters, digits or characters of _.@+-");
     }
     if (secret.length() < MIN_SECRET_CHARS) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "the secret key of " + id + " has fewer than " + MIN_SECRET_CHARS + " characters",
           "create one with 'openssl rand -hex 20'");
     }

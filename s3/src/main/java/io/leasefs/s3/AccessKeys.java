@@ -4,7 +4,6 @@ import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.config.TextFiles;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,8 +25,7 @@ public final class AccessKeys {
     String id = environment.getOrDefault(ID_VARIABLE, "");
     String secret = environment.getOrDefault(SECRET_VARIABLE, "");
     if (id.isEmpty() != secret.isEmpty()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw LeaseFsException.invalid(
           (id.isEmpty() ? ID_VARIABLE : SECRET_VARIABLE) + " is not set",
           "set both " + ID_VARIABLE + " and " + SECRET_VARIABLE);
     }
@@ -52,8 +50,7 @@ public final class AccessKeys {
       try {
         AccessKey key = parse(lines.get(i), file, secure);
         if (keys.put(key.id(), key) != null) {
-          throw new LeaseFsException(
-              ErrorCode.INVALID_ARGUMENT, "the access key " + key.id() + " is listed twice");
+          throw LeaseFsException.invalid("the access key " + key.id() + " is listed twice");
         }
       } catch (LeaseFsException e) {
         throw e.saying(file + ":" + (i + 1) + ": " + e.getMessage());
@@ -97,9 +94,7 @@ public final class AccessKeys {
   }
 
   private static LeaseFsException invalid(String message) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
-        message,
-        "write one key per line: ACCESS_KEY SECRET_KEY [certs/NAME]");
+    return LeaseFsException.invalid(
+        message, "write one key per line: ACCESS_KEY SECRET_KEY [certs/NAME]");
   }
 }

@@ -1,12 +1,12 @@
 package io.leasefs.s3;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFsConfig;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.time.Duration;
@@ -151,8 +151,7 @@ public final class S3Command extends BaseCommand {
   private static Duration atLeastASecond(String option, String text) {
     Duration duration = Duration.ofNanos(Quantities.parseDuration(text));
     if (duration.toSeconds() < 1) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, option + " must be at least 1s, not " + text);
+      throw invalid(option + " must be at least 1s, not " + text);
     }
     return duration;
   }
@@ -165,8 +164,7 @@ public final class S3Command extends BaseCommand {
         AccessKeys.fromEnvironment(streams().environment())
             .orElseThrow(
                 () ->
-                    new LeaseFsException(
-                        ErrorCode.INVALID_ARGUMENT,
+                    invalid(
                         "no access key is configured",
                         "set "
                             + AccessKeys.ID_VARIABLE
@@ -180,8 +178,7 @@ public final class S3Command extends BaseCommand {
       return Optional.of(new HttpsCertificate(localPath(certificate), localPath(privateKey)));
     }
     if (certificate != null || privateKey != null) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "HTTPS needs both --https-cert and --https-key");
+      throw invalid("HTTPS needs both --https-cert and --https-key");
     }
     return Optional.empty();
   }

@@ -1,6 +1,7 @@
 package io.leasefs.testkit;
 
-import io.leasefs.common.error.ErrorCode;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import java.io.IOException;
@@ -44,14 +45,11 @@ public record MiniConfig(
    */
   public MiniConfig {
     if (chunkServers < 1 || chunkServers > MAX_CHUNKSERVERS) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "a mini-cluster has 1 to " + MAX_CHUNKSERVERS + " chunkservers, not " + chunkServers);
     }
     if (masters < 1 || masters > MAX_MASTERS) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "a mini-cluster has 1 to " + MAX_MASTERS + " masters, not " + masters);
+      throw invalid("a mini-cluster has 1 to " + MAX_MASTERS + " masters, not " + masters);
     }
     masterFlags = List.copyOf(masterFlags);
     chunkServerFlags = List.copyOf(chunkServerFlags);
@@ -144,7 +142,7 @@ public record MiniConfig(
     try {
       LeaseTerms _ = LeaseTerms.ofTtl(ttlNanos);
     } catch (IllegalArgumentException e) {
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+      throw invalid(String.valueOf(e.getMessage()));
     }
     return List.of("--lease-ttl", ttlNanos / 1_000_000 + "ms");
   }

@@ -185,8 +185,7 @@ public final class Faults {
   }
 
   private static LeaseFsException invalid(String problem) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
+    return LeaseFsException.invalid(
         "fault: " + problem,
         "cut master|clients|NAME [in|out|both], delay master|clients|NAME MILLIS [in|out|both],"
             + " heal [NAME], slow-disk MILLIS, full-disk, kill, freeze MILLIS, ls");

@@ -1,7 +1,8 @@
 package io.leasefs.chunkserver.pack;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.checksum.Crc32c;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
@@ -67,8 +68,7 @@ final class PackCodec {
     }
     int format = Byte.toUnsignedInt(from.get());
     if (format > FORMAT) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "pack " + pack + " has format " + format + "; this server reads format " + FORMAT,
           "start the LeaseFS version that wrote it, or a newer one");
     }

@@ -1,11 +1,10 @@
 package io.leasefs.chunkserver.volume;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.chunkserver.store.directory.WholeFile;
 import io.leasefs.common.edge.Disk;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DiskId;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -70,8 +69,7 @@ public final class KnownDisks {
       }
     }
     if (present.isEmpty()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "the data directories " + directories + " were in use, but none has a file VERSION",
           "mount their disks, or empty them completely");
     }

@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.volume;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.chunkserver.session.IncarnationStore;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
@@ -46,8 +48,7 @@ public final class VolumeSet implements IncarnationStore {
     this.volumes = List.copyOf(volumes);
     this.random = random;
     if (Set.copyOf(diskIds()).size() < volumes.size()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "one data directory is a copy of another: their disk ids are " + diskIds(),
           "remove the copy from the settings");
     }

@@ -1,5 +1,7 @@
 package io.leasefs.cli.admin;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
@@ -101,8 +103,7 @@ final class ConsoleCommand extends BaseCommand {
           "the console needs a certificate with the role user or admin");
     }
     if (response.statusCode() != 200 || !body.matches("[0-9a-f]+")) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           admin + " serves no console (HTTP " + response.statusCode() + ")",
           "give the admin port of a master");
     }

@@ -1,5 +1,7 @@
 package io.leasefs.cli.admin;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
@@ -46,10 +48,8 @@ final class MastersCommand extends CommandGroup {
   private static ServerId master(String typed) {
     Matcher name = NAME.matcher(typed);
     if (!name.matches()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "'" + typed + "' is not a master",
-          "give its number or name, such as 2 or master2");
+      throw invalid(
+          "'" + typed + "' is not a master", "give its number or name, such as 2 or master2");
     }
     return new ServerId("master" + name.group(1));
   }
@@ -160,8 +160,7 @@ final class MastersCommand extends CommandGroup {
       for (String peer : peers) {
         int equals = peer.indexOf('=');
         if (equals < 0) {
-          throw new LeaseFsException(
-              ErrorCode.INVALID_ARGUMENT,
+          throw invalid(
               "'" + peer + "' is not ID=HOST:PORT",
               "write it as in --peers, such as 2=master2.example:9803");
         }

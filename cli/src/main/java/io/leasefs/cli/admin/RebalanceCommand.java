@@ -1,5 +1,7 @@
 package io.leasefs.cli.admin;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
@@ -11,8 +13,6 @@ import io.leasefs.common.api.Rebalance.Action;
 import io.leasefs.common.api.Rebalance.Report;
 import io.leasefs.common.api.Rebalance.Request;
 import io.leasefs.common.api.Rebalance.State;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -65,13 +65,10 @@ final class RebalanceCommand extends BaseCommand {
   @Override
   protected int run() throws InterruptedException {
     if (Stream.of(dryRun, noWait, status, stop).filter(given -> given).count() > 1) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "give only one of --dry-run, --no-wait, --status and --stop");
+      throw invalid("give only one of --dry-run, --no-wait, --status and --stop");
     }
     if (!threshold.matches("[1-9]\\d?%?")) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--threshold must be a whole percentage from 1 to 99, not '" + threshold + "'");
+      throw invalid("--threshold must be a whole percentage from 1 to 99, not '" + threshold + "'");
     }
     Request start =
         new Request(

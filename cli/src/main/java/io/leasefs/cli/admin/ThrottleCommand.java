@@ -1,13 +1,13 @@
 package io.leasefs.cli.admin;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Copies;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -40,7 +40,7 @@ final class ThrottleCommand extends BaseCommand {
   @Override
   protected int run() {
     if (reset && rate != null) {
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "give either a rate or --reset");
+      throw invalid("give either a rate or --reset");
     }
     Optional<Long> wanted =
         Optional.ofNullable(rate).map(text -> Quantities.parseSize(text.replaceFirst("/s$", "")));

@@ -1,12 +1,12 @@
 package io.leasefs.cli.admin;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FeatureLevel;
 import picocli.CommandLine.Command;
 
@@ -43,8 +43,7 @@ final class UpgradeCommand extends CommandGroup {
               .featureLevel()
               .orElseThrow(
                   () ->
-                      new LeaseFsException(
-                          ErrorCode.INVALID_ARGUMENT,
+                      invalid(
                           "cannot raise the feature level: the leader, "
                               + status.leader()
                               + ", is too old",

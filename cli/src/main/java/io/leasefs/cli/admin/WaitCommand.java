@@ -1,12 +1,13 @@
 package io.leasefs.cli.admin;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.MastersApi.MasterStatus;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import java.util.List;
@@ -116,9 +117,7 @@ final class WaitCommand extends BaseCommand {
   }
 
   private LeaseFsException unknown() {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
-        "not a condition: '" + what + "'",
-        "one of: leader, nodes=N, healthy, chunk=CHUNK:N");
+    return invalid(
+        "not a condition: '" + what + "'", "one of: leader, nodes=N, healthy, chunk=CHUNK:N");
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.cli.chunk;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.error.ErrorCode;
@@ -118,10 +120,8 @@ final class ChunkNames {
     try {
       return Integer.parseInt(text.substring(mark + 1));
     } catch (NumberFormatException e) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "not a chunk's index: '" + text.substring(mark + 1) + "'",
-          "write it as /path#0");
+      throw invalid(
+          "not a chunk's index: '" + text.substring(mark + 1) + "'", "write it as /path#0");
     }
   }
 }

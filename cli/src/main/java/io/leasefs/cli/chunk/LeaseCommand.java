@@ -1,5 +1,7 @@
 package io.leasefs.cli.chunk;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.EventPages;
@@ -115,10 +117,7 @@ final class LeaseCommand extends CommandGroup {
       Predicate<ClientLease> shown = lease -> lease.remainingNanos() <= limit;
       ClientLease.Kind[] kinds = ClientLease.Kind.values();
       if (clients && node != null) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "--clients and --node exclude each other",
-            "use one of them");
+        throw invalid("--clients and --node exclude each other", "use one of them");
       }
       if (clients) {
         ClientLeaseRows.print(

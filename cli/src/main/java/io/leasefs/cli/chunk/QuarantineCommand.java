@@ -1,5 +1,7 @@
 package io.leasefs.cli.chunk;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
@@ -130,10 +132,8 @@ final class QuarantineCommand extends CommandGroup {
     @Override
     protected int run() {
       if (all == (chunk != null)) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "give either the handle of a chunk or --all",
-            "see them with 'leasefs quarantine ls'");
+        throw invalid(
+            "give either the handle of a chunk or --all", "see them with 'leasefs quarantine ls'");
       }
       List<QuarantinedCopy> chosen = new ArrayList<>();
       long bytes = 0;

@@ -1,5 +1,7 @@
 package io.leasefs.cli.command;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Printable;
@@ -317,8 +319,7 @@ public abstract class BaseCommand implements Callable<Integer> {
       return;
     }
     if (!streams().inIsTerminal()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, what + ": not confirmed", "add --yes to do it");
+      throw invalid(what + ": not confirmed", "add --yes to do it");
     }
     streams().err().print(Printable.of(what) + "? [y/N] ");
     streams().err().flush();
@@ -395,7 +396,6 @@ public abstract class BaseCommand implements Callable<Integer> {
 
   /** Returns the failure for invalid usage, with a hint that points to this command's help. */
   protected final LeaseFsException usageError(String message) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT, message, "see 'leasefs " + commandName() + " --help'");
+    return invalid(message, "see 'leasefs " + commandName() + " --help'");
   }
 }

@@ -1,7 +1,7 @@
 package io.leasefs.cli.command;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -56,8 +56,7 @@ final class ClusterUris {
     if (!host.isEmpty() && options.masters.isEmpty()) {
       options.masters = List.of(master);
     } else if (!host.isEmpty() && !options.masters.contains(master)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           argument + ": names another master than " + String.join(",", options.masters),
           "a command works on one cluster; copy between clusters with get and put");
     }

@@ -1,7 +1,7 @@
 package io.leasefs.cli.command;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import picocli.CommandLine.Option;
 
 /** The {@code --token} option of commands that write files. */
@@ -16,10 +16,7 @@ public final class FencingToken {
   /** The token, or 0 if none was given. */
   public long value() {
     if (token < 0) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--token must not be negative: " + token,
-          "pass the token of 'leasefs lock'");
+      throw invalid("--token must not be negative: " + token, "pass the token of 'leasefs lock'");
     }
     return token;
   }

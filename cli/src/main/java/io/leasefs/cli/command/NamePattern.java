@@ -1,6 +1,5 @@
 package io.leasefs.cli.command;
 
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.nio.file.FileSystems;
 import java.nio.file.Path;
@@ -39,8 +38,7 @@ public final class NamePattern {
   }
 
   private static LeaseFsException invalid(String pattern, String reason) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
+    return LeaseFsException.invalid(
         "'" + pattern + "' is not a valid pattern: " + reason,
         "use *, ?, [a-z] and {a,b}, with \\ before a literal one");
   }

@@ -1,5 +1,7 @@
 package io.leasefs.cli.command;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.context.ContextFile;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
@@ -7,7 +9,6 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.common.config.Credentials;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import java.nio.file.Files;
@@ -125,8 +126,7 @@ public final class Settings {
     ContextFile file = snapshot();
     ContextFile.Context context = file.contexts().get(name);
     if (context == null) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "no context named '" + name + "' in " + file.path(),
           "see them with 'leasefs context ls'; a mini-cluster removes its context when it stops");
     }
@@ -260,10 +260,7 @@ public final class Settings {
       }
       names.add(format.name().toLowerCase(Locale.ROOT));
     }
-    throw new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
-        "no such format: '" + text + "'",
-        "one of: " + String.join(", ", names));
+    throw invalid("no such format: '" + text + "'", "one of: " + String.join(", ", names));
   }
 
   /** Parses a setting. The error for an invalid value names its source. */
@@ -284,8 +281,7 @@ public final class Settings {
     if (!environment.getOrDefault("LEASEFS_CONFIG", "").isEmpty() && Files.notExists(path)) {
       String missing = "LEASEFS_CONFIG names " + path + ", which does not exist";
       if (text.isEmpty()) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
+        throw invalid(
             "no cluster is configured: " + missing,
             "correct the path, create the file with 'leasefs mini' or 'leasefs context add', or pass -m HOST:PORT");
       }
@@ -294,14 +290,12 @@ public final class Settings {
     if (text.isEmpty()) {
       ContextFile file = snapshot();
       if (!file.contexts().isEmpty()) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
+        throw invalid(
             "no context is in use, and there are several: "
                 + String.join(", ", file.contexts().keySet()),
             "choose one: 'leasefs context use " + file.contexts().keySet().iterator().next() + "'");
       }
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "no cluster is configured",
           "start a cluster with 'leasefs mini', run 'leasefs context add NAME HOST:PORT',"
               + " or pass -m HOST:PORT");

@@ -50,6 +50,6 @@ public final class TargetOptions {
   }
 
   private static LeaseFsException invalid(String message) {
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message, "see --help");
+    return LeaseFsException.invalid(message, "see --help");
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.cli.config;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
@@ -117,10 +119,7 @@ final class ContextCommand extends CommandGroup {
     @Override
     protected int run() throws IOException {
       if (name.isBlank() || !Printable.of(name).equals(name)) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "not a context name: '" + name + "'",
-            "use a name such as prod");
+        throw invalid("not a context name: '" + name + "'", "use a name such as prod");
       }
       List<String> addresses =
           LeaseFsConfig.of(String.join(",", masters)).masters().stream()

@@ -1,5 +1,7 @@
 package io.leasefs.cli.content;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.ReadOnlyCommand;
@@ -7,8 +9,6 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.transfer.Contents;
 import io.leasefs.client.FileReader;
 import io.leasefs.common.api.ChunkApi.ReadMode;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -57,8 +57,7 @@ final class CatCommand extends BaseCommand implements ReadOnlyCommand {
   @Override
   protected int run() throws Exception {
     if (paths.contains("-")) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "'-': cat reads files of the cluster, not standard input",
           "standard input is read by 'leasefs put - PATH' and 'leasefs append - PATH'");
     }

@@ -1,5 +1,7 @@
 package io.leasefs.cli.content;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.FencingToken;
@@ -9,7 +11,6 @@ import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFsChannel;
 import io.leasefs.common.api.Frame;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
 import java.io.IOException;
@@ -79,8 +80,7 @@ final class WriteCommand extends BaseCommand {
     long length = file.lengthBytes();
     // Opening a directory, or a file that the caller may not write, reports the better error.
     if (start > length && !file.folder() && !file.lengthIncomplete()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           target + ": offset " + start + " is past the end of the file (" + length + " bytes)",
           "files have no holes; use an offset from 0 to " + length);
     }

@@ -1,5 +1,7 @@
 package io.leasefs.cli.context;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -122,8 +124,7 @@ public record ContextFile(
       file = file.resolveSibling(Files.readSymbolicLink(file));
     }
     if (Files.exists(file) && !Files.isRegularFile(file)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           path + ": is not a regular file, so contexts cannot be saved",
           "set LEASEFS_CONFIG to a file");
     }

@@ -1,5 +1,7 @@
 package io.leasefs.cli.context;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.config.TextFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -198,7 +200,6 @@ final class ContextParser {
   }
 
   private LeaseFsException error(int line, String message, String hint) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT, path + ":" + line + ": " + message, hint);
+    return invalid(path + ":" + line + ": " + message, hint);
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.cli.lock;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import com.google.common.base.Throwables;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
@@ -9,7 +11,6 @@ import io.leasefs.client.Election;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LockOptions;
 import io.leasefs.common.api.LockApi.LockStatus;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -44,10 +45,7 @@ final class ElectCommand extends AcquiringCommand {
   @Override
   int run(LockOptions options) throws Exception {
     if (value != null && observe) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--observe takes no VALUE",
-          "campaign and observe in separate commands");
+      throw invalid("--observe takes no VALUE", "campaign and observe in separate commands");
     }
     if (value != null) {
       return campaign(options.withValue(value));

@@ -1,7 +1,7 @@
 package io.leasefs.cli.lock;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -44,8 +44,7 @@ final class MisplacedOptions {
     }
     for (String option : options) {
       if (!ACCEPTED.contains(option.split("=", 2)[0])) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
+        throw invalid(
             "'" + option + "' could be an option of lock run or of " + command.getFirst(),
             "put '--' before the command, and the options of lock run before that");
       }

@@ -1,9 +1,9 @@
 package io.leasefs.cli.namespace;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.output.FileRows;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -88,8 +88,7 @@ final class ChmodCommand extends WalkingCommand {
   /** GNU chmod ignores links in a tree, and follows one that is named. */
   private static void skipLink(FileStatus link, FileStatus top) {
     if (link.equals(top)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, link.path() + ": is a symbolic link", "name its target");
+      throw invalid(link.path() + ": is a symbolic link", "name its target");
     }
   }
 

@@ -1,7 +1,6 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.namespace.FindTerms.Term;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayDeque;
@@ -32,7 +31,7 @@ final class FindExpression {
   }
 
   static LeaseFsException invalid(String message) {
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message, "see 'leasefs find --help'");
+    return LeaseFsException.invalid(message, "see 'leasefs find --help'");
   }
 
   private Predicate<FileStatus> or() {

@@ -1,7 +1,7 @@
 package io.leasefs.cli.namespace;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.model.FileMode;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -27,10 +27,7 @@ final class ModeText {
     for (String text : mode.split(",", -1)) {
       Matcher clause = CLAUSE.matcher(text);
       if (!clause.matches()) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "not a mode: '" + mode + "'",
-            "write it as 644 or u+x,go-w");
+        throw invalid("not a mode: '" + mode + "'", "write it as 644 or u+x,go-w");
       }
       int who = clause.group(1).isEmpty() ? 01777 : mask(clause.group(1));
       int granted = clause.group(1).isEmpty() ? who & ~UMASK : who;

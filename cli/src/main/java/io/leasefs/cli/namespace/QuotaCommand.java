@@ -1,5 +1,7 @@
 package io.leasefs.cli.namespace;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
@@ -7,8 +9,6 @@ import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
@@ -146,8 +146,7 @@ final class QuotaCommand extends CommandGroup {
     @Override
     protected int run() throws Exception {
       if (bytes == null && files == null && retained == null) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT, "no limit given", "pass --bytes, --files or --retained");
+        throw invalid("no limit given", "pass --bytes, --files or --retained");
       }
       Quota _ = update(Quota.NONE); // Rejects an invalid limit once, not for each path.
       return each(paths, this::set);
@@ -187,10 +186,7 @@ final class QuotaCommand extends CommandGroup {
         return Quota.UNLIMITED;
       }
       if (!text.matches("[0-9]{1,18}")) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "--files: not a number of files: '" + text + "'",
-            "write it as 5000 or none");
+        throw invalid("--files: not a number of files: '" + text + "'", "write it as 5000 or none");
       }
       return Long.parseLong(text);
     }

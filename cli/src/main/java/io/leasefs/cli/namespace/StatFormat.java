@@ -1,8 +1,8 @@
 package io.leasefs.cli.namespace;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.output.FileRows;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -40,8 +40,7 @@ final class StatFormat {
 
   private static String value(MatchResult key, Map<String, Object> object) {
     if (!object.containsKey(key.group(1)) && !OPTIONAL.contains(key.group(1))) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "--format: unknown key " + key.group(),
           "the keys are " + String.join(", ", object.keySet()));
     }
@@ -67,8 +66,7 @@ final class StatFormat {
       case "%y" -> TIME.format(status.modifiedTime());
       case "%w" -> TIME.format(Instant.ofEpochMilli(status.createdMillis()));
       default ->
-          throw new LeaseFsException(
-              ErrorCode.INVALID_ARGUMENT,
+          throw invalid(
               "--format: " + text + " is not supported",
               "use %n, %s, %a, %A, %F, %U, %G, %h, %i, %y, %Y, %w, %W, %z, %Z or %%");
     };

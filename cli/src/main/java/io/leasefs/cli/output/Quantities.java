@@ -1,9 +1,9 @@
 package io.leasefs.cli.output;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.config.DataSize;
 import io.leasefs.common.config.DurationText;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -77,10 +77,7 @@ public final class Quantities {
     try {
       return DurationText.parseCapped(text, LONGEST).toNanos();
     } catch (IllegalArgumentException e) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "not a duration: '" + text + "'",
-          "write it as 10s, 200ms, 2m or 1h");
+      throw invalid("not a duration: '" + text + "'", "write it as 10s, 200ms, 2m or 1h");
     }
   }
 
@@ -89,10 +86,7 @@ public final class Quantities {
     try {
       return DataSize.parse(text).bytes();
     } catch (IllegalArgumentException e) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "not a size: '" + text + "'",
-          "write it as 4096, 64KiB or 1GiB");
+      throw invalid("not a size: '" + text + "'", "write it as 4096, 64KiB or 1GiB");
     }
   }
 

@@ -1,9 +1,9 @@
 package io.leasefs.cli.transfer;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -55,10 +55,7 @@ final class CopyOptions {
 
   int transfers() {
     if (transfers < 1 || transfers > MAX_TRANSFERS) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--transfers: " + transfers + " is out of range",
-          "give 1 to " + MAX_TRANSFERS);
+      throw invalid("--transfers: " + transfers + " is out of range", "give 1 to " + MAX_TRANSFERS);
     }
     return transfers;
   }

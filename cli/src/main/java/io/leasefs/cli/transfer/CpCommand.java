@@ -1,5 +1,7 @@
 package io.leasefs.cli.transfer;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.TargetOptions;
@@ -7,8 +9,6 @@ import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -109,12 +109,10 @@ final class CpCommand extends TransferCommand {
       throw isLink(source);
     }
     if (source.isLink() && target.equals(source.path())) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, target + ": cannot copy a link onto itself");
+      throw invalid(target + ": cannot copy a link onto itself");
     }
     if (source.isDirectory() && target.isWithin(source.path())) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, target + ": cannot copy " + source.path() + " into itself");
+      throw invalid(target + ": cannot copy " + source.path() + " into itself");
     }
     ClusterTree cluster =
         new ClusterTree(

@@ -1,7 +1,6 @@
 package io.leasefs.cli.transfer;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
 
 /** What a recursive copy does with local symbolic links. */
 enum LinkPolicy {
@@ -16,8 +15,7 @@ enum LinkPolicy {
 
   static LinkPolicy of(boolean links, boolean followLinks) {
     if (links && followLinks) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "--links, --follow-links: only one of these can be given");
+      throw invalid("--links, --follow-links: only one of these can be given");
     }
     if (links) {
       return TRANSLATE;

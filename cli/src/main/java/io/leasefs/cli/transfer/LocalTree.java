@@ -1,5 +1,6 @@
 package io.leasefs.cli.transfer;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
@@ -323,10 +324,7 @@ final class LocalTree implements FileTree<Path> {
         || bytes.length == FilePath.MAX_PATH_BYTES
         || target.contains("\0")
         || !Utf8.isWellFormed(bytes)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          source.path() + ": does not hold a link target",
-          "copy it without --links");
+      throw invalid(source.path() + ": does not hold a link target", "copy it without --links");
     }
     Files.createSymbolicLink(partial, Path.of(target));
     return bytes.length;
@@ -462,6 +460,6 @@ final class LocalTree implements FileTree<Path> {
   }
 
   private static LeaseFsException refusal(Path path, String why, @Nullable String hint) {
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, path + ": " + why, hint);
+    return invalid(path + ": " + why, hint);
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.cli.transfer;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.FencingToken;
 import io.leasefs.cli.output.Json;
@@ -88,8 +90,7 @@ final class PutCommand extends TransferCommand {
     List<String> sources = paths.subList(0, paths.size() - 1);
     checkSize(sources);
     if (direct && token.value() != 0) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "--direct cannot be combined with --token", "omit --direct");
+      throw invalid("--direct cannot be combined with --token", "omit --direct");
     }
     LocalTree local =
         new LocalTree(LinkPolicy.of(links, followLinks), false, this::attributesNotSet);
@@ -123,14 +124,10 @@ final class PutCommand extends TransferCommand {
     long announced = Quantities.parseSize(size);
     Path file = localPath(sources.getFirst());
     if (sources.size() > 1 || Files.isDirectory(file)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--size applies to one file or to standard input",
-          "omit --size");
+      throw invalid("--size applies to one file or to standard input", "omit --size");
     }
     if (Files.isRegularFile(file) && Files.size(file) != announced) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           file + ": has " + Files.size(file) + " bytes, not " + announced + " as given by --size",
           "omit --size");
     }

@@ -1,5 +1,7 @@
 package io.leasefs.cli.transfer;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.output.Json;
@@ -83,13 +85,10 @@ final class SyncCommand extends TransferCommand {
   protected int run() throws IOException, InterruptedException {
     String uploadFlags = ((followLinks ? " --follow-links" : "") + storage.typed()).strip();
     if (download && !uploadFlags.isEmpty()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, uploadFlags + ": cannot be used with --get");
+      throw invalid(uploadFlags + ": cannot be used with --get");
     }
     if (remote && (download || links || followLinks)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--remote: cannot be used with --get, --links or --follow-links");
+      throw invalid("--remote: cannot be used with --get, --links or --follow-links");
     }
     LocalTree local =
         new LocalTree(LinkPolicy.of(links, followLinks), true, this::attributesNotSet);
@@ -153,8 +152,7 @@ final class SyncCommand extends TransferCommand {
     FilePath from = FilePath.parse(source);
     FilePath to = FilePath.parse(target);
     if (to.isWithin(from) || from.isWithin(to)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           from + " and " + to + " overlap",
           from.names().contains(SnapshotApi.DIRECTORY_NAME)
               ? "to return to a snapshot, use 'leasefs snapshot restore'"

@@ -1,5 +1,7 @@
 package io.leasefs.cli.transfer;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Progress;
@@ -89,8 +91,7 @@ abstract class TransferCommand extends BaseCommand {
 
   /** GNU cp would follow the link, so copying the link itself must be asked for. */
   static LeaseFsException isLink(TreeEntry<?> link) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
+    return invalid(
         link.path() + ": is a symbolic link to " + link.linkTarget(),
         "name its target, or copy the link itself with -r");
   }

@@ -1,5 +1,7 @@
 package io.leasefs.client.append;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.FileErrors;
@@ -206,8 +208,7 @@ final class AppendDriver implements ChunkWrites.Listener {
     if (fenced) {
       return fencedFailure();
     }
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT, path() + ": closed for writing", "open it again");
+    return invalid(path() + ": closed for writing", "open it again");
   }
 
   private long now() {

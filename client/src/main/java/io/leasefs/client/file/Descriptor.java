@@ -1,8 +1,9 @@
 package io.leasefs.client.file;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.HoleChange;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -78,8 +79,7 @@ public final class Descriptor {
         || bytes == 0
         || bytes > Frame.MAX_PAYLOAD
         || offset > Long.MAX_VALUE - Frame.MAX_PAYLOAD) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "cannot write " + bytes + " bytes at offset " + offset);
+      throw invalid("cannot write " + bytes + " bytes at offset " + offset);
     }
     return source;
   }
@@ -141,7 +141,7 @@ public final class Descriptor {
   /** Called under the file's lock. */
   void beforeWrite() {
     if (released) {
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "the file is closed");
+      throw invalid("the file is closed");
     }
     reportLossOnce();
     writes++;

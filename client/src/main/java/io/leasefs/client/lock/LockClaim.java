@@ -1,5 +1,7 @@
 package io.leasefs.client.lock;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.error.ErrorCode;
@@ -73,9 +75,7 @@ public final class LockClaim {
   void enter() {
     sent = null;
     if (client.isClosed()) {
-      fail(
-          new LeaseFsException(
-              ErrorCode.INVALID_ARGUMENT, "lock " + name + ": the client is closed"));
+      fail(invalid("lock " + name + ": the client is closed"));
       return;
     }
     session = client.sessionFor(settings);

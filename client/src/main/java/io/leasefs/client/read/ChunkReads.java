@@ -1,5 +1,7 @@
 package io.leasefs.client.read;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
@@ -92,7 +94,7 @@ public final class ChunkReads {
   }
 
   private static LeaseFsException cancelled() {
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "the read was cancelled");
+    return invalid("the read was cancelled");
   }
 
   /** Asks a replica for {@link ReadEnd#data}, which an older one leaves out. */

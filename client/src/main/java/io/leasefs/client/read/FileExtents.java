@@ -1,5 +1,7 @@
 package io.leasefs.client.read;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Crc32c;
@@ -96,8 +98,7 @@ public final class FileExtents {
 
   private void checkNotNegative(String what, long value) {
     if (value < 0) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, reader.path() + ": negative " + what + ": " + value);
+      throw invalid(reader.path() + ": negative " + what + ": " + value);
     }
   }
 }

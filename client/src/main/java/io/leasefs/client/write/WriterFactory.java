@@ -1,5 +1,7 @@
 package io.leasefs.client.write;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.client.append.AsyncAppender;
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
@@ -157,8 +159,7 @@ public final class WriterFactory {
       throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
     }
     if (length < 0 || (length > file.lengthBytes() && !file.lengthIncomplete())) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           path + ": cannot truncate to " + length + " bytes: the file has " + file.lengthBytes(),
           "truncate only shortens a file");
     }

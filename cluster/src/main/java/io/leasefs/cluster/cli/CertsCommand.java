@@ -1,5 +1,7 @@
 package io.leasefs.cluster.cli;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import com.google.common.collect.Comparators;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
@@ -133,8 +135,7 @@ public final class CertsCommand extends CommandGroup {
       Identity identity = new Identity(name, Role.parse(role), groups);
       List<String> names = hostsOf(identity);
       if (days < 1) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT, "--days must be at least 1, not " + days);
+        throw invalid("--days must be at least 1, not " + days);
       }
       CertificateAuthority authority = CertificateAuthority.open(directory);
       Path into = target == null ? directory : localPath(target);
@@ -148,8 +149,7 @@ public final class CertsCommand extends CommandGroup {
       Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
       Instant expiry = Comparators.min(now.plus(Duration.ofDays(days)), authority.expiry());
       if (expiry.isBefore(now)) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
+        throw invalid(
             "the CA in " + directory + " expired at " + expiry,
             "create a new one with 'leasefs certs init'");
       }
@@ -179,17 +179,12 @@ public final class CertsCommand extends CommandGroup {
 
     private List<String> hostsOf(Identity identity) {
       if (identity.role() == Role.MASTER && !name.matches("master[0-9]+")) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "'" + name + "' is not the name of a master",
-            "use master1 for the master with --id 1");
+        throw invalid(
+            "'" + name + "' is not the name of a master", "use master1 for the master with --id 1");
       }
       boolean server = identity.role() == Role.MASTER || identity.role() == Role.CHUNKSERVER;
       if (!server && !hosts.isEmpty()) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "--host is only for servers",
-            "add --role master or --role chunkserver");
+        throw invalid("--host is only for servers", "add --role master or --role chunkserver");
       }
       return server && hosts.isEmpty() ? CertificateAuthority.LOOPBACK : hosts;
     }

@@ -1,5 +1,7 @@
 package io.leasefs.cluster.cli;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
@@ -36,10 +38,7 @@ final class MiniRestartCommand extends BaseCommand {
   @Override
   protected int run() throws Exception {
     if (!NAME.matcher(server).matches()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "SERVER: '" + server + "' is not a server name",
-          "use master, cs1, cs2, ...");
+      throw invalid("SERVER: '" + server + "' is not a server name", "use master, cs1, cs2, ...");
     }
     server = server.equals("master1") ? "master" : server;
     Path directory =
@@ -49,8 +48,7 @@ final class MiniRestartCommand extends BaseCommand {
             .filter(Files::isDirectory)
             .orElseThrow(
                 () ->
-                    new LeaseFsException(
-                        ErrorCode.INVALID_ARGUMENT,
+                    invalid(
                         "the current context is not a mini-cluster",
                         "start one with 'leasefs mini', or choose it with --context"));
     if (!Files.isDirectory(directory.resolve(server))) {

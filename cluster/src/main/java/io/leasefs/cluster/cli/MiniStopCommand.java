@@ -1,5 +1,7 @@
 package io.leasefs.cluster.cli;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
@@ -32,8 +34,7 @@ final class MiniStopCommand extends BaseCommand {
             .map(Path::of)
             .orElseThrow(
                 () ->
-                    new LeaseFsException(
-                        ErrorCode.INVALID_ARGUMENT,
+                    invalid(
                         "the current context is not a mini-cluster",
                         "see 'leasefs context ls', and choose one with --context"));
     ProcessHandle mini =

@@ -1,7 +1,7 @@
 package io.leasefs.common.api;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ClusterEvent;
@@ -524,19 +524,13 @@ public interface AdminApi {
 
   private static CompletableFuture<Copies.Rate> noCopyRate() {
     return CompletableFuture.failedFuture(
-        new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "this master does not support a copy rate",
-            "upgrade the master"));
+        invalid("this master does not support a copy rate", "upgrade the master"));
   }
 
   /** Starts, stops or reports on moving replicas from fuller to emptier chunkservers. */
   default CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
     return CompletableFuture.failedFuture(
-        new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "this master does not support rebalancing",
-            "upgrade the master"));
+        invalid("this master does not support rebalancing", "upgrade the master"));
   }
 
   /**

@@ -1,7 +1,7 @@
 package io.leasefs.common.api;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -158,9 +158,6 @@ public final class Caching {
 
   static <T> CompletableFuture<T> unsupported() {
     return CompletableFuture.failedFuture(
-        new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "this master does not support cache leases",
-            "upgrade the master"));
+        invalid("this master does not support cache leases", "upgrade the master"));
   }
 }

@@ -1,7 +1,7 @@
 package io.leasefs.common.api;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.model.ChunkHandle;
 import java.util.List;
 
@@ -31,8 +31,7 @@ public final class Copies {
 
     public Rate {
       if (bytesPerSecond < 1024) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
+        throw invalid(
             "the copy rate must be at least 1KiB per second, not " + bytesPerSecond + " bytes");
       }
     }

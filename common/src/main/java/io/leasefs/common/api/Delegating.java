@@ -1,8 +1,8 @@
 package io.leasefs.common.api;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import com.google.common.primitives.Longs;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
@@ -101,9 +101,6 @@ public final class Delegating {
 
   static <T> CompletableFuture<T> unsupported() {
     return CompletableFuture.failedFuture(
-        new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "this master does not support delegations",
-            "upgrade the master"));
+        invalid("this master does not support delegations", "upgrade the master"));
   }
 }

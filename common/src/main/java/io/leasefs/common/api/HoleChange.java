@@ -1,7 +1,6 @@
 package io.leasefs.common.api;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
 
 /** An atomic change that adds holes to a file, and marks it as sparse. */
 public sealed interface HoleChange {
@@ -30,8 +29,7 @@ public sealed interface HoleChange {
 
   private static void checkRange(long start, long end) {
     if (start < 0 || end < start) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "not a range of bytes: " + start + " to " + end);
+      throw invalid("not a range of bytes: " + start + " to " + end);
     }
   }
 }

@@ -1,7 +1,7 @@
 package io.leasefs.common.api;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
@@ -127,7 +127,6 @@ public interface LockApi {
   }
 
   private static <T> CompletableFuture<T> unsupported() {
-    return CompletableFuture.failedFuture(
-        new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "this master does not support locks"));
+    return CompletableFuture.failedFuture(invalid("this master does not support locks"));
   }
 }

@@ -1,9 +1,8 @@
 package io.leasefs.common.api;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -142,9 +141,7 @@ public sealed interface PathChange {
           || bytes.length >= FilePath.MAX_PATH_BYTES
           || target.indexOf('\0') >= 0
           || !new String(bytes, UTF_8).equals(target)) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "the target of a symbolic link is 1 to 4095 bytes of UTF-8 without NUL");
+        throw invalid("the target of a symbolic link is 1 to 4095 bytes of UTF-8 without NUL");
       }
     }
 

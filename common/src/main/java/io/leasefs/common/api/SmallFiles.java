@@ -1,5 +1,7 @@
 package io.leasefs.common.api;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -289,8 +291,7 @@ public final class SmallFiles {
       requireRange("length of a small chunk", chunk.content().remaining(), 1, MAX_FILE_BYTES);
       bytes += chunk.content().remaining();
       if (!handles.add(handle)) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT, "chunk " + handle + " occurs twice in the batch");
+        throw invalid("chunk " + handle + " occurs twice in the batch");
       }
       if (Crc32c.of(chunk.content()) != chunk.checksum()) {
         throw new LeaseFsException(
@@ -306,8 +307,7 @@ public final class SmallFiles {
       if (change instanceof Delegating.Changes
           ? batch.changes().size() > 1
           : change.members().stream().anyMatch(Delegating.Rewrite.class::isInstance)) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT, "a holder's changes need a batch of their own");
+        throw invalid("a holder's changes need a batch of their own");
       }
     }
     requireRange("changes in a batch", batch.members().size(), 0, MAX_BATCH);
@@ -321,16 +321,12 @@ public final class SmallFiles {
 
   private static void requireRange(String what, long value, long min, long max) {
     if (value < min || value > max) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, what + " must be " + min + " to " + max + ", not " + value);
+      throw invalid(what + " must be " + min + " to " + max + ", not " + value);
     }
   }
 
   static <T> CompletableFuture<T> unsupported() {
     return CompletableFuture.failedFuture(
-        new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "this server does not support batched small files",
-            "upgrade the server"));
+        invalid("this server does not support batched small files", "upgrade the server"));
   }
 }

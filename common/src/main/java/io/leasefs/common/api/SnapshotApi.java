@@ -1,5 +1,7 @@
 package io.leasefs.common.api;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -141,7 +143,6 @@ public interface SnapshotApi {
   }
 
   private static <T> CompletableFuture<T> unsupported() {
-    return CompletableFuture.failedFuture(
-        new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "this master does not support snapshots"));
+    return CompletableFuture.failedFuture(invalid("this master does not support snapshots"));
   }
 }

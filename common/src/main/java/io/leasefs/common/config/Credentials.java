@@ -1,7 +1,7 @@
 package io.leasefs.common.config;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -42,8 +42,7 @@ public record Credentials(Path cert, Path key, Path ca) {
   private static Path required(Optional<Path> file, String name) {
     return file.orElseThrow(
         () ->
-            new LeaseFsException(
-                ErrorCode.INVALID_ARGUMENT,
+            invalid(
                 "--tls-" + name + " is missing",
                 "TLS needs all of --tls-cert, --tls-key and --tls-ca"));
   }

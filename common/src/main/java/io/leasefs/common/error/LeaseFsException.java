@@ -88,6 +88,16 @@ public final class LeaseFsException extends RuntimeException {
     return new LeaseFsException(code, reason, path, path + ": " + problem, null, null, null);
   }
 
+  /** Returns a failure with the code {@link ErrorCode#INVALID_ARGUMENT}. */
+  public static LeaseFsException invalid(String message) {
+    return invalid(message, null);
+  }
+
+  /** Like {@link #invalid(String)}, with advice on what to do. */
+  public static LeaseFsException invalid(String message, @Nullable String hint) {
+    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message, hint, null);
+  }
+
   /** Returns the failure that an older server reported as a code and a message. */
   public static LeaseFsException decode(ErrorCode code, String message) {
     return new LeaseFsException(code, ErrorReason.decode(code, message), message);

@@ -1,7 +1,7 @@
 package io.leasefs.common.lease;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.model.LockRange;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -51,9 +51,5 @@ public final class LockLimits {
     if (!new String(bytes, StandardCharsets.UTF_8).equals(text)) {
       throw invalid("a lock " + what + " must be valid Unicode");
     }
-  }
-
-  private static LeaseFsException invalid(String message) {
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message);
   }
 }

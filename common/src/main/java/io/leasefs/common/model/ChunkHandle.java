@@ -1,7 +1,6 @@
 package io.leasefs.common.model;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
 
 /**
  * Identifies a chunk: the {@link Ordinal} of the log entry that created it. Never reused. The
@@ -50,8 +49,7 @@ public record ChunkHandle(long value) implements Comparable<ChunkHandle> {
     } catch (IllegalArgumentException e) {
       // falls through to the one error below
     }
-    throw new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT, "not a chunk handle: '" + text + "'", "write it as 0x51c");
+    throw invalid("not a chunk handle: '" + text + "'", "write it as 0x51c");
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.leasefs.common.model;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
 
 /**
  * Which chunks below a directory are erasure coded.
@@ -14,9 +13,7 @@ public record ErasurePolicy(ErasureScheme scheme, long afterMillis, long minChun
 
   public ErasurePolicy {
     if (afterMillis < 0 || minChunkBytes < 1) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "an erasure coding policy needs an age of at least 0 and a size of at least 1");
+      throw invalid("an erasure coding policy needs an age of at least 0 and a size of at least 1");
     }
   }
 

@@ -1,6 +1,5 @@
 package io.leasefs.common.model;
 
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -30,8 +29,7 @@ public record ErasureScheme(int data, int parity) {
   }
 
   private static LeaseFsException invalid(String name) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
+    return LeaseFsException.invalid(
         "'" + name + "': not an erasure coding scheme",
         "use rs-3-2, rs-6-3, rs-10-4, or another with 2 to 10 data and 2 to 4 parity chunks");
   }

@@ -1,7 +1,7 @@
 package io.leasefs.common.model;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
@@ -61,9 +61,7 @@ public record ExactTimes(Optional<Instant> accessed, Optional<Instant> modified)
 
   private static void checkRange(long seconds, long nanos) {
     if (seconds < -MAX_SECONDS || seconds > MAX_SECONDS || nanos < 0 || nanos > 999_999_999) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "a time of " + seconds + " s and " + nanos + " ns is out of range");
+      throw invalid("a time of " + seconds + " s and " + nanos + " ns is out of range");
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.common.model;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -20,7 +22,7 @@ public record FeatureLevel(int number) {
 
   public FeatureLevel {
     if (number < 0) {
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "negative feature level: " + number);
+      throw invalid("negative feature level: " + number);
     }
   }
 

@@ -1,7 +1,6 @@
 package io.leasefs.common.model;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
 
 /**
  * Limits on what a directory may contain, at any depth.
@@ -17,10 +16,7 @@ public record Quota(long maxBytes, long maxFiles, long maxRetainedBytes) {
   public Quota {
     long lowest = Math.min(maxBytes, Math.min(maxFiles, maxRetainedBytes));
     if (lowest < UNLIMITED) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "a quota cannot be " + lowest,
-          "use 0 or more, or -1 for no limit");
+      throw invalid("a quota cannot be " + lowest, "use 0 or more, or -1 for no limit");
     }
   }
 

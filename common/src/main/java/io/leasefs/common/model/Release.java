@@ -1,6 +1,7 @@
 package io.leasefs.common.model;
 
-import io.leasefs.common.error.ErrorCode;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.LeaseFsException;
 import java.util.Objects;
 
@@ -31,8 +32,7 @@ public record Release(String version, FeatureLevel maxLevel) {
 
   /** The error for a server that {@link #mayJoin} excludes. */
   public static LeaseFsException tooOld(ServerId server, FeatureLevel level) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
+    return invalid(
         server + " is too old for the cluster's feature level " + level,
         "start it with the version of LeaseFS that the leader runs");
   }

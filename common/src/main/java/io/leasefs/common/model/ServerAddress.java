@@ -1,6 +1,7 @@
 package io.leasefs.common.model;
 
-import io.leasefs.common.error.ErrorCode;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.LeaseFsException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,8 +36,7 @@ public record ServerAddress(String host, int port) {
   }
 
   private static LeaseFsException notAnAddress(String text) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
+    return invalid(
         "not an address: '" + text + "'",
         "write it as HOST:PORT, such as 127.0.0.1:9800 or [::1]:9800");
   }

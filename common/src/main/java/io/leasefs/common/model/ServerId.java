@@ -1,15 +1,14 @@
 package io.leasefs.common.model;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import org.jspecify.annotations.Nullable;
 
 /** The operator-assigned name of a chunkserver or master, such as {@code cs1}. */
 public record ServerId(String name) implements Comparable<ServerId> {
   public ServerId {
     if (!isValid(name)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "not a server name: '" + name + "'",
           "use 1 to 64 letters, digits, '.', '_' or '-', a letter or digit first");
     }

@@ -1,5 +1,6 @@
 package io.leasefs.common.model;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.collect.ImmutableSortedMap;
@@ -128,9 +129,7 @@ public final class Xattrs {
         || bytes.length > MAX_NAME_BYTES
         || name.indexOf('\0') >= 0
         || !new String(bytes, UTF_8).equals(name)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "the name of an extended attribute is 1 to 255 bytes of UTF-8 without NUL");
+      throw invalid("the name of an extended attribute is 1 to 255 bytes of UTF-8 without NUL");
     }
   }
 

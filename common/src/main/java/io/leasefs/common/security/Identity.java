@@ -1,6 +1,7 @@
 package io.leasefs.common.security;
 
-import io.leasefs.common.error.ErrorCode;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.LeaseFsException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -27,9 +28,7 @@ public record Identity(String name, Role role, List<String> groups) {
     checkName(name);
     groups = groups.stream().map(Identity::checkName).distinct().sorted().toList();
     if (groups.size() > MAX_GROUPS) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          name + " has " + groups.size() + " groups; the limit is " + MAX_GROUPS);
+      throw invalid(name + " has " + groups.size() + " groups; the limit is " + MAX_GROUPS);
     }
   }
 
@@ -40,8 +39,7 @@ public record Identity(String name, Role role, List<String> groups) {
   /** Returns a valid user or group name. Fails with INVALID_ARGUMENT for any other. */
   public static String checkName(String name) {
     if (!NAME.matcher(name).matches()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "not a user or group name: '" + name + "'",
           "use 1 to 64 letters, digits, '_', '.', '@' or '-', and start with a letter, digit or '_'");
     }
@@ -100,8 +98,7 @@ public record Identity(String name, Role role, List<String> groups) {
   }
 
   private static LeaseFsException invalidSubject(X500Principal subject) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
+    return invalid(
         "the certificate subject '" + subject.getName() + "' does not give one name and one role",
         "use a subject such as CN=etl,OU=user");
   }

@@ -1,7 +1,7 @@
 package io.leasefs.common.security;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import java.util.Locale;
 
 /** The kind of an {@link Identity}, which decides the RPCs that it may call. */
@@ -18,10 +18,7 @@ public enum Role {
         return role;
       }
     }
-    throw new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
-        "not a role: '" + text + "'",
-        "use user, admin, chunkserver or master");
+    throw invalid("not a role: '" + text + "'", "use user, admin, chunkserver or master");
   }
 
   @Override

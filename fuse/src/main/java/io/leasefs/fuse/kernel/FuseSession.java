@@ -1,5 +1,6 @@
 package io.leasefs.fuse.kernel;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.leasefs.common.error.ErrorCode;
@@ -45,12 +46,11 @@ public final class FuseSession implements KernelCache {
   public static FuseSession prepare() {
     String system = System.getProperty("os.name") + " on " + System.getProperty("os.arch");
     if (!List.of("Linux on amd64", "Linux on aarch64").contains(system)) {
-      throw unusable("cannot mount under " + system, "use Linux on x86-64 or AArch64");
+      throw invalid("cannot mount under " + system, "use Linux on x86-64 or AArch64");
     }
-    Libfuse fuse =
-        Libfuse.load().orElseThrow(() -> unusable("libfuse 3 is not installed", INSTALL));
+    Libfuse fuse = Libfuse.load().orElseThrow(() -> invalid("libfuse 3 is not installed", INSTALL));
     if (!Files.exists(DEVICE)) {
-      throw unusable(
+      throw invalid(
           DEVICE + " does not exist",
           "run 'modprobe fuse', or start the container with --device /dev/fuse --cap-add SYS_ADMIN");
     }
@@ -77,7 +77,7 @@ public final class FuseSession implements KernelCache {
             arguments.address(), Dispatcher.tableOf(fuse, fs), Dispatcher.TABLE_BYTES, 0);
     long path = arena.allocateFrom(mountPoint.toString()).address();
     if (created == 0 || fuse.mount.callForInt(created, path) != 0) {
-      throw unusable(
+      throw invalid(
           mountPoint + ": libfuse could not mount it, for the reason above",
           "a user needs fusermount3 from the package fuse3, and write access to the mount point");
     }
@@ -162,9 +162,5 @@ public final class FuseSession implements KernelCache {
     if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_TMPFILE) {
       NativeMemory.putInt(header + HEADER_OPCODE, OPCODE_CREATE);
     }
-  }
-
-  private static LeaseFsException unusable(String problem, String hint) {
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, problem, hint);
   }
 }

@@ -1,10 +1,10 @@
 package io.leasefs.master.cache;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Delegating;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileLayout;
@@ -166,15 +166,13 @@ public final class CacheLeases {
       CompletableFuture<?> reply,
       Consumer<CacheSessionEntry> opened) {
     if (maxLeases < 1 || operation.name().length() > Caching.MAX_NAME_CHARS) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "a cache needs room for at least one entry, and a name of at most "
               + Caching.MAX_NAME_CHARS
               + " characters");
     }
     if (table.sessionCount() + opening >= MAX_SESSIONS) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "the master already serves " + MAX_SESSIONS + " caching clients",
           "continue without a cache");
     }

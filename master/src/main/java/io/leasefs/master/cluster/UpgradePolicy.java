@@ -1,6 +1,7 @@
 package io.leasefs.master.cluster;
 
-import io.leasefs.common.error.ErrorCode;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Release;
@@ -47,8 +48,7 @@ public final class UpgradePolicy {
     return obstacles.length() == 0
         ? Optional.empty()
         : Optional.of(
-            new LeaseFsException(
-                ErrorCode.INVALID_ARGUMENT,
+            invalid(
                 "cannot raise the feature level to " + level + " (" + obstacles + ")",
                 "upgrade and start them, or remove them with 'leasefs masters rm' or 'leasefs node rm'"));
   }

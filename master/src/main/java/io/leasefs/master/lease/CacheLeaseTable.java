@@ -1,9 +1,9 @@
 package io.leasefs.master.lease;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
@@ -380,8 +380,7 @@ public final class CacheLeaseTable {
    */
   public boolean renew(Holder holder, long acknowledged, long now) {
     if (acknowledged < 0 || acknowledged > holder.sent) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "cannot acknowledge " + acknowledged + " revocations: " + holder.sent + " were sent");
     }
     for (; holder.acknowledged < acknowledged; holder.acknowledged++) {

@@ -1,5 +1,7 @@
 package io.leasefs.master.log;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -63,8 +65,7 @@ public final class GroupCommit {
   public CompletableFuture<Committed> append(byte[] operation) {
     if (operation.length > MAX_OPERATION_BYTES) {
       return CompletableFuture.failedFuture(
-          new LeaseFsException(
-              ErrorCode.INVALID_ARGUMENT,
+          invalid(
               "an operation of " + operation.length + " bytes is too large for the master's log"));
     }
     CompletableFuture<Committed> result = new CompletableFuture<>();

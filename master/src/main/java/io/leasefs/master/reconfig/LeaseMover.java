@@ -1,5 +1,7 @@
 package io.leasefs.master.reconfig;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -67,6 +69,6 @@ public final class LeaseMover {
         entry.active().memberAt(server).isEmpty()
             ? " has no replica of chunk " + entry.handle()
             : context.draining(server) ? " is being drained" : " is not responding";
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, server + problem, hint);
+    return invalid(server + problem, hint);
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.master.replication;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.api.Rebalance.State;
 import io.leasefs.common.error.ErrorCode;
@@ -100,13 +102,10 @@ public final class Rebalancer {
 
   private void start(Rebalance.Request request) {
     if (request.thresholdPercent() < 1 || request.thresholdPercent() > 99) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "the threshold must be 1% to 99%, not " + request.thresholdPercent() + "%");
+      throw invalid("the threshold must be 1% to 99%, not " + request.thresholdPercent() + "%");
     }
     if (request.bytesPerSecond() < 1024) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "the rate must be at least 1KiB per second, not " + request.bytesPerSecond() + " bytes");
     }
     boolean moving = state.isActive() && !isDryRun();

@@ -1,5 +1,7 @@
 package io.leasefs.master.restore;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.master.cluster.LogWitness.Heard;
@@ -62,12 +64,7 @@ public final class RollbackGuard {
     LogRollback from = context.leadership.rollback().orElse(null);
     if (context.serving()) {
       LeaderCheck.refuse(
-          context,
-          answer,
-          new LeaseFsException(
-              ErrorCode.INVALID_ARGUMENT,
-              "no log rollback was detected",
-              "nothing has to be done"));
+          context, answer, invalid("no log rollback was detected", "nothing has to be done"));
       return;
     }
     if (from == null) {

@@ -1,5 +1,7 @@
 package io.leasefs.master.service;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
@@ -139,8 +141,7 @@ public final class AdminService implements AdminApi {
   private static void requireServers(LeaderContext context, ErasureScheme scheme) {
     long servers = context.servers.all().stream().filter(server -> !server.draining()).count();
     if (servers < scheme.width()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           scheme + " needs " + scheme.width() + " chunkservers, and the cluster has " + servers,
           "add chunkservers, or choose a smaller scheme");
     }

@@ -158,8 +158,7 @@ final class ChangeService {
           context.requireHeapRoomFor(context.read(StateView::trashCount), "trash entries");
       case PathChange.SetAttributes set -> {
         if (!set.replication().map(Requests::isValidReplication).orElse(true)) {
-          throw new LeaseFsException(
-              ErrorCode.INVALID_ARGUMENT, Requests.invalidReplication(set.replication().get()));
+          throw LeaseFsException.invalid(Requests.invalidReplication(set.replication().get()));
         }
       }
       case PathChange.SetOwner set -> {

@@ -1,9 +1,9 @@
 package io.leasefs.master.service;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
@@ -66,10 +66,8 @@ public final class IdentityService implements IdentityApi {
       return log(name, false);
     }
     if (Caller.current().filter(caller -> caller.name().equals(name)).isPresent()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          name + " is your own identity",
-          "revoke it with another administrator's certificate");
+      throw invalid(
+          name + " is your own identity", "revoke it with another administrator's certificate");
     }
     return masters
         .list()
@@ -78,8 +76,7 @@ public final class IdentityService implements IdentityApi {
               // Revoking a member could cost the quorum that is needed to undo it.
               if (loop.role().leading()
                   && group.stream().anyMatch(master -> master.id().name().equals(name))) {
-                throw new LeaseFsException(
-                    ErrorCode.INVALID_ARGUMENT,
+                throw invalid(
                     name + " is one of the masters",
                     "remove it from the group first; see 'leasefs masters --help'");
               }

@@ -149,8 +149,7 @@ final class OpenFileService {
     FileEntry file = view.file(opened.file()).orElseThrow(() -> Requests.gone(opened.file()));
     view.access(caller).checkOpenForWrite(opened.file());
     if (token > file.fenceFloor()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw LeaseFsException.invalid(
           "file " + opened.file() + ": the request id was first used with a smaller token",
           "use a new request id");
     }

@@ -121,7 +121,6 @@ final class Requests {
   }
 
   static <T> CompletableFuture<T> invalid(String message) {
-    return CompletableFuture.failedFuture(
-        new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message));
+    return CompletableFuture.failedFuture(LeaseFsException.invalid(message));
   }
 }

@@ -1,8 +1,8 @@
 package io.leasefs.master.service;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.SnapshotApi;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
@@ -141,9 +141,7 @@ final class SnapshotService implements SnapshotApi {
                     reply.complete(touched.status().get());
                 case OperationResult.Applied _ ->
                     reply.completeExceptionally(
-                        new LeaseFsException(
-                            ErrorCode.INVALID_ARGUMENT,
-                            "request " + id + " was first used for another change"));
+                        invalid("request " + id + " was first used for another change"));
               }
             });
   }

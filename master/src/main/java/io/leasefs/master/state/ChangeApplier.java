@@ -1,9 +1,10 @@
 package io.leasefs.master.state;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Touch;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation.FileOperation;
@@ -124,9 +125,7 @@ final class ChangeApplier {
 
   private List<Runnable> undoSteps(Rule<Inode> rule, SmallFiles.Change member) {
     if (!rule.reversible()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "a change that cannot be undone must be the last of its group");
+      throw invalid("a change that cannot be undone must be the last of its group");
     }
     return Touch.of(member).stream()
         .map(touch -> namespace.undoAt(((Touch.OfPath) touch).path()))

@@ -1,5 +1,7 @@
 package io.leasefs.master.state;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -96,8 +98,7 @@ final class ChunkChanges {
     for (Placement place : placements) {
       checkPlacement(place);
       if (!servers.add(place.server())) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT, place.server() + ": two replicas at one server");
+        throw invalid(place.server() + ": two replicas at one server");
       }
     }
   }
@@ -449,8 +450,7 @@ final class ChunkChanges {
   private static void checkLength(ChunkEntry chunk, ChunkSeal seal) {
     if (seal.lengthBytes() < chunk.fixedLength().orElse(0)
         || seal.lengthBytes() > chunk.spec().capacityBytes()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "chunk " + chunk.handle() + ": invalid seal length: " + seal);
+      throw invalid("chunk " + chunk.handle() + ": invalid seal length: " + seal);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.leasefs.master.state;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -74,9 +76,5 @@ final class DelegatedChanges {
       case SmallFiles.Put put when !put.file().parents() -> put.file().path();
       default -> throw invalid("this change does not create exactly one inode");
     };
-  }
-
-  private static LeaseFsException invalid(String message) {
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message);
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.master.state;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles.Create;
@@ -130,9 +132,7 @@ final class FileChanges {
     checkReplication(create.replication(), maxReplication);
     if (create.chunkBytes() < ChunkSpec.MIN_CAPACITY
         || create.chunkBytes() > ChunkSpec.MAX_CAPACITY) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "chunk size " + create.chunkBytes() + ": must be 1 MiB to 1 GiB");
+      throw invalid("chunk size " + create.chunkBytes() + ": must be 1 MiB to 1 GiB");
     }
     if (!in.noSpace().isEmpty()) {
       throw new LeaseFsException(ErrorCode.NO_SPACE, in.noSpace());
@@ -141,8 +141,7 @@ final class FileChanges {
 
   static void checkReplication(int goal, int max) {
     if (goal < 1 || goal > max) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "replication is 1 to " + max + ", not " + goal);
+      throw invalid("replication is 1 to " + max + ", not " + goal);
     }
   }
 
@@ -198,9 +197,7 @@ final class FileChanges {
     int index = truncated ? count - 1 : operation.afterIndex();
     Optional<ChunkSeal> seal = truncated ? Optional.empty() : operation.seal();
     if (index < -1 || index >= count) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "file " + operation.file() + ": no chunk " + index + " among " + count);
+      throw invalid("file " + operation.file() + ": no chunk " + index + " among " + count);
     }
     if (index + 1 < count) {
       return new Added(new ChunkHandle(file.chunks[index + 1]), index + 1, false);

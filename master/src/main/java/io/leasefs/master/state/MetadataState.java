@@ -1,5 +1,7 @@
 package io.leasefs.master.state;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -282,8 +284,7 @@ public final class MetadataState extends StateView {
 
   private Value raise(RaiseGeneration operation, long ordinal) {
     if (operation.generation() <= generation) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "the generation is " + generation + " already");
+      throw invalid("the generation is " + generation + " already");
     }
     // Every later ordinal is above all that the previous generation issued.
     lastApplied = Ordinal.of(operation.generation(), Ordinal.index(lastApplied));

@@ -1,5 +1,7 @@
 package io.leasefs.master.state;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
@@ -176,9 +178,7 @@ final class SessionChanges {
       if (!other.server().equals(operation.server())) {
         for (DiskId disk : operation.disks()) {
           if (other.disks().contains(disk)) {
-            throw new LeaseFsException(
-                ErrorCode.INVALID_ARGUMENT,
-                operation.server() + ": disk " + disk + " belongs to " + other.server());
+            throw invalid(operation.server() + ": disk " + disk + " belongs to " + other.server());
           }
         }
       }

@@ -1,5 +1,7 @@
 package io.leasefs.master.state;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.SmallFiles;
@@ -270,9 +272,5 @@ final class SmallFileChanges {
 
   private static LeaseFsException stale(ChunkHandle chunk, String reason) {
     return new LeaseFsException(ErrorCode.STALE_VERSION, "chunk " + chunk + ": " + reason);
-  }
-
-  private static LeaseFsException invalid(String message) {
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message);
   }
 }

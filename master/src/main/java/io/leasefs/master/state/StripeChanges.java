@@ -1,5 +1,7 @@
 package io.leasefs.master.state;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -61,8 +63,7 @@ final class StripeChanges {
         || handles.size() != scheme.width()
         || replicas.stream().map(one -> one.member().server()).distinct().count()
             != scheme.width()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, scheme + " needs different chunks on different servers");
+      throw invalid(scheme + " needs different chunks on different servers");
     }
     List<AddStripe.Replica> data = replicas.subList(0, scheme.data());
     List<AddStripe.Replica> parity = replicas.subList(scheme.data(), scheme.width());

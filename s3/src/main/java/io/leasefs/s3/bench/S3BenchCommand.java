@@ -1,5 +1,7 @@
 package io.leasefs.s3.bench;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
@@ -74,9 +76,7 @@ public final class S3BenchCommand extends BaseCommand {
         || threads < 1
         || threads > 256
         || listKeys.stream().anyMatch(keys -> keys < 2)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--objects must be at least 1, --threads 1 to 256 and --list-keys at least 2");
+      throw invalid("--objects must be at least 1, --threads 1 to 256 and --list-keys at least 2");
     }
     long largeBytes = Quantities.parseSize(size);
     // By default the JDK keeps only five idle connections to a server.
@@ -95,8 +95,7 @@ public final class S3BenchCommand extends BaseCommand {
           AccessKeys.fromEnvironment(streams().environment())
               .orElseThrow(
                   () ->
-                      new LeaseFsException(
-                          ErrorCode.INVALID_ARGUMENT,
+                      invalid(
                           "--endpoint needs a key",
                           "set LEASEFS_S3_ACCESS_KEY and LEASEFS_S3_SECRET_KEY")),
           largeBytes,
@@ -107,9 +106,7 @@ public final class S3BenchCommand extends BaseCommand {
 
   private static URI parse(String endpoint) {
     if (!endpoint.matches("https?://([a-zA-Z0-9.-]+|\\[[0-9a-fA-F:]+])(:\\d{1,5})?/?")) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--endpoint: '" + endpoint + "' is not of the form http://HOST:PORT");
+      throw invalid("--endpoint: '" + endpoint + "' is not of the form http://HOST:PORT");
     }
     return URI.create(endpoint.replaceFirst("^(http:.*):80/?$|^(https:.*):443/?$", "$1$2"));
   }

@@ -1,5 +1,7 @@
 package io.leasefs.server.admin;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import com.google.common.base.Splitter;
 import com.google.common.collect.Maps;
 import com.sun.net.httpserver.HttpExchange;
@@ -181,8 +183,7 @@ public final class AdminServer implements AutoCloseable {
     List<String> names = Splitter.on(',').trimResults().omitEmptyStrings().splitToList(text);
     for (String name : names) {
       if (!name.matches("\\*|(\\*\\.)?[\\w.-]+")) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
+        throw invalid(
             "not a host name: '" + name + "'",
             "write names without a port, such as master.example.org or *.example.org");
       }

@@ -1,5 +1,7 @@
 package io.leasefs.server.admin;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.server.config.Config;
@@ -54,9 +56,6 @@ public enum ConsoleAccess {
         return level;
       }
     }
-    throw new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
-        "not an access level: '" + text + "'",
-        "use list, read or write");
+    throw invalid("not an access level: '" + text + "'", "use list, read or write");
   }
 }

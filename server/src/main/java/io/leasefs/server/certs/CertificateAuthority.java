@@ -1,5 +1,7 @@
 package io.leasefs.server.certs;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -148,8 +150,7 @@ public final class CertificateAuthority {
   public Credentials issue(
       Identity identity, List<String> hosts, Instant notBefore, Instant notAfter, Path out) {
     if (identity.name().equalsIgnoreCase(NAME)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "the name 'ca' is reserved", "choose another name");
+      throw invalid("the name 'ca' is reserved", "choose another name");
     }
     Credentials files = Credentials.in(out, identity.name());
     try {
@@ -201,8 +202,7 @@ public final class CertificateAuthority {
       return new GeneralName(GeneralName.iPAddress, host);
     }
     if (!DNS_NAME.matcher(host).matches()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "not a host name or IP address: '" + host + "'",
           "write it without a port or underscores, such as cs1.example.org");
     }

@@ -1,9 +1,9 @@
 package io.leasefs.server.config;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.config.LocalPaths;
 import io.leasefs.common.config.TextFiles;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.util.ArrayDeque;
@@ -43,7 +43,7 @@ final class ConfigFile {
       number++;
       String text = line.strip();
       if (NON_BREAKING_SPACE.matcher(text).lookingAt()) {
-        throw refused(
+        throw invalid(
             file + ":" + number + ": a non-breaking space (U+00A0) is used as a space",
             "replace it with an ordinary space");
       }
@@ -61,10 +61,10 @@ final class ConfigFile {
     try {
       return TextFiles.read(LocalPaths.parse(file));
     } catch (TextFiles.MalformedTextException e) {
-      throw refused(file + ":" + e.line() + ": is not UTF-8 text", "save it as UTF-8");
+      throw invalid(file + ":" + e.line() + ": is not UTF-8 text", "save it as UTF-8");
     } catch (IOException | IllegalArgumentException e) {
       String why = e instanceof FileSystemException ? e.getClass().getSimpleName() : e.getMessage();
-      throw refused(
+      throw invalid(
           file + ": cannot be read: " + why,
           "check the path and its permissions, or leave out --config and LEASEFS_CONFIG");
     }
@@ -76,7 +76,7 @@ final class ConfigFile {
       Line line = lines.remove();
       Matcher setting = SETTING.matcher(line.text);
       if (line.indent != indent || !setting.matches()) {
-        throw refused(
+        throw invalid(
             line.where + ": is not 'name: value', or is indented wrongly",
             "write one setting per line, such as 'lease.ttl: 10s'");
       }
@@ -128,7 +128,7 @@ final class ConfigFile {
       String rest = end < 0 ? "" : value.substring(end + 1).strip();
       boolean escaped = value.charAt(0) == '"' && value.contains("\\");
       if (end < 0 || escaped || !(rest.isEmpty() || rest.startsWith("#"))) {
-        throw refused(
+        throw invalid(
             where + ": the quotes are unbalanced or contain a backslash",
             "write \"text\" or 'text' without the same quote or a backslash inside");
       }
@@ -136,9 +136,5 @@ final class ConfigFile {
     }
     int comment = value.startsWith("#") ? 0 : value.replace('\t', ' ').indexOf(" #");
     return comment < 0 ? value : value.substring(0, comment).strip();
-  }
-
-  private static LeaseFsException refused(String message, String hint) {
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message, hint);
   }
 }

@@ -1,8 +1,8 @@
 package io.leasefs.server.config;
 
 import static com.google.common.base.Preconditions.checkArgument;
+import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -76,7 +76,7 @@ public final class ConfigReader {
       } else if (key.presence() == ConfigKey.Presence.OPTIONAL) {
         collector.set(key, "", "unset", null);
       } else {
-        throw refused(
+        throw invalid(
             key.flag() + " is missing (" + key.meaning() + ")",
             "pass "
                 + key.flag()
@@ -95,7 +95,7 @@ public final class ConfigReader {
     try {
       return key.parse(found.text);
     } catch (IllegalArgumentException | LeaseFsException e) {
-      throw refused(
+      throw invalid(
           found.source + ": " + key.name() + ": " + e.getMessage(),
           key.name() + " is: " + key.meaning());
     }
@@ -109,7 +109,7 @@ public final class ConfigReader {
       String flag = equals < 0 ? argument : argument.substring(0, equals);
       ConfigKey<?> key = byFlag.get(flag);
       if (key == null && !flag.equals(FILE_FLAG)) {
-        throw refused("unknown argument '" + argument + "'", hintFor(flag, byFlag.keySet()));
+        throw invalid("unknown argument '" + argument + "'", hintFor(flag, byFlag.keySet()));
       }
       String text;
       if (equals >= 0) {
@@ -119,13 +119,13 @@ public final class ConfigReader {
       } else {
         i++;
         if (i == arguments.size()) {
-          throw refused(flag + " needs a value", "write " + flag + " VALUE");
+          throw invalid(flag + " needs a value", "write " + flag + " VALUE");
         }
         text = arguments.get(i);
       }
       String name = key == null ? FILE_FLAG : key.name();
       if (flags.put(name, new Found(text, flag)) != null) {
-        throw refused(flag + " is given twice", "leave one of them out");
+        throw invalid(flag + " is given twice", "leave one of them out");
       }
     }
     return flags;
@@ -136,21 +136,17 @@ public final class ConfigReader {
     for (ConfigFile.Entry entry : ConfigFile.read(file)) {
       String name = entry.name();
       if (!byName.containsKey(name)) {
-        throw refused(
+        throw invalid(
             entry.where() + ": unknown setting '" + name + "'", hintFor(name, byName.keySet()));
       }
       Found earlier = found.put(name, new Found(entry.value(), entry.where()));
       if (earlier != null) {
-        throw refused(
+        throw invalid(
             entry.where() + ": '" + name + "' is set already at " + earlier.source,
             "leave one of them out");
       }
     }
     return found;
-  }
-
-  private static LeaseFsException refused(String message, String hint) {
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message, hint);
   }
 
   /** Suggests the most similar known name, or lists all names if none is similar. */

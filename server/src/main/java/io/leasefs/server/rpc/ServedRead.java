@@ -1,5 +1,7 @@
 package io.leasefs.server.rpc;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import com.google.protobuf.MessageLite;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -104,7 +106,7 @@ final class ServedRead<Q, P, E, H extends MessageLite> extends ServerCall.Listen
   public void onHalfClose() {
     Q asked = request;
     if (asked == null) {
-      fail(new LeaseFsException(ErrorCode.INVALID_ARGUMENT, kind.name() + " without a request"));
+      fail(invalid(kind.name() + " without a request"));
       return;
     }
     var _ = UnaryReply.start(() -> kind.method().apply(asked, this)).whenComplete(this::finish);

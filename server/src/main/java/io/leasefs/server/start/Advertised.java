@@ -1,6 +1,7 @@
 package io.leasefs.server.start;
 
-import io.leasefs.common.error.ErrorCode;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
@@ -33,8 +34,7 @@ public final class Advertised {
     Optional<ServerAddress> listenExternal = config.find(ServerKeys.LISTEN_EXTERNAL);
     if (listenExternal.isEmpty() || externalPort.isEmpty()) {
       if (config.find(ServerKeys.ADVERTISE_EXTERNAL).isPresent()) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
+        throw invalid(
             "--advertise-external is set, but there is no second listener",
             "pass --listen-external HOST:PORT, too");
       }
@@ -62,8 +62,7 @@ public final class Advertised {
       Config config, ConfigKey<ServerAddress> advertiseKey, ServerAddress listen, int boundPort) {
     ServerAddress address = config.find(advertiseKey).orElse(listen);
     if (WILDCARDS.contains(address.host())) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "a listener on " + listen + " does not say by which address others reach it",
           "pass " + advertiseKey.flag() + " HOST:PORT");
     }

@@ -1,13 +1,13 @@
 package io.leasefs.server.start;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.OutputStreamAppender;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.server.admin.JsonLine;
 import io.leasefs.server.security.AuditEvent;
 import java.nio.charset.StandardCharsets;
@@ -60,10 +60,7 @@ final class AuditFile implements Consumer<AuditEvent>, AutoCloseable {
     appender.setEncoder(encoder);
     appender.start();
     if (!appender.isStarted()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          path + ": the audit log cannot be opened",
-          "give --audit-file a writable file");
+      throw invalid(path + ": the audit log cannot be opened", "give --audit-file a writable file");
     }
   }
 

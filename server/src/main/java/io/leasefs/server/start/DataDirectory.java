@@ -1,5 +1,7 @@
 package io.leasefs.server.start;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FeatureLevel;
@@ -191,8 +193,7 @@ public final class DataDirectory implements AutoCloseable {
     channel.read(owner, 0);
     channel.close();
     String pid = new String(owner.array(), 0, owner.position(), StandardCharsets.UTF_8).strip();
-    throw new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
+    throw invalid(
         path + ": the data directory is in use" + (pid.isEmpty() ? "" : " by process " + pid),
         "stop that server, or give this one its own directory with --data");
   }
@@ -216,8 +217,7 @@ public final class DataDirectory implements AutoCloseable {
         Optional<Path> foreign =
             entries.filter(entry -> !NOT_DATA.contains(entry.getFileName().toString())).findFirst();
         if (foreign.isPresent()) {
-          throw new LeaseFsException(
-              ErrorCode.INVALID_ARGUMENT,
+          throw invalid(
               path
                   + ": the directory has no file VERSION, but holds "
                   + foreign.get().getFileName(),
@@ -232,8 +232,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     DirectoryIdentity found = DirectoryIdentity.fromBytes(Files.readAllBytes(file), file);
     if (!found.role().equals(role) || !found.server().equals(server)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           path
               + ": the directory belongs to "
               + found.role()
@@ -268,8 +267,7 @@ public final class DataDirectory implements AutoCloseable {
 
   private static void checkName(String what, String name) {
     if (!DirectoryIdentity.isName(name)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "'" + name + "' cannot name a " + what,
           "use 1 to 63 letters, digits, dots, dashes and underscores, the first a letter or digit");
     }

@@ -1,6 +1,7 @@
 package io.leasefs.server.start;
 
 import static com.google.common.base.Preconditions.checkArgument;
+import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -139,8 +140,7 @@ public record DirectoryIdentity(int format, String role, String server, Optional
   }
 
   private static LeaseFsException newer(String format, int newest, Path file) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
+    return invalid(
         file
             + ": the directory has format "
             + format

@@ -1,5 +1,7 @@
 package io.leasefs.server.start;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -17,8 +19,6 @@ import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.util.FileSize;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -75,8 +75,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         file.map(path -> rollingFile(context, path)).orElseGet(() -> console(context));
     install(context, appender, wanted);
     if (file.isPresent() && !appender.isStarted()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           file.get() + ": the log file cannot be opened",
           "give --log-file a writable file, or omit it to log to standard error");
     }

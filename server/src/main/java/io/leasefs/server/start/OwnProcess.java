@@ -1,6 +1,7 @@
 package io.leasefs.server.start;
 
-import io.leasefs.common.error.ErrorCode;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -63,8 +64,7 @@ public final class OwnProcess {
   public void freeze(long nanos) {
     long pid = ProcessHandle.current().pid();
     if (pid == 1) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "process 1 of a container cannot be stopped from within",
           "freeze it from outside, or start the container with an init process");
     }

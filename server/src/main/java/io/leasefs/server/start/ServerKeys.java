@@ -1,9 +1,9 @@
 package io.leasefs.server.start;
 
 import static com.google.common.base.Preconditions.checkArgument;
+import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.edge.Clock;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.server.admin.AdminServer;
@@ -122,8 +122,7 @@ public final class ServerKeys {
       return real;
     }
     if (!config.get(ALLOW_FAULTS)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "fault.drift, fault.wall: this server does not allow faults",
           "add --allow-faults, or remove these settings");
     }

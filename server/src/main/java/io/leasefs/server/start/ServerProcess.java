@@ -1,9 +1,10 @@
 package io.leasefs.server.start;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import com.google.common.base.Joiner;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.sun.management.ThreadMXBean;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -289,10 +290,8 @@ public final class ServerProcess implements AutoCloseable {
           .description("audit events lost because the disk fell behind")
           .register(metrics);
     } else if (configured.isPresent()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "audit.file: the audit log needs secure mode",
-          "set tls.cert, tls.key and tls.ca");
+      throw invalid(
+          "audit.file: the audit log needs secure mode", "set tls.cert, tls.key and tls.ca");
     }
   }
 

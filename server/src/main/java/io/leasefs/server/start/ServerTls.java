@@ -1,8 +1,8 @@
 package io.leasefs.server.start;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.config.Credentials;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.tls.Tls;
@@ -49,8 +49,7 @@ final class ServerTls {
                 "the certificate %s is for %s, not for %s %s"
                     .formatted(tls.credentials().cert(), identity, role, name));
     if (problem.isPresent()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           problem.get(),
           "create one with 'leasefs certs issue %s --role %s --host %s'"
               .formatted(name, role, String.join(",", hosts)));

@@ -1,5 +1,7 @@
 package io.leasefs.tools.bench;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import com.google.common.math.Quantiles;
 import io.leasefs.cli.output.Json;
 import io.leasefs.client.CreateOptions;
@@ -131,10 +133,7 @@ public final class ErasureBench {
       }
     }
     if (latest.stripes() == first.stripes()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "the files fill no " + scheme + " stripe",
-          "use a larger --size");
+      throw invalid("the files fill no " + scheme + " stripe", "use a larger --size");
     }
     return (after - before) * (1 << 30) / (latest.dataBytes() - first.dataBytes());
   }

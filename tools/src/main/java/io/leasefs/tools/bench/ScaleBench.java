@@ -1,5 +1,7 @@
 package io.leasefs.tools.bench;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.output.Json;
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
@@ -39,9 +41,7 @@ public final class ScaleBench {
   /** Each figure is passed to {@code results} as a JSON object and as a line of text. */
   public ScaleBench(int files, BiConsumer<Map<String, Object>, String> results) {
     if (files < PARTS) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--files: 'scale' needs at least " + PARTS + ", not " + files);
+      throw invalid("--files: 'scale' needs at least " + PARTS + ", not " + files);
     }
     this.files = files;
     this.results = results;

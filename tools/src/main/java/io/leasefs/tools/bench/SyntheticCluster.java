@@ -1,5 +1,6 @@
 package io.leasefs.tools.bench;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.client.LeaseFs;
@@ -61,9 +62,7 @@ public final class SyntheticCluster {
   public SyntheticCluster(
       int servers, long chunks, BiConsumer<Map<String, Object>, String> results) {
     if (servers < REPLICATION || chunks < 1) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "a synthetic cluster needs at least " + REPLICATION + " servers and 1 chunk");
+      throw invalid("a synthetic cluster needs at least " + REPLICATION + " servers and 1 chunk");
     }
     this.serverCount = servers;
     this.chunks = chunks;

@@ -1,13 +1,13 @@
 package io.leasefs.tools.cli;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import com.google.common.collect.Iterables;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.s3.bench.S3BenchCommand;
 import io.leasefs.testkit.MiniCluster;
@@ -139,14 +139,10 @@ public final class BenchCommand extends BaseCommand {
     for (String workload : workloads) {
       boolean alone = ALONE.contains(workload);
       if (alone && workloads.size() > 1) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "'" + workload + "' cannot be combined with other workloads",
-            "run it alone");
+        throw invalid("'" + workload + "' cannot be combined with other workloads", "run it alone");
       }
       if (!alone && !Bench.DEFAULT.contains(workload) && !Bench.OPTIONAL.contains(workload)) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
+        throw invalid(
             "no workload named '" + workload + "'",
             "one of: " + String.join(" ", Iterables.concat(Bench.DEFAULT, ALONE, Bench.OPTIONAL)));
       }
@@ -155,8 +151,7 @@ public final class BenchCommand extends BaseCommand {
     files.ifPresent(count -> atLeastOne("--files", count));
     atLeastOne("--size in MiB", Quantities.parseSize(size) >> 20);
     if (replication < 0 || replication > 16) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "--replication: 1 to 16, not " + replication);
+      throw invalid("--replication: 1 to 16, not " + replication);
     }
     if (workloads.contains(TTL)) {
       return ttlTable();
@@ -190,10 +185,7 @@ public final class BenchCommand extends BaseCommand {
 
   private static void atLeastOne(String option, long value) {
     if (value < 1 || value > Integer.MAX_VALUE) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          option + ": " + value + " is out of range",
-          "use 1 to " + Integer.MAX_VALUE);
+      throw invalid(option + ": " + value + " is out of range", "use 1 to " + Integer.MAX_VALUE);
     }
   }
 

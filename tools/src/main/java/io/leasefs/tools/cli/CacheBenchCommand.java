@@ -1,10 +1,10 @@
 package io.leasefs.tools.cli;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.client.LeaseFsConfig;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.tools.bench.CacheBench;
@@ -31,8 +31,7 @@ final class CacheBenchCommand extends BaseCommand {
   @Override
   protected int run() throws IOException {
     if (operations < 1) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "--operations must be at least 1, not " + operations);
+      throw invalid("--operations must be at least 1, not " + operations);
     }
     if (!mini) {
       return measure(settings().clientConfig());

@@ -1,8 +1,8 @@
 package io.leasefs.tools.cli;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 
 /** Parses lease TTL options, and rejects values that are too short before a cluster is started. */
 final class LeaseTimes {
@@ -14,10 +14,8 @@ final class LeaseTimes {
   static long parse(String option, String text) {
     long nanos = Quantities.parseDuration(text);
     if (nanos < MIN_NANOS) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          option + ": a lease time of " + text + " is too short",
-          "use at least 100ms, such as 3s");
+      throw invalid(
+          option + ": a lease time of " + text + " is too short", "use at least 100ms, such as 3s");
     }
     return nanos;
   }

@@ -1,5 +1,7 @@
 package io.leasefs.tools.cli;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import com.google.common.primitives.Ints;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
@@ -8,8 +10,6 @@ import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.tools.bench.ClientTarget;
 import io.leasefs.tools.bench.MountBench;
 import java.io.IOException;
@@ -53,15 +53,11 @@ public final class MountBenchCommand extends BaseCommand {
   protected int run() throws IOException, InterruptedException {
     long mebibytes = Quantities.parseSize(size) >> 20;
     if (mebibytes < 1 || files < 1) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "--size must be at least 1MiB, and --files at least 1");
+      throw invalid("--size must be at least 1MiB, and --files at least 1");
     }
     Path directory = localPath(mounted);
     if (!Files.getFileStore(directory).type().equals("fuse.leasefs")) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          mounted + ": is not in a mount",
-          "see 'leasefs mount --help'");
+      throw invalid(mounted + ": is not in a mount", "see 'leasefs mount --help'");
     }
     try (MountBench bench = new MountBench(Ints.saturatedCast(mebibytes), files, this::print)) {
       bench.measureClient(

@@ -1,11 +1,11 @@
 package io.leasefs.tools.cli;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.tools.bench.SnapshotBench;
@@ -61,8 +61,7 @@ final class SnapshotBenchCommand extends BaseCommand {
     long bytes = Quantities.parseSize(size);
     List<Integer> sizes = files.stream().sorted().distinct().toList();
     if (bytes < 1 || sizes.isEmpty() || sizes.getFirst() < 1) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "--size and --files must be at least 1");
+      throw invalid("--size and --files must be at least 1");
     }
     MiniConfig config =
         MiniConfig.inNewFolder("leasefs-bench-", false, 3, List.of(), List.of("--scrub-rate", "0"))

@@ -1,12 +1,12 @@
 package io.leasefs.tools.cli;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import com.google.common.base.Splitter;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.tools.torture.MixReport;
 import io.leasefs.tools.torture.ResourceLevels;
 import io.leasefs.tools.torture.run.HistoryCheck;
@@ -100,34 +100,25 @@ public final class TortureCommand extends BaseCommand {
         faults == null ? List.of() : Splitter.on(',').trimResults().splitToList(faults);
     for (String fault : chosen) {
       if (fault.isEmpty()) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
+        throw invalid(
             "--faults '" + faults + "' contains an empty name",
             "use one or more of " + String.join(", ", Torture.faults()));
       }
       if (!Torture.faults().contains(fault)) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
+        throw invalid(
             "--faults: there is no fault '" + fault + "'",
             "known: " + String.join(", ", Torture.faults()));
       }
     }
     if (masters == 1 && chosen.contains("master-cut")) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "master-cut needs several masters", "add --masters 3");
+      throw invalid("master-cut needs several masters", "add --masters 3");
     }
     if (noMounts && (chosen.contains("mount-kill") || chosen.contains("mount-freeze"))) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "mount-kill and mount-freeze need mounts",
-          "leave out --no-mounts");
+      throw invalid("mount-kill and mount-freeze need mounts", "leave out --no-mounts");
     }
     long durationNanos = Quantities.parseDuration(duration);
     if (durationNanos < MIN_NANOS) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "DURATION: " + duration + " is too short",
-          "use at least 1s, such as 2m");
+      throw invalid("DURATION: " + duration + " is too short", "use at least 1s, such as 2m");
     }
     Torture torture =
         new Torture(

@@ -1,5 +1,6 @@
 package io.leasefs.tools.demo;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.util.Objects.requireNonNull;
 
 import com.google.gson.Gson;
@@ -110,8 +111,7 @@ final class EvidenceDirectory {
   }
 
   private static LeaseFsException unreadable(Path file, int line, String why) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT, file + ":" + line + ": cannot be read: " + why);
+    return invalid(file + ":" + line + ": cannot be read: " + why);
   }
 
   /** Reads one server's {@code events.jsonl}, skipping a torn last line. */

@@ -1,5 +1,7 @@
 package io.leasefs.tools.torture;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Quota;
@@ -231,7 +233,7 @@ sealed interface Change {
   private static Content requireLength(Tree tree, String name, int length) {
     Content content = require(tree.files(), name);
     if (content.length() < length) {
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, name);
+      throw invalid(name);
     }
     return content;
   }

@@ -1,9 +1,10 @@
 package io.leasefs.tools.torture;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import com.google.common.base.Joiner;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.nio.LeaseFsProvider;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.fuse.kernel.FuseSession;
 import io.leasefs.s3.AccessKey;
@@ -83,8 +84,7 @@ public final class Frontends implements AutoCloseable {
     try {
       var _ = frontend.awaitProcess();
     } catch (Violation exited) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, String.valueOf(exited.getMessage()), hint);
+      throw invalid(String.valueOf(exited.getMessage()), hint);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.store.directory;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.chunkserver.store.journal.Journal;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.edge.Disk;
@@ -146,8 +148,7 @@ public record DiskState(
       }
       int format = Integer.parseInt(values.getOrDefault("format", ""));
       if (format > FORMAT) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
+        throw invalid(
             "the disk's format " + format + " is newer than this server, which reads " + FORMAT,
             "start the LeaseFS version that wrote it, or a newer one");
       }

@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.store.journal;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.journal.JournalRecord.Applied;
 import io.leasefs.chunkserver.store.journal.JournalRecord.Checkpoint;
@@ -11,7 +13,6 @@ import io.leasefs.chunkserver.store.journal.JournalRecord.Standing;
 import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.checksum.Crc32c;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
@@ -132,8 +133,7 @@ public final class JournalCodec {
     }
     int format = Short.toUnsignedInt(sector.getShort());
     if (format > FORMAT) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           name + ": journal format " + format + " is newer than this server, which reads 1",
           "start the LeaseFS version that wrote it, or a newer one");
     }

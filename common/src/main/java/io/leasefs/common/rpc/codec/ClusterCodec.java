@@ -1,10 +1,10 @@
 package io.leasefs.common.rpc.codec;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
@@ -549,8 +549,7 @@ public final class ClusterCodec {
 
   /** Returns the error for a malformed message, or one from a newer version. */
   public static LeaseFsException unknown(String what) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
+    return invalid(
         "unknown or missing " + what + " in a message",
         "client and servers must run versions that go together");
   }

@@ -1,8 +1,8 @@
 package io.leasefs.common.rpc.codec;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import com.google.protobuf.ProtocolMessageEnum;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Map;
@@ -43,8 +43,7 @@ public final class EnumTable<J extends Enum<J>, P extends Enum<P> & ProtocolMess
   public J toModel(P value) {
     J twin = toModel.get(value);
     if (twin == null) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "unknown or missing " + value.getDeclaringClass().getSimpleName() + " in a message",
           "client and servers must run versions that go together");
     }

@@ -1,11 +1,11 @@
 package io.leasefs.common.rpc.codec;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.Heartbeat.PageRequest;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Heartbeat.ReportPage;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
@@ -113,8 +113,7 @@ public final class ReportPageCodec {
             columns.getLengthsCount(),
             columns.getChecksumsCount())
         .anyMatch(count -> count != rows)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "the columns of a report page differ in length");
+      throw invalid("the columns of a report page differ in length");
     }
     DiskId disk = new DiskId(columns.getDisk());
     Durability durability = ProtoCodec.toModel(columns.getDurability());

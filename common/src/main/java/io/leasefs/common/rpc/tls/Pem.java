@@ -2,7 +2,6 @@ package io.leasefs.common.rpc.tls;
 
 import com.google.common.primitives.Bytes;
 import io.leasefs.common.config.TextFiles;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -45,8 +44,7 @@ public record Pem(Path file, String text) {
     } catch (IOException e) {
       why = e.getMessage();
     }
-    throw new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
+    throw LeaseFsException.invalid(
         file + ": cannot read the PEM file: " + why,
         "check the path, or create the file with 'leasefs certs'");
   }
@@ -164,6 +162,6 @@ public record Pem(Path file, String text) {
   }
 
   private LeaseFsException invalid(String what, String hint) {
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, file + ": " + what, hint);
+    return LeaseFsException.invalid(file + ": " + what, hint);
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.master.log.ratis;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.MastersApi.Backup;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -55,7 +57,7 @@ public final class Backups {
 
   static ByteBuffer read(CheckpointStore store, Backup backup, long offset) {
     if (offset < 0) {
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "negative offset " + offset);
+      throw invalid("negative offset " + offset);
     }
     try (FileChannel file =
         FileChannel.open(store.file(TermIndex.valueOf(backup.term(), backup.index())))) {
@@ -81,16 +83,13 @@ public final class Backups {
   /** Creates the log of a single master. The log appears only once it is complete. */
   public static void restore(Path file, ServerId self, Path logDirectory) throws IOException {
     if (LogDirectory.hasLog(logDirectory)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "--restore: " + logDirectory + " already exists and holds a log",
           "restore into an empty data directory, or start without --restore");
     }
     if (!Files.isReadable(file) || Files.isDirectory(file)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--restore: cannot read " + file,
-          "name a file written by 'leasefs masters backup'");
+      throw invalid(
+          "--restore: cannot read " + file, "name a file written by 'leasefs masters backup'");
     }
     // Inside the log directory, which may be on another file system than its parent.
     Path staging = Files.createDirectories(logDirectory).toAbsolutePath().resolve("restoring");

@@ -1,7 +1,7 @@
 package io.leasefs.master.log.ratis;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import java.io.IOException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
@@ -56,8 +56,7 @@ public final class LogDirectory {
 
   private static void checkLink(Path path) {
     if (Files.notExists(path) && Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           path + " is a symbolic link to something that does not exist",
           "mount the disk that it points to, or correct the link");
     }

@@ -1,5 +1,7 @@
 package io.leasefs.master.log.ratis;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.MastersApi.MasterState;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.error.ErrorCode;
@@ -49,13 +51,13 @@ final class Membership {
   void add(ServerId id, ServerAddress address) {
     Set<ServerId> members = members();
     if (peers.address(self.id).port() == 0) {
-      throw refusal(
+      throw invalid(
           self.id + " has no Raft address",
           "restart it with --peers listing all masters, old and new");
     }
     ServerAddress known = peers.addresses().getOrDefault(id, address);
     if (!known.equals(address)) {
-      throw refusal(
+      throw invalid(
           id + " is known at " + known + ", not at " + address,
           "use that address, or give the new master an unused --id");
     }
@@ -73,14 +75,14 @@ final class Membership {
     try (PeerLink link = new PeerLink(id, address, self.tls)) {
       status = link.ask(false).orTimeout(PeerLink.TIMEOUT_NANOS, TimeUnit.NANOSECONDS).join();
     } catch (CompletionException e) {
-      throw refusal(
+      throw invalid(
           e.getCause() instanceof IOException cause
               ? String.valueOf(cause.getMessage())
               : id + " does not answer at " + address,
           hint);
     }
     if (self.isOtherCluster(status) || status.phase() == PeerStatus.Phase.VOTING) {
-      throw refusal(id + " already belongs to a group of masters", hint);
+      throw invalid(id + " already belongs to a group of masters", hint);
     }
     if (!status.release().mayJoin(self.featureLevel())) {
       throw Release.tooOld(id, self.featureLevel());
@@ -93,10 +95,10 @@ final class Membership {
       return;
     }
     if (members.isEmpty()) {
-      throw refusal(id + " is the only master", "add another one first");
+      throw invalid(id + " is the only master", "add another one first");
     }
     if (!new Voters(members, self.voters().current()).isQuorum(peers.up())) {
-      throw refusal(
+      throw invalid(
           "removing " + id + " would leave no quorum",
           "start or remove the unreachable masters first; see 'leasefs masters ls'");
     }
@@ -113,7 +115,7 @@ final class Membership {
           ErrorCode.NOT_FOUND, id + ": no such master", "see 'leasefs masters ls'");
     }
     if (!peers.up().contains(id)) {
-      throw refusal(id + " is not up", "choose a follower from 'leasefs masters ls'");
+      throw invalid(id + " is not up", "choose a follower from 'leasefs masters ls'");
     }
     handOver(RaftPeerId.valueOf(id.name()));
   }
@@ -203,9 +205,5 @@ final class Membership {
   static LeaseFsException inProgress() {
     return new LeaseFsException(
         ErrorCode.STARTING, "another change of masters is in progress", "try again");
-  }
-
-  private static LeaseFsException refusal(String message, String hint) {
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message, hint);
   }
 }

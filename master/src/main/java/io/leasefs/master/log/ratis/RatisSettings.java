@@ -1,7 +1,7 @@
 package io.leasefs.master.log.ratis;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.tls.Tls;
@@ -45,12 +45,10 @@ public record RatisSettings(
   public RatisSettings {
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     if (!peers.containsKey(self)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "master " + self + " is not among the masters " + peers);
+      throw invalid("master " + self + " is not among the masters " + peers);
     }
     if (checkpointEvery < 1) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "checkpoint every " + checkpointEvery + " entries");
+      throw invalid("checkpoint every " + checkpointEvery + " entries");
     }
   }
 

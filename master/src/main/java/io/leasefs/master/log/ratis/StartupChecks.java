@@ -1,5 +1,7 @@
 package io.leasefs.master.log.ratis;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
@@ -33,8 +35,7 @@ final class StartupChecks {
   /** The log decides who is a member; {@code --peers} supplies addresses. */
   static void checkPeers(RatisSettings settings, Map<ServerId, ServerAddress> members) {
     if (settings.isAlone() && !members.keySet().equals(settings.peers().keySet())) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "the log in " + settings.folder() + " belongs to the masters " + members,
           "list them in --peers");
     }

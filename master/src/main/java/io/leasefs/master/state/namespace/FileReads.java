@@ -1,10 +1,11 @@
 package io.leasefs.master.state.namespace;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.MasterApi.OpenChunk;
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
@@ -313,8 +314,7 @@ public final class FileReads {
   public List<Trashed> trash(Optional<String> user) {
     TrashPage all = trashPage(0, user, MESSAGE_BYTES);
     if (all.nextCursor() != 0) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "the trash has " + namespace.trash().size() + " entries, too many for one message",
           "use a newer client, which lists the trash in pages");
     }

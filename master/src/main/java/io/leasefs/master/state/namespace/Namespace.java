@@ -1,5 +1,7 @@
 package io.leasefs.master.state.namespace;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles.Create;
@@ -608,7 +610,7 @@ public final class Namespace {
     FilePath to = entryPath(destination);
     Inode moved = requireEntry(from);
     if (moved == root) {
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be moved");
+      throw invalid("/: the root cannot be moved");
     }
     checkNotReserved(to.name());
     Inode existing = entryOrNull(to);

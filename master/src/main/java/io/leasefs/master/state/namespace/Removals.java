@@ -1,5 +1,7 @@
 package io.leasefs.master.state.namespace;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Feature;
@@ -54,7 +56,7 @@ public final class Removals {
     FilePath path = namespace.entryPath(requested);
     Inode inode = namespace.requireEntry(path);
     if (inode == namespace.root()) {
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be deleted");
+      throw invalid("/: the root cannot be deleted");
     }
     namespace.snapshots().checkNoneWithin(inode, path, namespace::pathOf);
     if (inode instanceof Inode.Directory directory && directory.children.size() > 0 && !recursive) {

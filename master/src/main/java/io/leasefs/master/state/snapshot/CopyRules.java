@@ -1,5 +1,7 @@
 package io.leasefs.master.state.snapshot;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
@@ -258,9 +260,5 @@ final class CopyRules {
 
   private static LeaseFsException deleted(FilePath path) {
     return LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "has been deleted");
-  }
-
-  private static LeaseFsException invalid(String message) {
-    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message);
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.server.rpc.auth;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -50,8 +52,7 @@ public final class AccessInterceptor extends ServerTransportFilter implements Se
       try {
         user = Identity.of(new X500Principal(subject));
       } catch (IllegalArgumentException malformed) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT, "the subject to act for is malformed");
+        throw invalid("the subject to act for is malformed");
       }
       if (user.role() != Role.USER && user.role() != Role.ADMIN) {
         throw new LeaseFsException(ErrorCode.PERMISSION, identity + " may not act for " + user);
