@@ -7,6 +7,7 @@ import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LockLimits;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -30,7 +31,10 @@ import java.util.function.ObjIntConsumer;
  * id must follow {@link #settle} or {@link #giveUp}.
  *
  * <p>An inode is named by its id and the path at which it was last seen.
+ *
+ * @deprecated It exposes the internals of the mount. Use the methods of {@link LeaseFs}.
  */
+@Deprecated
 public final class Delegations {
   private final DelegationClient client;
   private final FileHandles handles;
@@ -93,32 +97,30 @@ public final class Delegations {
    */
   public Optional<FileHandle> createFile(
       FileStatus directory, String name, int mode, String owner, String group) {
-    return create(
-            directory, name, new NewEntry(Optional.empty(), mode, owner, group, Xattrs.NONE, true))
-        .map(handles::adoptDelegated);
+    return create(directory, name, NewEntry.openFile(mode, Durability.REPLICATED), owner, group)
+        .map(file -> handles.handle(handles.table().adoptDelegated(file), file));
   }
 
   /** Creates an empty, closed file. */
   public Optional<FileStatus> createEmptyFile(
       FileStatus directory, String name, int mode, String owner, String group, Xattrs xattrs) {
-    return create(
-        directory, name, new NewEntry(Optional.empty(), mode, owner, group, xattrs, false));
+    return create(directory, name, NewEntry.emptyFile(mode, xattrs), owner, group);
   }
 
   public Optional<FileStatus> createDirectory(
       FileStatus directory, String name, int mode, String owner, String group) {
-    Optional<PathChange> creation = Optional.of(new PathChange.Mkdir(false, mode));
-    return create(directory, name, new NewEntry(creation, mode, owner, group, Xattrs.NONE, false));
+    return create(directory, name, NewEntry.of(new PathChange.Mkdir(false, mode)), owner, group);
   }
 
   public Optional<FileStatus> createSymlink(
       FileStatus directory, String name, String target, String owner, String group) {
-    Optional<PathChange> creation = Optional.of(new PathChange.CreateSymlink(target));
-    return create(directory, name, new NewEntry(creation, 0, owner, group, Xattrs.NONE, false));
+    return create(directory, name, NewEntry.of(new PathChange.CreateSymlink(target)), owner, group);
   }
 
-  private Optional<FileStatus> create(FileStatus directory, String name, NewEntry entry) {
-    return Waits.change(client.create(directory, name, entry));
+  private Optional<FileStatus> create(
+      FileStatus directory, String name, NewEntry entry, String owner, String group) {
+    var assignment = new PathChange.SetOwner(Optional.of(owner), Optional.of(group));
+    return Waits.change(client.create(directory, name, entry.with(Optional.of(assignment))));
   }
 
   /** Deletes a file or an empty directory permanently, and returns its last status. */

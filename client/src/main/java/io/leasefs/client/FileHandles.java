@@ -116,11 +116,7 @@ public final class FileHandles {
     return table;
   }
 
-  FileHandle adoptDelegated(FileStatus file) {
-    return handle(table.adoptDelegated(file), file);
-  }
-
-  private FileHandle handle(Descriptor descriptor, FileStatus file) {
+  FileHandle handle(Descriptor descriptor, FileStatus file) {
     return new FileHandle(
         descriptor, file, buffers, () -> client.uncachedReader(file.id(), file.path()));
   }

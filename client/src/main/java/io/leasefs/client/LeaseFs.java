@@ -8,6 +8,7 @@ import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.ThreadScheduler;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.StreamBuffers;
+import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
@@ -106,6 +107,7 @@ public final class LeaseFs implements AutoCloseable {
   private final UnclosedWriters openWriters = new UnclosedWriters();
   private final FileHandles handles;
   private final FileContext files;
+  final NamespaceClient namespace;
   private final AtomicBoolean delegating = new AtomicBoolean();
   private final AtomicBoolean disconnected = new AtomicBoolean();
 
@@ -156,6 +158,7 @@ public final class LeaseFs implements AutoCloseable {
             timeoutNanos);
     this.writers = new WriterFactory(files, masters, lookups, openWriters, config.shortLived());
     this.handles = new FileHandles(this, writers, files, readers::forget);
+    this.namespace = new NamespaceClient(files, session, handles.table());
     openWriters.add(handles, handles::flushAll);
   }
 
@@ -453,16 +456,22 @@ public final class LeaseFs implements AutoCloseable {
    *
    * @param name identifies this client to operators; 1 to 128 characters
    * @param writeBack whether changes may reach the cluster up to a second after they have returned
+   * @deprecated See {@link Delegations}.
    */
+  @Deprecated
   public Delegations useDelegations(String name, boolean writeBack) {
+    return new Delegations(delegate(name, writeBack), handles);
+  }
+
+  DelegationClient delegate(String name, boolean writeBack) {
     Optional<Identity> identity = join(admin().identities().whoAmI());
     if (delegating.getAndSet(true)) {
       throw new IllegalStateException("this client already uses delegations");
     }
     var settings = new DelegationClient.Settings(name, identity, writeBack);
-    Delegations delegations =
-        new Delegations(new DelegationClient(settings, files, handles.table()), handles);
-    openWriters.add(delegations, delegations::close);
+    var delegations = new DelegationClient(settings, files, handles.table());
+    namespace.use(delegations);
+    openWriters.add(delegations, () -> Waits.change(delegations.close()));
     return delegations;
   }
 
@@ -547,11 +556,7 @@ public final class LeaseFs implements AutoCloseable {
    * @param mode permission bits; enforced in secure mode
    */
   public FileStatus mkdir(String path, boolean parents, int mode) {
-    return masters.change(
-        "mkdir",
-        path,
-        new PathChange.Mkdir(parents, mode),
-        (master, id, parsed) -> master.mkdir(id, parsed, parents, mode));
+    return change(path, new PathChange.Mkdir(parents, mode));
   }
 
   /**
@@ -560,22 +565,12 @@ public final class LeaseFs implements AutoCloseable {
    * @param replace whether an existing target file is moved to the trash instead of failing
    */
   public FileStatus rename(String from, String to, boolean replace) {
-    FilePath target = FilePath.parse(to);
-    return masters.change(
-        "rename",
-        from,
-        new PathChange.Rename(target, replace),
-        (master, id, source) -> master.rename(id, source, target, replace));
+    return change(from, new PathChange.Rename(FilePath.parse(to), replace));
   }
 
   /** Moves a file or directory atomically, with one of HDFS's rules for an existing target. */
   public FileStatus rename(String from, String to, RenameMode mode) {
-    FilePath target = FilePath.parse(to);
-    return masters.change(
-        "rename",
-        from,
-        new PathChange.Rename(target, mode),
-        (master, id, source) -> master.move(id, source, target, mode));
+    return change(from, new PathChange.Rename(FilePath.parse(to), mode));
   }
 
   /** Moves a file or an empty directory to the trash. */
@@ -590,7 +585,7 @@ public final class LeaseFs implements AutoCloseable {
    * @param skipTrash whether to delete permanently
    */
   public void delete(String path, boolean recursive, boolean skipTrash) {
-    masters.delete(path, recursive, skipTrash);
+    apply(List.of(new PathChange.Delete(recursive, skipTrash, false).at(FilePath.parse(path))));
   }
 
   /**
@@ -598,22 +593,20 @@ public final class LeaseFs implements AutoCloseable {
    * {@link PublishOptions#expendable}.
    */
   public void deleteExpendable(String path) {
-    masters.change("delete", path, MasterApi::deleteExpendable);
+    apply(List.of(new PathChange.Delete(false, false, true).at(FilePath.parse(path))));
   }
 
   /** Restores the most recently deleted file or directory with this path from the trash. */
   public FileStatus restore(String path) {
-    return masters.change("restore", path, MasterApi::restore);
+    return change(path, new PathChange.Restore());
   }
 
   /** Changes the attributes that are present and leaves the others. */
   public FileStatus setAttributes(String path, Attributes attributes) {
-    return masters.change(
-        "set attributes of",
+    return change(
         path,
         new PathChange.SetAttributes(
-            attributes.replication(), attributes.mode(), attributes.modifiedMillis()),
-        (master, id, parsed) -> master.setAttributes(id, parsed, attributes));
+            attributes.replication(), attributes.mode(), attributes.modifiedMillis()));
   }
 
   /** Sets the permission bits, including {@link FileMode#STICKY}. */
@@ -638,10 +631,8 @@ public final class LeaseFs implements AutoCloseable {
    */
   public FileStatus setXattr(
       String path, String name, byte[] value, boolean mayCreate, boolean mayReplace) {
-    return masters
-        .changePath(
-            path, new PathChange.SetXattr(Xattrs.NONE.with(name, value), mayCreate, mayReplace))
-        .status();
+    return change(
+        path, new PathChange.SetXattr(Xattrs.NONE.with(name, value), mayCreate, mayReplace));
   }
 
   /**
@@ -649,7 +640,7 @@ public final class LeaseFs implements AutoCloseable {
    * none.
    */
   public FileStatus removeXattr(String path, String name) {
-    return masters.changePath(path, new PathChange.RemoveXattr(name)).status();
+    return change(path, new PathChange.RemoveXattr(name));
   }
 
   /**
@@ -657,7 +648,7 @@ public final class LeaseFs implements AutoCloseable {
    * IS_A_SYMLINK.
    */
   public FileStatus createSymlink(String path, String target) {
-    return masters.changePath(path, new PathChange.CreateSymlink(target)).status();
+    return change(path, new PathChange.CreateSymlink(target));
   }
 
   /**
@@ -666,25 +657,23 @@ public final class LeaseFs implements AutoCloseable {
    * the file, or be allowed to read and write it.
    */
   public FileStatus createLink(String path, String existing) {
-    return masters.changeInBatch(
-        "hard links", path, new PathChange.CreateLink(FilePath.parse(existing)));
+    return change(path, new PathChange.CreateLink(FilePath.parse(existing)));
   }
 
   /** Exchanges two files or directories atomically, and returns what is then at {@code path}. */
   public FileStatus exchange(String path, String other) {
-    return masters.changeInBatch("exchanges", path, new PathChange.Exchange(FilePath.parse(other)));
+    return change(path, new PathChange.Exchange(FilePath.parse(other)));
   }
 
   /** Sets the access and modification times that are present, to the nanosecond. */
   public FileStatus setTimes(String path, ExactTimes times) {
-    return masters.changeInBatch("exact times", path, new PathChange.SetTimes(times));
+    PathChange.At change = new PathChange.SetTimes(times).at(FilePath.parse(path));
+    return Waits.change(namespace().atomically(List.of(change))).get(0);
   }
 
   /** Renames a file, with a condition and extended attributes. */
   public FileStatus rename(String from, String to, boolean replace, PublishOptions options) {
-    return masters
-        .changePath(from, new PathChange.Publish(FilePath.parse(to), replace, options))
-        .status();
+    return change(from, new PathChange.Publish(FilePath.parse(to), replace, options));
   }
 
   /**
@@ -694,7 +683,26 @@ public final class LeaseFs implements AutoCloseable {
    * @return the status after each change; empty, with nothing changed, if a master is too old
    */
   public Optional<List<FileStatus>> tryAtomically(List<PathChange.At> changes) {
-    return masters.tryAtomically(changes);
+    return Tolerated.ifSupported(() -> Waits.change(namespace().atomically(changes)));
+  }
+
+  /**
+   * Like {@link #tryAtomically}, but if a master is too old, makes the changes one by one until one
+   * fails. Such a master keeps only modification times, in milliseconds.
+   *
+   * @return the status after the last change; empty if that is a deletion
+   */
+  public Optional<FileStatus> apply(List<PathChange.At> changes) {
+    return Waits.change(namespace().apply(changes));
+  }
+
+  private FileStatus change(String path, PathChange change) {
+    return apply(List.of(change.at(FilePath.parse(path)))).orElseThrow();
+  }
+
+  private NamespaceClient namespace() {
+    masters.checkCluster();
+    return namespace;
   }
 
   /**
@@ -703,10 +711,7 @@ public final class LeaseFs implements AutoCloseable {
    * above the file still deletes it.
    */
   public void hold(FileId file) {
-    masters
-        .changePath(FilePath.ofId(file).text(), new PathChange.Hold(true))
-        .session()
-        .ifPresent(session::seen);
+    Waits.change(namespace().setHeld(file, true));
   }
 
   /**
@@ -714,22 +719,17 @@ public final class LeaseFs implements AutoCloseable {
    * deleted ones that have not been purged yet. Skips those that cannot be held.
    */
   public void holdAll(List<FileId> ids) {
-    session.seen(masters.changeEach("hold files", ids, new PathChange.HoldOpen()).session());
+    Waits.change(namespace().setAllHeld(ids, true));
   }
 
   /** Like {@link #release} for up to {@code SmallFiles.MAX_BATCH} files in one logged step. */
   public void releaseAll(List<FileId> ids) {
-    session.seen(masters.changeEach("release files", ids, new PathChange.Hold(false)).session());
+    Waits.change(namespace().setAllHeld(ids, false));
   }
 
   /** Ends this client's hold on a file, if it has one. */
   public void release(FileId file) {
-    Optional<FileStatus> unused =
-        Lookups.ifFound(
-            () ->
-                masters
-                    .changePath(FilePath.ofId(file).text(), new PathChange.Hold(false))
-                    .status());
+    Tolerated.run(() -> Waits.change(namespace().setHeld(file, false)), ErrorCode.NOT_FOUND);
   }
 
   /**
@@ -757,12 +757,8 @@ public final class LeaseFs implements AutoCloseable {
    * may change the owner, and the owner may choose among their own groups.
    */
   public FileStatus setOwner(String path, @Nullable String owner, @Nullable String group) {
-    var change = new PathChange.SetOwner(Optional.ofNullable(owner), Optional.ofNullable(group));
-    return masters.change(
-        "set owner of",
-        path,
-        change,
-        (master, id, parsed) -> master.setOwner(id, parsed, change.owner(), change.group()));
+    return change(
+        path, new PathChange.SetOwner(Optional.ofNullable(owner), Optional.ofNullable(group)));
   }
 
   /**

@@ -1,17 +1,19 @@
 package io.leasefs.cluster;
 
 import io.leasefs.client.CacheOptions;
-import io.leasefs.client.Delegations;
 import io.leasefs.client.FileHandle;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.delegation.NewEntry;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Optional;
 
 /**
  * Repeats the most common requests until the JVM has profiled their code. Servers that start from
@@ -28,13 +30,12 @@ final class RehearsalLoad {
 
   private final LeaseFs files;
   private final LeaseFs mount;
-  private final Delegations delegations;
   private final byte[] page = "data".repeat(PAGE / 4).getBytes(StandardCharsets.UTF_8);
 
   private RehearsalLoad(LeaseFs files, LeaseFs mount) {
     this.files = files;
     this.mount = mount;
-    this.delegations = mount.useDelegations("rehearsal", false);
+    InternalAccess.delegate(mount, "rehearsal", false);
   }
 
   static void run(String master) {
@@ -98,13 +99,11 @@ final class RehearsalLoad {
   private void useDelegation(String path) {
     FileStatus directory = mount.mkdirs(path);
     for (int i = 0; i < FILES_PER_ROUND; i++) {
-      Optional<FileHandle> created = delegations.createFile(directory, "f" + i, 0644, "", "");
-      if (created.isPresent()) {
-        try (FileHandle handle = created.get()) {
-          handle.write(0, ByteBuffer.wrap(page));
-        }
-        delegations.remove(directory, "f" + i);
+      NewEntry entry = NewEntry.openFile(0644, Durability.REPLICATED);
+      try (FileHandle handle = InternalAccess.createFile(mount, directory, "f" + i, entry)) {
+        handle.write(0, ByteBuffer.wrap(page));
       }
+      Waits.change(InternalAccess.namespace(mount).remove(directory, "f" + i));
     }
   }
 }

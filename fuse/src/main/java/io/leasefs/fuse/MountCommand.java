@@ -5,9 +5,11 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.client.CacheOptions;
-import io.leasefs.client.Delegations;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.change.ReleasedRpcs;
+import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -83,7 +85,7 @@ final class MountCommand extends BaseCommand {
     connect(fs);
     FileStatus directory = rootDirectory(fs);
     Optional<Identity> identity = await(fs.admin().identities().whoAmI());
-    Delegations delegations = fs.useDelegations(clientName(), writeBack);
+    DelegationClient delegations = InternalAccess.delegate(fs, clientName(), writeBack);
     try (ClusterFileSystem served =
         new ClusterFileSystem(fs, delegations, directory, identity, session)) {
       session.mount(target, mountOptions(identity.isPresent()), served);
@@ -118,10 +120,7 @@ final class MountCommand extends BaseCommand {
   }
 
   private FileStatus rootDirectory(LeaseFs fs) {
-    if (!fs.greeting().fileDetails()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "the master is too old to be mounted", "upgrade the masters");
-    }
+    ReleasedRpcs.requireFileDetails(fs.greeting());
     FileStatus directory = fs.stat(root);
     if (!directory.isDirectory()) {
       throw new LeaseFsException(

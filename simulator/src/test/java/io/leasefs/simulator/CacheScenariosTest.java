@@ -177,7 +177,8 @@ class CacheScenariosTest {
         new SmallFiles.Close(
             open.status().id(), open.openNumber(), Optional.of(content), Optional.empty());
     var batch = new SmallFiles.Batch(List.of(close), List.of(), false);
-    await(SECOND, writer.router.change("close", (master, id) -> master.writeFiles(id, batch)));
+    MasterApi master = writer.masters.getFirst(); // The chunk was never stored.
+    await(SECOND, writer.router.change("close", (_, id) -> master.writeFiles(id, batch)));
 
     assertThat(await(SECOND, reader.cache.stat(path)).lengthBytes()).isEqualTo(100);
   }

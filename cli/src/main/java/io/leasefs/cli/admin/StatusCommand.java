@@ -9,7 +9,6 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.MastersApi.MasterStatus;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.FeatureLevel;
@@ -64,9 +63,7 @@ final class StatusCommand extends BaseCommand {
 
   /** Empty if the master is too old to list its group. */
   static List<MasterStatus> masters(BaseCommand command) {
-    return Tolerated.get(
-            () -> command.await(command.client().admin().masters().list()),
-            ErrorCode.INVALID_ARGUMENT)
+    return Tolerated.ifSupported(() -> command.await(command.client().admin().masters().list()))
         .orElse(List.of());
   }
 

@@ -6,7 +6,6 @@ import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.ClientLease;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import java.util.ArrayList;
@@ -32,7 +31,7 @@ final class ClientLeaseRows {
 
   /** Like {@link #fetch}, but empty if the master is of a release that cannot list them. */
   static List<ClientLease> fetchIfSupported(BaseCommand command, ClientLease.Kind... kinds) {
-    return Tolerated.get(() -> fetch(command, kinds), ErrorCode.INVALID_ARGUMENT).orElse(List.of());
+    return Tolerated.ifSupported(() -> fetch(command, kinds)).orElse(List.of());
   }
 
   static void print(Output out, List<ClientLease> leases) {

@@ -9,6 +9,7 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -132,7 +133,7 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
       }
     } catch (LeaseFsException e) {
       // An older master has no snapshots, and the walk reports a directory that it cannot list.
-      if (e.code() != ErrorCode.INVALID_ARGUMENT && e.code() != ErrorCode.PERMISSION) {
+      if (e.reason() != ErrorReason.UNSUPPORTED && e.code() != ErrorCode.PERMISSION) {
         throw e;
       }
     }

@@ -79,7 +79,7 @@ public final class AsyncAppender {
     return writes.seal(stream, token);
   }
 
-  /** Call it while no append is in flight. Fails with INVALID_ARGUMENT if a master is too old. */
+  /** Call it while no append is in flight. Fails as UNSUPPORTED if a master is too old. */
   public CompletableFuture<Void> makeHole(HoleChange hole) {
     return writes.makeHole(hole);
   }

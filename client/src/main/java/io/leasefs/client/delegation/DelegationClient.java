@@ -12,6 +12,8 @@ import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LockRange;
+import io.leasefs.common.model.PublishOptions;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
 import java.util.HashSet;
@@ -158,8 +160,9 @@ public final class DelegationClient {
     return change(
         directory.path(),
         in -> {
+          String user = holder.settings.identity().map(Identity::name).orElse("");
           FileStatus created =
-              in.changes.create(node(in, directory), name, entry, holder.wallMillis());
+              in.changes.create(node(in, directory), name, entry, user, holder.wallMillis());
           in.commitSoon();
           return created;
         });
@@ -172,9 +175,16 @@ public final class DelegationClient {
   }
 
   /**
-   * A file that is replaced goes to the trash as an expendable version. Fails, once, if a delayed
-   * change in or below the moved entry was lost.
+   * The rename onto an existing entry. A replaced file goes to the trash, so that other clients'
+   * readers can finish. It is expendable, because programs save files in this way again and again.
    */
+  public static PathChange replacing(FilePath target, boolean directory) {
+    return directory
+        ? new PathChange.Rename(target, RenameMode.OVERWRITE)
+        : new PathChange.Publish(target, true, PublishOptions.NONE.withExpendable(true));
+  }
+
+  /** Fails, once, if a delayed change in or below the moved entry was lost. */
   public CompletableFuture<Optional<FileStatus>> rename(
       FileStatus from, String name, FileStatus to, String newName, boolean replace) {
     return change(

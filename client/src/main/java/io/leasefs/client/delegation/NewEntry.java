@@ -1,7 +1,9 @@
 package io.leasefs.client.delegation;
 
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Xattrs;
 import java.util.Optional;
 
@@ -9,24 +11,36 @@ import java.util.Optional;
  * A file, directory or symbolic link to create.
  *
  * @param creation a Mkdir or a CreateSymlink; empty for a file
+ * @param assignment where it differs from the client's identity and the directory's group
  * @param open whether a file may wait for its content
  */
 public record NewEntry(
     Optional<PathChange> creation,
     int mode,
-    String owner,
-    String group,
+    Optional<PathChange.SetOwner> assignment,
     Xattrs xattrs,
     boolean open,
     Durability durability) {
-  /** An entry with the default durability. */
-  public NewEntry(
-      Optional<PathChange> creation,
-      int mode,
-      String owner,
-      String group,
-      Xattrs xattrs,
-      boolean open) {
-    this(creation, mode, owner, group, xattrs, open, Durability.REPLICATED);
+  public static NewEntry of(PathChange creation) {
+    int mode = creation instanceof PathChange.Mkdir mkdir ? mkdir.mode() : 0;
+    return new NewEntry(
+        Optional.of(creation), mode, Optional.empty(), Xattrs.NONE, false, Durability.REPLICATED);
+  }
+
+  public static NewEntry openFile(int mode, Durability durability) {
+    return new NewEntry(Optional.empty(), mode, Optional.empty(), Xattrs.NONE, true, durability);
+  }
+
+  public static NewEntry emptyFile(int mode, Xattrs xattrs) {
+    return new NewEntry(
+        Optional.empty(), mode, Optional.empty(), xattrs, false, Durability.REPLICATED);
+  }
+
+  public NewEntry with(Optional<PathChange.SetOwner> owner) {
+    return new NewEntry(creation, mode, owner, xattrs, open, durability);
+  }
+
+  public SmallFiles.Create fileAt(FilePath path) {
+    return new SmallFiles.Create(path, false, 0, 0, durability, mode);
   }
 }

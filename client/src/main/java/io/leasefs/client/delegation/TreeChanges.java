@@ -15,8 +15,6 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.model.PublishOptions;
-import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.Xattrs;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -33,7 +31,6 @@ import java.util.OptionalLong;
 final class TreeChanges {
   private static final int CHANGE = FileMode.READ | FileMode.WRITE;
   private static final int LINK_MODE = 0777;
-  private static final PublishOptions EXPENDABLE = PublishOptions.NONE.withExpendable(true);
 
   /** The master's versions are never negative, so these cannot be taken for one. */
   private static final long FIRST_VERSION = Long.MIN_VALUE;
@@ -73,12 +70,12 @@ final class TreeChanges {
     return awaited;
   }
 
-  FileStatus create(Node directory, String name, NewEntry entry, long now) {
+  FileStatus create(Node directory, String name, NewEntry entry, String user, long now) {
     if (trees.entries(directory, CHANGE).containsKey(name)) {
       throw LeaseFsException.at(
           directory.path().child(name).text(), ErrorCode.ALREADY_EXISTS, "exists already");
     }
-    Node node = new Node(newStatus(checkedPath(directory, name), entry, now), true);
+    Node node = new Node(newStatus(directory, name, entry, user, now), true);
     nextId++;
     attach(directory, node, now);
     locks.created(node);
@@ -97,7 +94,7 @@ final class TreeChanges {
     return node.status();
   }
 
-  private FileStatus newStatus(FilePath path, NewEntry entry, long now) {
+  private FileStatus newStatus(Node parent, String name, NewEntry entry, String user, long now) {
     boolean directory = entry.creation().filter(PathChange.Mkdir.class::isInstance).isPresent();
     Optional<String> link =
         entry
@@ -106,7 +103,7 @@ final class TreeChanges {
             .map(creation -> ((PathChange.CreateSymlink) creation).target());
     boolean file = entry.creation().isEmpty();
     return new FileStatus(
-        path,
+        checkedPath(parent, name),
         new FileId(nextId),
         directory,
         0,
@@ -118,8 +115,8 @@ final class TreeChanges {
         now,
         0,
         0,
-        entry.owner(),
-        entry.group(),
+        entry.assignment().flatMap(PathChange.SetOwner::owner).orElse(user),
+        entry.assignment().flatMap(PathChange.SetOwner::group).orElse(parent.group),
         false,
         new FileDetails(
             now,
@@ -193,10 +190,7 @@ final class TreeChanges {
     if (replaced != null) {
       checkRemovable(replaced);
       beforeRemoval(replaced);
-      change =
-          moved.isDirectory()
-              ? new PathChange.Rename(to.addressOf(newName), RenameMode.OVERWRITE)
-              : new PathChange.Publish(to.addressOf(newName), true, EXPENDABLE);
+      change = DelegationClient.replacing(to.addressOf(newName), moved.isDirectory());
     }
     contents.commit(moved, false);
     add(moved, change.at(from.addressOf(name)), now, withAncestors(to));

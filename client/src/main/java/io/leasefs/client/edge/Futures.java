@@ -1,12 +1,14 @@
 package io.leasefs.client.edge;
 
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Helpers for futures that fail with {@link LeaseFsException}. */
 public final class Futures {
@@ -43,6 +45,14 @@ public final class Futures {
   /** Completes {@code to} with the outcome of {@code from}. */
   public static <T> void pass(CompletableFuture<T> from, CompletableFuture<T> to) {
     onDone(from, to::complete, to::completeExceptionally);
+  }
+
+  /** Turns to the fallback if a server is too old for the request, which then had no effect. */
+  public static <T> CompletableFuture<T> ifUnsupported(
+      CompletableFuture<T> request, Supplier<CompletableFuture<T>> fallback) {
+    return request.exceptionallyCompose(
+        failure ->
+            failureOf(failure).reason() == ErrorReason.UNSUPPORTED ? fallback.get() : request);
   }
 
   /** Discards the future's result or failure. */

@@ -8,6 +8,7 @@ import io.leasefs.client.read.AsyncReader;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
@@ -250,7 +251,7 @@ final class ExtentSender {
             })
         .exceptionallyCompose(
             failure ->
-                Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT)
+                Futures.failureOf(failure).reason() == ErrorReason.UNSUPPORTED
                     ? Steps.done()
                     : CompletableFuture.failedFuture(failure));
   }

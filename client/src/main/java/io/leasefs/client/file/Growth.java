@@ -24,17 +24,15 @@ public final class Growth {
       FileContext context, AsyncEditor editor, FilePath address, long token, long wanted) {
     AsyncReader reader =
         new AsyncReader(editor.file(), editor.path(), context.reads().get(), context.readMode());
-    return reader
-        .length()
-        .thenCompose(length -> length >= wanted ? Steps.done() : editor.extend(length, wanted))
-        .exceptionallyCompose(
-            failure ->
-                Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT)
-                    ? context
-                        .openings()
-                        .openForWrite(address, token)
-                        .thenCompose(appender -> appendZeros(context, reader, appender, wanted))
-                    : CompletableFuture.failedFuture(failure));
+    return Futures.ifUnsupported(
+        reader
+            .length()
+            .thenCompose(length -> length >= wanted ? Steps.done() : editor.extend(length, wanted)),
+        () ->
+            context
+                .openings()
+                .openForWrite(address, token)
+                .thenCompose(appender -> appendZeros(context, reader, appender, wanted)));
   }
 
   private static CompletableFuture<Void> appendZeros(

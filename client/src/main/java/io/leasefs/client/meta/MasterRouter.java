@@ -6,14 +6,12 @@ import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Greeting;
-import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import java.util.List;
@@ -283,24 +281,12 @@ public final class MasterRouter {
     request.next();
   }
 
-  /**
-   * Like {@link #change}, and releases the cache leases that are in the change's way.
-   *
-   * @param result converts the path's status, which is empty after a deletion
-   * @param ordinary has the same effect, and is used if there is nothing to release
-   */
-  public <T> CompletableFuture<T> changePath(
-      String what,
-      PathChange.At change,
-      Function<Optional<FileStatus>, T> result,
-      BiFunction<MasterApi, RequestId, CompletableFuture<T>> ordinary) {
-    return change(
-        what,
-        (master, id) ->
-            ownChanges.changePath(master, id, change, result, () -> ordinary.apply(master, id)));
+  /** Whether there is a cache session whose leases {@link #writeFiles} can release. */
+  public boolean releasesLeases() {
+    return ownChanges.releasesLeases();
   }
 
-  /** Like {@link #changePath}, for a batch. */
+  /** Like {@link #change}, and releases the cache leases that are in the batch's way. */
   public CompletableFuture<SmallFiles.BatchResult> writeFiles(String what, SmallFiles.Batch batch) {
     return change(what, (master, id) -> ownChanges.writeFiles(master, id, batch));
   }

@@ -184,7 +184,7 @@ public final class MetadataCache {
               if (failure.code().reaction() != ErrorCode.Reaction.TELL) {
                 throw failure;
               }
-              if (failure.code() == ErrorCode.INVALID_ARGUMENT) {
+              if (failure.reason() == ErrorReason.UNSUPPORTED) {
                 session.lists = false;
               }
               return Optional.empty();

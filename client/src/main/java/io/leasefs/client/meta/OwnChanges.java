@@ -3,15 +3,9 @@ package io.leasefs.client.meta;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.MasterApi;
-import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
-import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,55 +24,28 @@ final class OwnChanges {
     this.current = current;
   }
 
-  /** Makes one attempt. {@code ordinary} has the same effect, and releases nothing. */
-  <T> CompletableFuture<T> changePath(
-      MasterApi master,
-      RequestId id,
-      PathChange.At at,
-      Function<Optional<FileStatus>, T> result,
-      Supplier<CompletableFuture<T>> ordinary) {
-    return send(
-        List.of(at),
-        release -> master.cacheChangePath(id, at.path(), at.change(), release),
-        Caching.PathChanged::lookups,
-        reply -> result.apply(reply.status()),
-        ordinary);
+  boolean releasesLeases() {
+    CacheSession session = current.get();
+    return session != null && session.id.releases() > 0;
   }
 
   /** Makes one attempt. */
   CompletableFuture<SmallFiles.BatchResult> writeFiles(
       MasterApi master, RequestId id, SmallFiles.Batch batch) {
-    return send(
-        batch.members(),
-        release -> master.cacheWriteFiles(id, batch, release),
-        Caching.FilesWritten::lookups,
-        Caching.FilesWritten::result,
-        () -> master.writeFiles(id, batch));
-  }
-
-  private <R, T> CompletableFuture<T> send(
-      List<SmallFiles.Change> changes,
-      Function<Caching.Release, CompletableFuture<R>> request,
-      Function<R, List<Caching.Lookup>> lookups,
-      Function<R, T> result,
-      Supplier<CompletableFuture<T>> ordinary) {
     CacheSession session = current.get();
-    Caching.Release release = session == null ? null : session.release(changes);
+    Caching.Release release = session == null ? null : session.release(batch.members());
     if (session == null || release == null) {
-      return ordinary.get();
+      return master.writeFiles(id, batch);
     }
-    return request
-        .apply(release)
-        .thenApply(
-            reply -> {
-              session.put(release, lookups.apply(reply));
-              return result.apply(reply);
-            })
-        .exceptionallyCompose(
-            // An older master may have become the leader. The request id keeps this safe.
-            failure ->
-                Futures.failureOf(failure).code() == ErrorCode.INVALID_ARGUMENT
-                    ? ordinary.get()
-                    : CompletableFuture.failedFuture(failure));
+    // An older master may have become the leader. The request id keeps this safe.
+    return Futures.ifUnsupported(
+        master
+            .cacheWriteFiles(id, batch, release)
+            .thenApply(
+                reply -> {
+                  session.put(release, reply.lookups());
+                  return reply.result();
+                }),
+        () -> master.writeFiles(id, batch));
   }
 }

@@ -18,10 +18,9 @@ record StatusAttributes(String authority, FileStatus status) implements PosixFil
     return FileTime.from(status.modifiedTime());
   }
 
-  /** Reads do not change it. Until it is set, it is the modification time. */
   @Override
   public FileTime lastAccessTime() {
-    return FileTime.from(status.details().times().accessed().orElseGet(status::modifiedTime));
+    return FileTime.from(status.accessedTime());
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.leasefs.client.nio;
 
-import io.leasefs.common.api.MasterApi.Attributes;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FilePath;
@@ -29,21 +28,16 @@ record StatusView(String name, ClusterPath path, boolean followsLinks)
     return new StatusAttributes(path.getFileSystem().authority(), exact);
   }
 
-  /** Ignores the creation time. Older masters keep only the modification time, in milliseconds. */
+  /** Ignores the creation time. */
   @Override
   public void setTimes(
       @Nullable FileTime modified, @Nullable FileTime accessed, @Nullable FileTime created)
       throws IOException {
-    String file = status().path().text();
+    FilePath file = status().path();
     ExactTimes times = new ExactTimes(storable(accessed), storable(modified));
-    List<PathChange.At> exactly = List.of(new PathChange.SetTimes(times).at(FilePath.parse(file)));
-    boolean done =
-        times.exceedsMillis()
-            && Failures.call(path, () -> path.client().tryAtomically(exactly)).isPresent();
-    if (!done && modified != null) {
-      Attributes time =
-          new Attributes(Optional.empty(), Optional.empty(), Optional.of(modified.toMillis()));
-      Failures.run(path, () -> path.client().setAttributes(file, time));
+    if (!times.isEmpty()) {
+      Failures.run(
+          path, () -> path.client().apply(List.of(new PathChange.SetTimes(times).at(file))));
     }
   }
 

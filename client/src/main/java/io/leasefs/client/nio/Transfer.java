@@ -9,7 +9,6 @@ import io.leasefs.client.AtomicPut;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
-import io.leasefs.common.api.MasterApi.Attributes;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
@@ -17,6 +16,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
@@ -28,6 +28,7 @@ import java.nio.file.CopyOption;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -225,15 +226,11 @@ final class Transfer {
 
   private void copyAttributes() {
     LeaseFs client = target.client();
-    FileStatus copy =
-        client.setAttributes(
-            to.path(),
-            new Attributes(Optional.empty(), Optional.empty(), Optional.of(from.modifiedMillis())));
-    if (!from.details().times().isEmpty()) {
-      Optional<List<FileStatus>> unused =
-          client.tryAtomically(
-              List.of(new PathChange.SetTimes(from.details().times()).at(copy.path())));
-    }
+    Instant exact = from.modifiedTime();
+    Instant modified = ExactTimes.clamped(exact.getEpochSecond(), exact.getNano());
+    var times = new ExactTimes(from.details().times().accessed(), Optional.of(modified));
+    PathChange.At change = new PathChange.SetTimes(times).at(FilePath.parse(to.path()));
+    FileStatus copy = client.apply(List.of(change)).orElseThrow();
     Xattrs xattrs = from.details().xattrs();
     for (String name : xattrs.names()) {
       if (name.startsWith(UserView.PREFIX)) {

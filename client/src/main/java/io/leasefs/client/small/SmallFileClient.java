@@ -235,29 +235,23 @@ public final class SmallFileClient {
   }
 
   /**
-   * Applies an atomic group, and returns the status after each member. The result is empty if a
-   * master is too old for groups. That master refuses the whole batch, so the group travels alone.
+   * Applies an atomic group, and returns the status after each member. An older master refuses the
+   * whole batch, so the group travels alone.
    */
-  public CompletableFuture<Optional<List<FileStatus>>> apply(String what, ChangeGroup group) {
+  public CompletableFuture<List<FileStatus>> apply(String what, ChangeGroup group) {
     Batch batch = new Batch(List.of(group), List.of(), false);
     SmallFiles.verify(batch);
     return apply(what, batch, 1);
   }
 
-  private CompletableFuture<Optional<List<FileStatus>>> apply(
-      String what, Batch batch, int attempt) {
-    CompletableFuture<BatchResult> sent = router.writeFiles(what, batch);
-    return sent.thenApply(Optional::of)
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).code() == ErrorCode.INVALID_ARGUMENT
-                    ? CompletableFuture.completedFuture(Optional.empty())
-                    : CompletableFuture.failedFuture(failure))
+  private CompletableFuture<List<FileStatus>> apply(String what, Batch batch, int attempt) {
+    return router
+        .writeFiles(what, batch)
         .thenCompose(
             answer ->
-                answer.filter(SmallFileClient::isBusy).isPresent() && attempt < MAX_COMMIT_ATTEMPTS
+                isBusy(answer) && attempt < MAX_COMMIT_ATTEMPTS
                     ? apply(what, batch, attempt + 1)
-                    : CompletableFuture.completedFuture(answer.map(SmallFileClient::statuses)));
+                    : CompletableFuture.completedFuture(statuses(answer)));
   }
 
   private static boolean isBusy(BatchResult result) {

@@ -16,6 +16,7 @@ import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.Durability;
@@ -179,7 +180,7 @@ public final class StreamWriter implements AutoCloseable {
       await(appender.makeHole(hole));
       return true;
     } catch (LeaseFsException failed) {
-      if (failed.code() != ErrorCode.INVALID_ARGUMENT) {
+      if (failed.reason() != ErrorReason.UNSUPPORTED) {
         failure = failed;
         inDoubt += hole instanceof HoleChange.Extend to ? to.lengthBytes() - written : 0;
         throwFailure();

@@ -15,6 +15,7 @@ import io.leasefs.client.edge.Network;
 import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import java.io.IOException;
@@ -164,7 +165,7 @@ class CachedListingTest {
           .isPresent();
       assertThat(author.stat("/own/c")).isEqualTo(writer.stat("/own/c"));
       assertThat(author.stat("/own")).isEqualTo(writer.stat("/own"));
-      assertThat(calls).containsOnly("cacheChangePath", "cacheWriteFiles");
+      assertThat(calls).containsOnly("cacheWriteFiles");
       assertThat(acknowledged).hasValue(0);
 
       assertThatThrownBy(() -> author.delete("/own")).hasMessageContaining("not empty");
@@ -174,7 +175,7 @@ class CachedListingTest {
       assertThat(acknowledged).hasValue(1);
       assertThat(author.stat("/own/c").mode()).isEqualTo(0711);
 
-      unsupported = Set.of("cacheChangePath");
+      unsupported = Set.of("cacheWriteFiles");
       author.setMode("/own/c", 0700);
       assertThat(author.stat("/own/c").mode()).isEqualTo(0700);
     }
@@ -212,6 +213,9 @@ class CachedListingTest {
             new Class<?>[] {api},
             (_, method, arguments) -> {
               String name = method.getName();
+              if (name.equals("paced")) {
+                return method.invoke(target, arguments);
+              }
               if (!BACKGROUND.contains(name) && !name.startsWith("renew")) {
                 calls.add(name);
               }
@@ -220,7 +224,10 @@ class CachedListingTest {
               }
               if (unsupported.contains(name)) {
                 return CompletableFuture.failedFuture(
-                    new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "does not offer " + name));
+                    new LeaseFsException(
+                        ErrorCode.INVALID_ARGUMENT,
+                        ErrorReason.UNSUPPORTED,
+                        "does not offer " + name));
               }
               try {
                 Object result = method.invoke(target, arguments);

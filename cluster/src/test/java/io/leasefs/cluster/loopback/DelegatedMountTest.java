@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.blocking.Waits;
 import io.leasefs.cluster.loopback.KernelStandIn.OpenFile;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
@@ -102,7 +103,7 @@ class DelegatedMountTest {
   }
 
   private boolean isDelegated() {
-    return mount.delegations.settle(idOf(dir));
+    return Waits.join(mount.delegations.settle(idOf(dir)));
   }
 
   @ParameterizedTest

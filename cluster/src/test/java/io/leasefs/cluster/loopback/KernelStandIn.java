@@ -3,9 +3,10 @@ package io.leasefs.cluster.loopback;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.client.CacheOptions;
-import io.leasefs.client.Delegations;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.fuse.fs.ClusterFileSystem;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.KernelCache;
@@ -35,7 +36,7 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
   final List<Long> invalidatedAttributes = new CopyOnWriteArrayList<>();
   final List<Long> invalidatedContent = new CopyOnWriteArrayList<>();
   final ClusterFileSystem fs;
-  final Delegations delegations;
+  final DelegationClient delegations;
   private final LeaseFs client;
 
   KernelStandIn(InProcessCluster cluster) {
@@ -47,7 +48,7 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
         LeaseFs.connect(
             LeaseFsConfig.of(List.of(cluster.masterAddress()))
                 .withCache(CacheOptions.named("mount")));
-    delegations = client.useDelegations("mount", writeBack);
+    delegations = InternalAccess.delegate(client, "mount", writeBack);
     fs = new ClusterFileSystem(client, delegations, client.stat("/"), Optional.empty(), this);
   }
 

@@ -76,6 +76,7 @@ class MetadataCacheTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation") // The released interface must keep working.
   void operatorsSeeADelegationWithoutRecallingIt() {
     writer.mkdir("/held");
     try (LeaseFs holder = cluster.client()) {

@@ -432,6 +432,7 @@ class OwnershipTest {
     attempts.add(new Attempt(rpc, object, refusal, call));
   }
 
+  @SuppressWarnings("deprecation") // Released clients call it.
   private static CompletableFuture<?> cacheChangePath(
       MasterApi api, RequestId id, Caching.Session session) {
     return api.cacheChangePath(

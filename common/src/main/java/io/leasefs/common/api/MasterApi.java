@@ -497,7 +497,12 @@ public interface MasterApi extends LockApi, SnapshotApi {
     return Caching.unsupported();
   }
 
-  /** Creates, renames or deletes a path, or sets its attributes, after releasing cache leases. */
+  /**
+   * Changes one path after releasing cache leases.
+   *
+   * @deprecated Use {@link #cacheWriteFiles}.
+   */
+  @Deprecated
   default CompletableFuture<Caching.PathChanged> cacheChangePath(
       RequestId id, FilePath path, PathChange change, Caching.Release release) {
     return Caching.unsupported();

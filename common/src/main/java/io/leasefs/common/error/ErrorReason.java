@@ -1,6 +1,7 @@
 package io.leasefs.common.error;
 
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -75,15 +76,22 @@ public enum ErrorReason {
   WAITING_FOR_DELEGATION,
   /** Like {@link #WAITING_FOR_DELEGATION}, for a copy on write that makes progress. */
   WAITING_FOR_COPY,
+
   /**
    * The request needs a higher feature level, or an RPC that the server does not offer. Its code is
-   * {@code INVALID_ARGUMENT}. It is carried only by name, so a master that has no feature levels
-   * refuses a feature without it.
+   * {@code INVALID_ARGUMENT}.
    */
   UNSUPPORTED;
 
   /** The text with which older masters report {@link #NO_SUCH_PATH}. */
   private static final String OLD_NO_SUCH_PATH = ": no such file or folder";
+
+  /** The messages with which older masters report {@link #UNSUPPORTED}. */
+  private static final Set<String> OLD_UNSUPPORTED =
+      Set.of(
+          "unknown or missing file change in a message",
+          "not every master is known to support this batch",
+          "an older master does not support holes");
 
   private final @Nullable ErrorCode code;
   private final String text;
@@ -132,6 +140,9 @@ public enum ErrorReason {
       if (reason.code == code && reason.matches.test(message, reason.text)) {
         return reason;
       }
+    }
+    if (code == ErrorCode.INVALID_ARGUMENT && OLD_UNSUPPORTED.contains(message)) {
+      return UNSUPPORTED;
     }
     return code == ErrorCode.NOT_FOUND && message.endsWith(OLD_NO_SUCH_PATH)
         ? NO_SUCH_PATH

@@ -192,6 +192,11 @@ public record FileStatus(
     return details.times().modified().orElseGet(() -> Instant.ofEpochMilli(modifiedMillis));
   }
 
+  /** The access time. Reads do not change it: until it is set, it is the creation time. */
+  public Instant accessedTime() {
+    return details.times().accessed().orElseGet(() -> Instant.ofEpochMilli(createdMillis));
+  }
+
   /** Whether this is a file with more than one name. */
   public boolean hasOtherNames() {
     return !folder && details.links() > 1;

@@ -1,7 +1,7 @@
 package io.leasefs.fuse.fs;
 
 import io.leasefs.client.CacheLeases;
-import io.leasefs.client.Delegations;
+import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -20,7 +20,7 @@ final class AttributeLeases {
   private static final Duration MARGIN = Duration.ofMillis(200);
 
   private final CacheLeases leases;
-  private final Delegations delegations;
+  private final DelegationClient delegations;
   private final KernelCache kernel;
 
   /** A subset of the client's cached paths. Guarded by this. */
@@ -29,7 +29,7 @@ final class AttributeLeases {
   /** A subset of the inodes that the kernel knows. Guarded by this. */
   private final Map<FileId, Long> delegatedInodes = new HashMap<>();
 
-  AttributeLeases(CacheLeases leases, Delegations delegations, KernelCache kernel) {
+  AttributeLeases(CacheLeases leases, DelegationClient delegations, KernelCache kernel) {
     this.delegations = delegations;
     this.leases = leases;
     this.kernel = kernel;
@@ -47,7 +47,7 @@ final class AttributeLeases {
    * blocks while the directory is being changed, and the change may be waiting for this mount.
    */
   Duration grantName(FileStatus entry) {
-    return delegations.lendName(entry, entry.isDirectory() && isLeased(entry));
+    return Duration.ofNanos(delegations.lendName(entry, entry.isDirectory() && isLeased(entry)));
   }
 
   /**
@@ -56,7 +56,7 @@ final class AttributeLeases {
    * @param nameValid what {@link #grantName} has returned for the same reply, or zero
    */
   synchronized Duration grant(Inode inode, FileStatus status, Duration nameValid) {
-    Duration delegated = delegations.remaining(status).minus(MARGIN);
+    Duration delegated = Duration.ofNanos(delegations.remainingNanos(status)).minus(MARGIN);
     if (delegated.isPositive()) {
       if (!inode.confirmed) {
         return nameValid;

@@ -1,8 +1,9 @@
 package io.leasefs.fuse.fs;
 
 import io.leasefs.cli.output.Printable;
-import io.leasefs.client.Delegations;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -34,7 +35,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   private static final int KEPT_LIST_PAGES = 16;
 
   private final LeaseFs fs;
-  private final Delegations delegations;
+  private final DelegationClient delegations;
   private final boolean secure;
   private final InodeTable inodes;
   private final Lookups lookups;
@@ -54,7 +55,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
    */
   public ClusterFileSystem(
       LeaseFs fs,
-      Delegations delegations,
+      DelegationClient delegations,
       FileStatus root,
       Optional<Identity> identity,
       KernelCache kernel) {
@@ -69,10 +70,10 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     this.lookups = new Lookups(fs, delegations, leases);
     this.pages = new PageInvalidator(kernel);
     this.openFiles = new OpenFileTable(fs, delegations, lookups, pages);
-    this.attributes = new InodeAttributes(fs, delegations, lookups, leases, openFiles, owners);
+    this.attributes = new InodeAttributes(fs, lookups, leases, openFiles, owners);
     this.entries =
         new DirectoryEntries(fs, delegations, inodes, lookups, attributes, openFiles, owners);
-    this.xattrs = new ExtendedAttributes(fs, delegations, lookups);
+    this.xattrs = new ExtendedAttributes(fs, lookups);
     this.locks = new FileLocks(fs, delegations, pages);
     this.clones = new FileClones(fs, delegations, lookups);
   }
@@ -175,7 +176,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     Inode inode = inodes.get(number);
     FileStatus status = lookups.status(inode);
     if (flags.write() && !inode.isUnlinked()) {
-      delegations.willWrite(status);
+      Waits.join(delegations.willWrite(status));
     }
     return openFiles.open(inode, fs.handles().open(status), flags);
   }
@@ -264,7 +265,8 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   public void syncDirectory(long inode) {
     Inode directory = inodes.get(inode);
     // Every loss is below the mount point, even if its directory has been renamed.
-    delegations.syncDirectory(directory.id, inode == ROOT ? FilePath.ROOT : directory.path);
+    Waits.change(
+        delegations.syncDirectory(directory.id, inode == ROOT ? FilePath.ROOT : directory.path));
   }
 
   @Override
@@ -320,7 +322,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
         openFiles.holds) {
       fs.handles().flushAll();
     } finally {
-      delegations.close();
+      Waits.change(delegations.close());
     }
   }
 }

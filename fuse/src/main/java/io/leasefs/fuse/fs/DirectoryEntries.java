@@ -1,38 +1,37 @@
 package io.leasefs.fuse.fs;
 
-import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
-import io.leasefs.client.Delegations;
 import io.leasefs.client.FileHandle;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.change.NamespaceClient;
+import io.leasefs.client.delegation.DelegationClient;
+import io.leasefs.client.delegation.NewEntry;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.model.PublishOptions;
-import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.ErrnoException;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Looks up, creates, moves and removes the entries of directories. */
 final class DirectoryEntries {
-  private static final int SETGID = 02000;
   private static final int MAX_ATTEMPTS = 100;
-  private static final PublishOptions EXPENDABLE = PublishOptions.NONE.withExpendable(true);
 
   private final LeaseFs fs;
-  private final Delegations delegations;
+  private final NamespaceClient namespace;
+  private final DelegationClient delegations;
   private final InodeTable inodes;
   private final Lookups lookups;
   private final InodeAttributes attributes;
@@ -41,13 +40,14 @@ final class DirectoryEntries {
 
   DirectoryEntries(
       LeaseFs fs,
-      Delegations delegations,
+      DelegationClient delegations,
       InodeTable inodes,
       Lookups lookups,
       InodeAttributes attributes,
       OpenFileTable openFiles,
       Owners owners) {
     this.fs = fs;
+    this.namespace = InternalAccess.namespace(fs);
     this.delegations = delegations;
     this.inodes = inodes;
     this.lookups = lookups;
@@ -73,10 +73,7 @@ final class DirectoryEntries {
   }
 
   List<DirectoryHandle.Entry> list(Inode directory, String after, int limit) {
-    return delegations
-        .list(directory.id, directory.path, after, limit)
-        .orElseGet(() -> orNoEntry(() -> lookups.names(directory, after, limit)))
-        .stream()
+    return orNoEntry(() -> lookups.names(directory, after, limit)).stream()
         .map(
             file ->
                 new DirectoryHandle.Entry(
@@ -85,75 +82,27 @@ final class DirectoryEntries {
   }
 
   Stat makeDirectory(Operations.Caller caller, Inode directory, String name, int mode) {
-    int inherited = lookups.status(directory).mode() & SETGID;
-    return add(
-        caller,
-        directory,
-        name,
-        new PathChange.Mkdir(false, mode | inherited),
-        (parent, as) ->
-            delegations.createDirectory(parent, name, mode | inherited, as.owner(), as.group()),
-        address -> fs.mkdir(address, false, mode | inherited));
+    int inherited = lookups.status(directory).mode() & Owners.SETGID;
+    return add(caller, directory, name, NewEntry.of(new PathChange.Mkdir(false, mode | inherited)));
   }
 
   Stat makeSymlink(Operations.Caller caller, Inode directory, String name, String target) {
-    return add(
-        caller,
-        directory,
-        name,
-        new PathChange.CreateSymlink(target),
-        (parent, as) -> delegations.createSymlink(parent, name, target, as.owner(), as.group()),
-        address -> fs.createSymlink(address, target));
+    return add(caller, directory, name, NewEntry.of(new PathChange.CreateSymlink(target)));
   }
 
   Stat makeNode(Operations.Caller caller, Inode directory, String name, int mode, long device) {
-    CreateOptions options = CreateOptions.DEFAULT.withMode(mode & Stat.PERMISSION_MASK);
     Xattrs type = FileTypes.xattrsFor(mode & Stat.TYPE_MASK, device);
-    Optional<FileStatus> delegated =
-        tryDelegated(
-            caller,
-            directory,
-            name,
-            (parent, as) ->
-                delegations.createEmptyFile(
-                    parent, name, options.mode(), as.owner(), as.group(), type));
-    if (delegated.isPresent()) {
-      return attributes.created(reference(directory, delegated.get()), delegated.get());
-    }
-    boolean setgid = isSetgid(directory);
-    FileStatus created;
-    // Unlike an atomic put, this needs no temporary name, for which the path may have no room.
-    try (BulkWriter writer = fs.bulkWriter()) {
-      created =
-          LeaseFs.join(
-              writer.put(
-                  directory.addressOf(name),
-                  ByteBuffer.allocate(0),
-                  options,
-                  false,
-                  Optional.empty(),
-                  PublishOptions.NONE.withXattrs(type)));
-    }
-    FileStatus status = owners.assign(created, caller, setgid);
-    // The reply to a change lacks the extended attributes.
-    FileStatus complete = status.withDetails(status.details().withXattrs(type));
-    return attributes.created(reference(directory, complete), complete);
+    return add(caller, directory, name, NewEntry.emptyFile(mode & Stat.PERMISSION_MASK, type));
   }
 
   /** Programs take EPERM to mean that there are no hard links, which is so with older masters. */
   Stat link(Inode file, Inode directory, String name) {
-    String address = directory.addressOf(name);
+    FileStatus parent = parentOf(directory, name);
     FileStatus before = lookups.exactStatus(file);
     FilePath lastPath = file.isUnlinked() ? directory.path.child(name) : before.path();
+    var link = namespace.link(file.id, lastPath, parent, name);
     FileStatus linked =
-        delegations
-            .link(file.id, lastPath, lookups.status(directory), name)
-            .orElseGet(
-                () ->
-                    Errors.mapping(
-                        ErrorCode.INVALID_ARGUMENT,
-                        Errno.EPERM,
-                        () -> fs.createLink(address, file.address())));
+        Tolerated.ifSupported(() -> Waits.change(link)).orElseThrow(Errno.EPERM::exception);
     // The reply to a change lacks the extended attributes, which hold the type of a special file.
     FileStatus complete =
         linked.withDetails(linked.details().withXattrs(before.details().xattrs()));
@@ -163,12 +112,12 @@ final class DirectoryEntries {
   /** The file begins as an unfinished put, which no listing shows and no crash leaves behind. */
   Operations.Created createUnnamed(
       Operations.Caller caller, Inode directory, int mode, Operations.OpenFlags flags) {
-    boolean setgid = isSetgid(directory);
-    delegations.giveUp(directory.id);
+    FileStatus parent = lookups.status(directory);
+    Waits.change(delegations.giveUp(directory.id));
     FileHandle data =
         fs.handles().createHidden(directory.address(), CreateOptions.DEFAULT.withMode(mode));
     String address = FilePath.ofId(data.status().id()).text();
-    Operations.Created created = opened(caller, directory, data, setgid, flags);
+    Operations.Created created = opened(caller, directory, data, parent, flags);
     try {
       unlink(data.status(), () -> fs.delete(address, false, true));
     } catch (RuntimeException failure) {
@@ -217,29 +166,21 @@ final class DirectoryEntries {
       String name,
       int mode,
       Operations.OpenFlags flags) {
-    boolean setgid = isSetgid(directory);
-    FileHandle data =
-        tryDelegated(
-                caller,
-                directory,
-                name,
-                (parent, as) -> delegations.createFile(parent, name, mode, as.owner(), as.group()))
-            .orElseGet(
-                () ->
-                    fs.handles()
-                        .create(directory.addressOf(name), CreateOptions.DEFAULT.withMode(mode)));
-    return opened(caller, directory, data, setgid, flags);
+    FileStatus parent = parentOf(directory, name);
+    NewEntry entry = owners.owned(NewEntry.openFile(mode, Durability.REPLICATED), parent, caller);
+    FileHandle data = InternalAccess.createFile(fs, parent, name, entry);
+    return opened(caller, directory, data, parent, flags);
   }
 
   private Operations.Created opened(
       Operations.Caller caller,
       Inode directory,
       FileHandle data,
-      boolean setgid,
+      FileStatus parent,
       Operations.OpenFlags flags) {
     FileStatus status;
     try {
-      status = owners.assign(data.status(), caller, setgid);
+      status = owners.assign(data.status(), caller, parent);
     } catch (RuntimeException failure) {
       data.close();
       throw failure;
@@ -299,36 +240,15 @@ final class DirectoryEntries {
     FileStatus removed = find(directory, name).orElseThrow(Errno.ENOENT::exception);
     unlink(
         removed,
-        () ->
-            orNoEntry(
-                () -> {
-                  if (delegations.remove(lookups.status(directory), name).isEmpty()) {
-                    fs.delete(directory.addressOf(name), false, true);
-                  }
-                  return removed;
-                }));
+        () -> orNoEntry(() -> Waits.change(namespace.remove(lookups.status(directory), name))));
   }
 
-  /**
-   * A replaced file goes to the trash, so that readers in other mounts can finish. It is
-   * expendable, because programs save files in this way again and again.
-   */
   void rename(Inode from, String name, Inode to, String newName, boolean replace) {
-    String source = from.addressOf(name);
-    String target = to.addressOf(newName);
+    FileStatus source = parentOf(from, name);
+    FileStatus target = parentOf(to, newName);
     Optional<FileStatus> replaced = replace ? find(to, newName) : Optional.empty();
-    Supplier<FileStatus> atMaster =
-        () ->
-            replaced.isEmpty()
-                ? fs.rename(source, target, replace)
-                : replaced.get().isDirectory()
-                    ? fs.rename(source, target, RenameMode.OVERWRITE)
-                    : fs.rename(source, target, true, EXPENDABLE);
     Supplier<FileStatus> rename =
-        () ->
-            delegations
-                .rename(lookups.status(from), name, lookups.status(to), newName, replace)
-                .orElseGet(atMaster);
+        () -> Waits.change(namespace.rename(source, name, target, newName, replace, replaced));
     if (replaced.isEmpty()) {
       move(to, rename);
     } else {
@@ -339,11 +259,9 @@ final class DirectoryEntries {
   void exchange(Inode directory, String name, Inode otherDirectory, String otherName) {
     FileStatus one = find(directory, name).orElseThrow(Errno.ENOENT::exception);
     FileStatus other = find(otherDirectory, otherName).orElseThrow(Errno.ENOENT::exception);
-    delegations.beforePublishing(one.id());
-    delegations.beforePublishing(other.id());
-    move(
-        directory,
-        () -> fs.exchange(directory.addressOf(name), otherDirectory.addressOf(otherName)));
+    FilePath path = FilePath.parse(directory.addressOf(name));
+    FilePath otherPath = FilePath.parse(otherDirectory.addressOf(otherName));
+    move(directory, () -> Waits.change(namespace.exchange(one.id(), path, other.id(), otherPath)));
     move(otherDirectory, () -> one.withPath(other.path()));
   }
 
@@ -365,40 +283,18 @@ final class DirectoryEntries {
     return directory.isUnlinked() ? Optional.empty() : lookups.entry(directory, name);
   }
 
-  /** {@code create} has the effect of {@code creation}, and is used if no atomic group is. */
-  private Stat add(
-      Operations.Caller caller,
-      Inode directory,
-      String name,
-      PathChange creation,
-      BiFunction<FileStatus, Owners.Names, Optional<FileStatus>> createDelegated,
-      Function<String, FileStatus> create) {
-    FileStatus parent = lookups.status(directory);
-    boolean setgid = (parent.mode() & SETGID) != 0;
-    String address = directory.addressOf(name);
-    FileStatus created =
-        tryDelegated(caller, directory, name, createDelegated)
-            .or(
-                () ->
-                    owners.tryCreateOwned(
-                        creation.at(FilePath.parse(address)), parent, caller, setgid))
-            .orElseGet(() -> create.apply(address));
-    FileStatus status = owners.assign(created, caller, setgid);
-    return attributes.created(reference(directory, status), status);
+  private Stat add(Operations.Caller caller, Inode directory, String name, NewEntry entry) {
+    FileStatus parent = parentOf(directory, name);
+    var created = namespace.create(parent, name, owners.owned(entry, parent, caller));
+    FileStatus status = owners.assign(Waits.change(created), caller, parent);
+    // The reply to a change lacks the extended attributes.
+    FileStatus complete = status.withDetails(status.details().withXattrs(entry.xattrs()));
+    return attributes.created(reference(directory, complete), complete);
   }
 
-  private <T> Optional<T> tryDelegated(
-      Operations.Caller caller,
-      Inode directory,
-      String name,
-      BiFunction<FileStatus, Owners.Names, Optional<T>> create) {
+  private FileStatus parentOf(Inode directory, String name) {
     var _ = directory.addressOf(name); // Checks the name.
-    FileStatus parent = lookups.status(directory);
-    return create.apply(parent, owners.ofNewEntry(parent, caller, (parent.mode() & SETGID) != 0));
-  }
-
-  private boolean isSetgid(Inode directory) {
-    return (lookups.status(directory).mode() & SETGID) != 0;
+    return lookups.status(directory);
   }
 
   private Inode reference(Inode directory, FileStatus status) {

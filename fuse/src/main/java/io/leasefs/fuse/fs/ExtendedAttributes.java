@@ -2,8 +2,10 @@ package io.leasefs.fuse.fs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasefs.client.Delegations;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.fuse.kernel.Errno;
@@ -18,12 +20,12 @@ final class ExtendedAttributes {
   private static final String PREFIX = "user.";
 
   private final LeaseFs fs;
-  private final Delegations delegations;
+  private final NamespaceClient namespace;
   private final Lookups lookups;
 
-  ExtendedAttributes(LeaseFs fs, Delegations delegations, Lookups lookups) {
+  ExtendedAttributes(LeaseFs fs, Lookups lookups) {
     this.fs = fs;
-    this.delegations = delegations;
+    this.namespace = InternalAccess.namespace(fs);
     this.lookups = lookups;
   }
 
@@ -44,18 +46,12 @@ final class ExtendedAttributes {
     boolean mayCreate = mode != Operations.XattrMode.REPLACE;
     boolean mayReplace = mode != Operations.XattrMode.CREATE;
     var change = new PathChange.SetXattr(Xattrs.NONE.with(name, value), mayCreate, mayReplace);
-    if (delegations.change(inode.id, inode.path, List.of(change)).isEmpty()) {
-      fs.setXattr(inode.address(), name, value, mayCreate, mayReplace);
-    }
+    Waits.change(namespace.change(inode.id, inode.path, List.of(change)));
   }
 
   void remove(Inode inode, String name) {
     check(name);
-    if (delegations
-        .change(inode.id, inode.path, List.of(new PathChange.RemoveXattr(name)))
-        .isEmpty()) {
-      fs.removeXattr(inode.address(), name);
-    }
+    Waits.change(namespace.change(inode.id, inode.path, List.of(new PathChange.RemoveXattr(name))));
   }
 
   private Xattrs of(Inode inode) {

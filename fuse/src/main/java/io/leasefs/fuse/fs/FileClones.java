@@ -1,7 +1,8 @@
 package io.leasefs.fuse.fs;
 
-import io.leasefs.client.Delegations;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
@@ -25,10 +26,10 @@ final class FileClones {
   record Prefix(FileId source, ContentStamp sourceStamp, ContentStamp targetStamp) {}
 
   private final LeaseFs fs;
-  private final Delegations delegations;
+  private final DelegationClient delegations;
   private final Lookups lookups;
 
-  FileClones(LeaseFs fs, Delegations delegations, Lookups lookups) {
+  FileClones(LeaseFs fs, DelegationClient delegations, Lookups lookups) {
     this.fs = fs;
     this.delegations = delegations;
     this.lookups = lookups;
@@ -48,8 +49,8 @@ final class FileClones {
     }
     target.checkLocks();
     target.data.finishWrites();
-    delegations.giveUp(source.file.inode.id);
-    delegations.giveUp(target.file.inode.id);
+    Waits.change(delegations.giveUp(source.file.inode.id));
+    Waits.change(delegations.giveUp(target.file.inode.id));
     FileStatus to = lookups.exactStatus(target.file.inode);
     boolean fits = to.lengthBytes() == offset && (offset == 0 || continues(target, from, to));
     long copied = fits ? clonePrefix(from, target, offset, offset + bytes) : -1;

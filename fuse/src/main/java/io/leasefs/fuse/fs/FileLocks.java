@@ -1,11 +1,17 @@
 package io.leasefs.fuse.fs;
 
-import io.leasefs.client.Delegations;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LockOptions;
 import io.leasefs.client.RangeLocks;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.delegation.DelegationClient;
+import io.leasefs.client.lock.RangeSession;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.lease.LockLimits;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.FileLock;
@@ -14,7 +20,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,11 +37,11 @@ final class FileLocks implements AutoCloseable {
   private static final Duration RELEASE_DELAY = Duration.ofMillis(100);
 
   private final LeaseFs fs;
-  private final Delegations delegations;
+  private final DelegationClient delegations;
   private final PageInvalidator pages;
   private volatile @Nullable RangeLocks session;
 
-  FileLocks(LeaseFs fs, Delegations delegations, PageInvalidator pages) {
+  FileLocks(LeaseFs fs, DelegationClient delegations, PageInvalidator pages) {
     this.fs = fs;
     this.delegations = delegations;
     this.pages = pages;
@@ -139,10 +146,9 @@ final class FileLocks implements AutoCloseable {
       RangeLocks locks = held == null ? session() : held.session();
       LockRange range = rangeOf(lock);
       Inode inode = file.inode;
-      if (call(
-              locks,
-              unlocks,
-              () -> delegations.trySetLock(locks, inode.id, inode.path, familyOf(lock), range))
+      String name = Delegating.lockName(familyOf(lock), inode.id);
+      LockLimits.checkRange(range);
+      if (call(locks, unlocks, in -> delegations.setLock(in, inode.id, inode.path, name, range))
           .isPresent()) {
         return false;
       }
@@ -159,21 +165,23 @@ final class FileLocks implements AutoCloseable {
   }
 
   private Optional<LockRange> conflict(OpenHandle handle, FileLock lock, Duration wait) {
-    RangeLocks locks = session();
+    FileId id = handle.file.inode.id;
+    String name = Delegating.lockName(familyOf(lock), id);
+    LockRange range = rangeOf(lock);
+    LockLimits.checkRange(range);
     return call(
-        locks,
-        false,
-        () ->
-            delegations.lockConflict(
-                locks, handle.file.inode.id, familyOf(lock), rangeOf(lock), wait));
+        session(), false, in -> delegations.lockConflict(in, id, name, range, wait.toNanos()));
   }
 
   /** Unlocking needs no request once the session has ended. */
   private static Optional<LockRange> call(
-      RangeLocks locks, boolean unlocks, Supplier<Optional<LockRange>> request) {
+      RangeLocks locks,
+      boolean unlocks,
+      Function<RangeSession, CompletableFuture<Optional<LockRange>>> request) {
     try {
       if (locks.awaitValid()) {
-        return Errors.mapping(ErrorCode.NO_SPACE, Errno.ENOLCK, request);
+        var answer = request.apply(InternalAccess.session(locks));
+        return Errors.mapping(ErrorCode.NO_SPACE, Errno.ENOLCK, () -> Waits.change(answer));
       }
     } catch (LeaseFsException failure) {
       if (failure.code() != ErrorCode.UNKNOWN_SESSION && !locks.isLost()) {

@@ -2,14 +2,13 @@ package io.leasefs.fuse.fs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasefs.client.Delegations;
 import io.leasefs.client.FileHandles.PendingWrites;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
-import io.leasefs.common.api.MasterApi;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ExactTimes;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.ErrnoException;
 import io.leasefs.fuse.kernel.Operations;
@@ -24,7 +23,7 @@ import java.util.OptionalLong;
 /** Reads and changes what {@code stat} shows. */
 final class InodeAttributes {
   private final LeaseFs fs;
-  private final Delegations delegations;
+  private final NamespaceClient namespace;
   private final Lookups lookups;
   private final AttributeLeases leases;
   private final OpenFileTable openFiles;
@@ -32,14 +31,10 @@ final class InodeAttributes {
   private final SparseSizes sizes;
 
   InodeAttributes(
-      LeaseFs fs,
-      Delegations delegations,
-      Lookups lookups,
-      AttributeLeases leases,
-      OpenFileTable openFiles,
-      Owners owners) {
+      LeaseFs fs, Lookups lookups, AttributeLeases leases, OpenFileTable openFiles, Owners owners) {
+
     this.fs = fs;
-    this.delegations = delegations;
+    this.namespace = InternalAccess.namespace(fs);
     this.lookups = lookups;
     this.leases = leases;
     this.openFiles = openFiles;
@@ -96,11 +91,7 @@ final class InodeAttributes {
         FileTypes.deviceOf(status),
         link.map(target -> (long) target.getBytes(UTF_8).length).orElse(length),
         status.isSparse() ? sizes.dataBytes(inode, status, pending.isPresent()) : length,
-        status
-            .details()
-            .times()
-            .accessed()
-            .orElseGet(() -> Instant.ofEpochMilli(status.createdMillis())),
+        status.accessedTime(),
         writtenMillis > status.modifiedMillis()
             ? Instant.ofEpochMilli(writtenMillis)
             : status.modifiedTime(),
@@ -142,65 +133,20 @@ final class InodeAttributes {
       // Programs that unpack files set the mode with which they have just created them.
       mode = mode.filter(wanted -> wanted != lookups.status(inode).mode());
     }
-    if (mode.isPresent()
-        || modified.isPresent()
-        || owner.isPresent()
-        || changes.times().exceedsMillis()) {
-      applied = change(inode, owner, mode, modified.stream().boxed().findFirst(), changes.times());
+    // The mode goes first, so that the new owner's file never has the setuid bit.
+    List<PathChange> steps = new ArrayList<>();
+    if (mode.isPresent() || modified.isPresent() || changes.times().exceedsMillis()) {
+      Optional<Long> millis = modified.stream().boxed().findFirst();
+      steps.add(new PathChange.SetAttributes(Optional.empty(), mode, millis));
+    }
+    if (changes.times().exceedsMillis()) {
+      steps.add(new PathChange.SetTimes(changes.times()));
+    }
+    owner.ifPresent(steps::add);
+    if (!steps.isEmpty()) {
+      applied = Waits.change(namespace.change(inode.id, inode.path, steps));
     }
     return applied == null ? get(inode) : afterChange(inode, applied);
-  }
-
-  private FileStatus change(
-      Inode inode,
-      Optional<PathChange.SetOwner> owner,
-      Optional<Integer> mode,
-      Optional<Long> modified,
-      ExactTimes times) {
-    boolean others = mode.isPresent() || modified.isPresent() || times.exceedsMillis();
-    // The mode goes first, so that the new owner's file never has the setuid bit.
-    List<PathChange> changes = new ArrayList<>();
-    if (others) {
-      changes.add(new PathChange.SetAttributes(Optional.empty(), mode, modified));
-    }
-    if (times.exceedsMillis()) {
-      changes.add(new PathChange.SetTimes(times));
-    }
-    owner.ifPresent(changes::add);
-    return delegations
-        .change(inode.id, inode.path, changes)
-        .or(() -> times.exceedsMillis() ? tryTogether(inode, changes) : Optional.empty())
-        .orElseGet(
-            () ->
-                others
-                    ? setWithOwner(inode, owner, mode, modified)
-                    : owners.apply(inode.id, owner.orElseThrow()));
-  }
-
-  /** Empty with older masters, which keep only the modification time, in milliseconds. */
-  private Optional<FileStatus> tryTogether(Inode inode, List<PathChange> changes) {
-    FilePath path = FilePath.ofId(inode.id);
-    return fs.tryAtomically(changes.stream().map(change -> change.at(path)).toList())
-        .map(List::getLast);
-  }
-
-  /** A {@code chown} clears the setuid bit, which the new owner's file must never have. */
-  private FileStatus setWithOwner(
-      Inode inode,
-      Optional<PathChange.SetOwner> owner,
-      Optional<Integer> mode,
-      Optional<Long> modified) {
-    if (owner.isPresent()) {
-      FilePath path = FilePath.ofId(inode.id);
-      var attributes = new PathChange.SetAttributes(Optional.empty(), mode, modified);
-      var both = fs.tryAtomically(List.of(owner.get().at(path), attributes.at(path)));
-      if (both.isPresent()) {
-        return both.get().getLast();
-      }
-      owners.apply(inode.id, owner.get());
-    }
-    return fs.setAttributes(
-        inode.address(), new MasterApi.Attributes(Optional.empty(), mode, modified));
   }
 
   private static void resize(OpenHandle handle, long length) {

@@ -1,9 +1,10 @@
 package io.leasefs.fuse.fs;
 
 import io.leasefs.client.CacheLeases;
-import io.leasefs.client.Delegations;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
@@ -22,10 +23,10 @@ import java.util.function.Supplier;
 final class Lookups {
   private final LeaseFs fs;
   private final AttributeLeases leases;
-  private final Delegations delegations;
+  private final DelegationClient delegations;
   private volatile Predicate<FileId> reclaim = _ -> false;
 
-  Lookups(LeaseFs fs, Delegations delegations, AttributeLeases leases) {
+  Lookups(LeaseFs fs, DelegationClient delegations, AttributeLeases leases) {
     this.delegations = delegations;
     this.fs = fs;
     this.leases = leases;
@@ -64,7 +65,7 @@ final class Lookups {
   Optional<FileStatus> entry(Inode directory, String name) {
     String address = directory.addressOf(name);
     FileStatus parent = status(directory);
-    Optional<Optional<FileStatus>> delegated = delegations.entry(parent, name);
+    Optional<Optional<FileStatus>> delegated = Waits.join(delegations.entry(parent, name));
     if (delegated.isPresent()) {
       return delegated.get();
     }
@@ -79,6 +80,10 @@ final class Lookups {
 
   /** Returns entries of a directory, of which only the names, ids and types are current. */
   List<FileStatus> names(Inode directory, String after, int limit) {
+    var delegated = Waits.join(delegations.list(directory.id, directory.path, after, limit));
+    if (delegated.isPresent()) {
+      return delegated.get();
+    }
     CacheLeases cache = fs.cacheLeases().orElseThrow();
     Optional<FileStatus> status = atPath(directory).filter(leases::isLeased);
     return status
@@ -90,7 +95,9 @@ final class Lookups {
   /** Fails unless the mount's identity has these permissions. */
   void checkAccess(Inode inode, int access) {
     Optional<Boolean> permitted =
-        inode.isUnlinked() ? Optional.empty() : delegations.permits(inode.id, inode.path, access);
+        inode.isUnlinked()
+            ? Optional.empty()
+            : Waits.join(delegations.permits(inode.id, inode.path, access));
     if (permitted.isEmpty()) {
       fs.checkAccess(inode.address(), access);
     } else if (!permitted.get()) {
@@ -123,11 +130,13 @@ final class Lookups {
 
   /** Whether no change of this file can have completed since the status was read. */
   boolean isCurrent(FileStatus status) {
-    return leases.isLeased(status) || delegations.remaining(status).isPositive();
+    return leases.isLeased(status) || delegations.remainingNanos(status) > 0;
   }
 
   private Optional<FileStatus> delegatedStatus(Inode inode) {
-    return inode.isUnlinked() ? Optional.empty() : delegations.status(inode.id, inode.path);
+    return inode.isUnlinked()
+        ? Optional.empty()
+        : Waits.join(delegations.status(inode.id, inode.path));
   }
 
   private Optional<FileStatus> atPath(Inode inode) {

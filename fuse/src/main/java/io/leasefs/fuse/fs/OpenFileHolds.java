@@ -1,10 +1,12 @@
 package io.leasefs.fuse.fs;
 
 import com.google.common.collect.Lists;
-import io.leasefs.client.Delegations;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.change.NamespaceClient;
+import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileId;
@@ -30,8 +32,8 @@ final class OpenFileHolds implements AutoCloseable {
   private static final long TICK_MILLIS = 500;
   private static final long HOLD_AFTER_NANOS = 1_000_000_000L;
 
-  private final LeaseFs fs;
-  private final Delegations delegations;
+  private final NamespaceClient namespace;
+  private final DelegationClient delegations;
   private final Map<FileId, OpenInode> open;
 
   /** The opening for which each hold was made. Changed under this object's monitor. */
@@ -44,8 +46,8 @@ final class OpenFileHolds implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("fuse-holds").factory());
 
-  OpenFileHolds(LeaseFs fs, Delegations delegations, Map<FileId, OpenInode> open) {
-    this.fs = fs;
+  OpenFileHolds(LeaseFs fs, DelegationClient delegations, Map<FileId, OpenInode> open) {
+    this.namespace = InternalAccess.namespace(fs);
     this.delegations = delegations;
     this.open = open;
     var _ =
@@ -90,7 +92,7 @@ final class OpenFileHolds implements AutoCloseable {
                         && !file.equals(held.get(file.inode.id)))
             .toList();
     try {
-      due.forEach(file -> delegations.settle(file.inode.id));
+      due.forEach(file -> Waits.join(delegations.settle(file.inode.id)));
       Lists.partition(due, SmallFiles.MAX_BATCH).forEach(this::hold);
       releaseClosed();
     } catch (LeaseFsException failure) {
@@ -102,7 +104,7 @@ final class OpenFileHolds implements AutoCloseable {
   private synchronized void hold(List<OpenInode> files) {
     List<FileId> ids = files.stream().map(file -> file.inode.id).toList();
     requested.addAll(ids);
-    Tolerated.run(() -> fs.holdAll(ids), ErrorCode.INVALID_ARGUMENT);
+    Tolerated.ifSupported(() -> Waits.change(namespace.setAllHeld(ids, true)));
     files.forEach(file -> held.put(file.inode.id, file));
   }
 
@@ -110,7 +112,7 @@ final class OpenFileHolds implements AutoCloseable {
     List<FileId> closed = requested.stream().filter(id -> !open.containsKey(id)).toList();
     for (List<FileId> batch : Lists.partition(closed, SmallFiles.MAX_BATCH)) {
       batch.forEach(held::remove);
-      Tolerated.run(() -> fs.releaseAll(batch), ErrorCode.INVALID_ARGUMENT);
+      Tolerated.ifSupported(() -> Waits.change(namespace.setAllHeld(batch, false)));
       batch.forEach(requested::remove);
     }
   }

@@ -1,9 +1,11 @@
 package io.leasefs.fuse.fs;
 
 import io.leasefs.cli.output.Printable;
-import io.leasefs.client.Delegations;
 import io.leasefs.client.FileHandle;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
@@ -23,7 +25,7 @@ final class OpenFileTable {
   private static final Logger log = LoggerFactory.getLogger(OpenFileTable.class);
 
   private final LeaseFs fs;
-  private final Delegations delegations;
+  private final DelegationClient delegations;
   private final Lookups lookups;
   private final PageInvalidator pages;
   private final Map<FileId, OpenInode> files = new ConcurrentHashMap<>();
@@ -32,7 +34,7 @@ final class OpenFileTable {
 
   final OpenFileHolds holds;
 
-  OpenFileTable(LeaseFs fs, Delegations delegations, Lookups lookups, PageInvalidator pages) {
+  OpenFileTable(LeaseFs fs, DelegationClient delegations, Lookups lookups, PageInvalidator pages) {
     this.fs = fs;
     this.delegations = delegations;
     this.lookups = lookups;
@@ -123,9 +125,8 @@ final class OpenFileTable {
   private void hold(OpenInode file) {
     file.held = true;
     // If another client has just removed the file, the removal decides the result.
-    if (!delegations.hold(file.inode.id, file.inode.path)) {
-      Tolerated.run(() -> fs.hold(file.inode.id), ErrorCode.NOT_FOUND);
-    }
+    var held = InternalAccess.namespace(fs).hold(file.inode.id, file.inode.path);
+    Tolerated.run(() -> Waits.change(held), ErrorCode.NOT_FOUND);
   }
 
   /** Never fails, because the change that it follows has been applied. */
@@ -138,7 +139,6 @@ final class OpenFileTable {
     }
     try {
       if (file.held) {
-        var _ = delegations.settle(file.inode.id);
         fs.release(file.inode.id);
       }
     } catch (LeaseFsException failure) {

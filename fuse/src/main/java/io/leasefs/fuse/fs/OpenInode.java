@@ -1,6 +1,7 @@
 package io.leasefs.fuse.fs;
 
-import io.leasefs.client.Delegations;
+import io.leasefs.client.InternalAccess;
+import io.leasefs.client.delegation.DelegationClient;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +10,7 @@ final class OpenInode {
   final Inode inode;
   final HeldLocks locks = new HeldLocks();
   final long openedNanos = System.nanoTime();
-  private final Delegations delegations;
+  private final DelegationClient delegations;
 
   /** The number of handles. Guarded by {@link OpenFileTable}. */
   int handles;
@@ -23,7 +24,7 @@ final class OpenInode {
   // Guarded by this.
   private long writes;
 
-  OpenInode(Inode inode, Delegations delegations) {
+  OpenInode(Inode inode, DelegationClient delegations) {
     this.inode = inode;
     this.delegations = delegations;
   }
@@ -38,7 +39,7 @@ final class OpenInode {
   CompletableFuture<Void> whenLocksAreCertain() {
     for (HeldLocks.Holding holding : locks.byOwner.values()) {
       if (!holding.session().isLost()) {
-        return delegations.whenLocksAreCertain(holding.session());
+        return delegations.whenLocksAreCertain(InternalAccess.session(holding.session()));
       }
     }
     return CompletableFuture.completedFuture(null);

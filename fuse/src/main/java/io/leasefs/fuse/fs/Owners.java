@@ -1,10 +1,10 @@
 package io.leasefs.fuse.fs;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.delegation.NewEntry;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
-import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
@@ -22,6 +22,7 @@ import java.util.OptionalInt;
  * mounted it. So do the administrators, unless that identity is an ordinary user.
  */
 final class Owners {
+  static final int SETGID = 02000;
   private static final int ROOT = 0;
 
   final AccountMap users;
@@ -58,45 +59,26 @@ final class Owners {
         : Optional.of(change);
   }
 
-  FileStatus apply(FileId file, PathChange.SetOwner change) {
-    return fs.setOwner(
-        FilePath.ofId(file).text(), change.owner().orElse(null), change.group().orElse(null));
-  }
-
-  /** The owner and group of a new entry. */
-  record Names(String owner, String group) {}
-
-  Names ofNewEntry(FileStatus directory, Operations.Caller caller, boolean setgid) {
-    Optional<PathChange.SetOwner> change = assignment(ownName, directory.group(), caller, setgid);
-    return new Names(
-        change.flatMap(PathChange.SetOwner::owner).orElse(ownName),
-        change.flatMap(PathChange.SetOwner::group).orElse(directory.group()));
-  }
-
-  /**
-   * Creates an entry and gives it to its creator in one step. Returns empty, having changed
-   * nothing, if the entry needs no other owner or the masters are too old.
-   */
-  Optional<FileStatus> tryCreateOwned(
-      PathChange.At creation, FileStatus directory, Operations.Caller caller, boolean setgid) {
-    return assignment(ownName, directory.group(), caller, setgid)
-        .flatMap(owner -> fs.tryAtomically(List.of(creation, owner.at(creation.path()))))
-        .map(List::getLast);
+  /** Returns the entry with its creator as the owner, if this mount may assign one. */
+  NewEntry owned(NewEntry entry, FileStatus directory, Operations.Caller caller) {
+    return entry.with(assignment(ownName, directory.group(), caller, directory));
   }
 
   /**
    * Gives a new entry to its creator, if this mount may. As on Linux, it keeps the group of a
    * directory that has the setgid bit.
    */
-  FileStatus assign(FileStatus created, Operations.Caller caller, boolean setgid) {
+  FileStatus assign(FileStatus created, Operations.Caller caller, FileStatus directory) {
     // Another client may have removed it already.
-    return assignment(created.owner(), created.group(), caller, setgid)
-        .flatMap(change -> Tolerated.get(() -> apply(created.id(), change), ErrorCode.NOT_FOUND))
+    return assignment(created.owner(), created.group(), caller, directory)
+        .map(change -> List.of(change.at(FilePath.ofId(created.id()))))
+        .flatMap(change -> Tolerated.get(() -> fs.apply(change).orElseThrow(), ErrorCode.NOT_FOUND))
         .orElse(created);
   }
 
   private Optional<PathChange.SetOwner> assignment(
-      String owner, String group, Operations.Caller caller, boolean setgid) {
+      String owner, String group, Operations.Caller caller, FileStatus directory) {
+    boolean setgid = (directory.mode() & SETGID) != 0;
     OptionalInt gid = setgid ? OptionalInt.empty() : OptionalInt.of(caller.gid());
     return mayAssign ? changeOf(owner, group, OptionalInt.of(caller.uid()), gid) : Optional.empty();
   }

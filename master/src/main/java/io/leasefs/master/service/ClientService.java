@@ -397,6 +397,7 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
+  @Deprecated
   public CompletableFuture<Caching.PathChanged> cacheChangePath(
       RequestId id, FilePath path, PathChange change, Caching.Release release) {
     return cacheReleases.around(

@@ -156,13 +156,8 @@ final class ImplicitDirectories {
   /** Fails with ALREADY_EXISTS if a request has replaced the directory or made it an object. */
   private void deleteIfUnchanged(FileStatus directory) {
     FilePath path = FilePath.parse(prepareDelete(directory.path()));
-    PathChange unchanged =
-        new PathChange.Require(
-            directory.id(), Optional.empty(), Optional.of(directory.details().xattrs()));
     PathChange delete = new PathChange.Delete(false, true, false);
-    if (fs.tryAtomically(List.of(unchanged.at(path), delete.at(path))).isEmpty()) {
-      fs.delete(path.text(), false, true);
-    }
+    fs.apply(List.of(GuardedChanges.unchanged(directory, path), delete.at(path)));
   }
 
   /** A directory stays if removing it would lose a setting, or its owner's place to write. */

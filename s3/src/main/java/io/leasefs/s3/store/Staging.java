@@ -79,15 +79,7 @@ final class Staging {
         changes.add(new PathChange.SetXattr(attribute, true, true).at(at));
       }
       changes.add(new PathChange.Rename(FilePath.parse(path), false).at(at));
-      Optional<List<FileStatus>> created = fs.tryAtomically(changes);
-      if (created.isPresent()) {
-        return created.get().getLast();
-      }
-      fs.mkdir(staged, false, mode);
-      attribute
-          .names()
-          .forEach(name -> fs.setXattr(staged, name, attribute.get(name).orElseThrow()));
-      return fs.rename(staged, path, false);
+      return fs.apply(changes).orElseThrow();
     } catch (LeaseFsException failure) {
       abandon(fs, staged);
       throw renamed(failure, staged, path);

@@ -1,19 +1,15 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.MetadataCache;
-import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.model.RequestId;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.runtime.Swarm;
@@ -22,7 +18,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -45,11 +40,15 @@ public final class CacheWorkload {
 
   public final MasterRouter router;
   public final MetadataCache cache;
+
+  /** Without retries, and without the checks of a client's calls. */
+  public final List<MasterApi> masters;
+
+  private final NamespaceClient namespace;
   private final SimulatedProcess process;
   private final Swarm swarm;
   private final CacheRules rules;
   private final Random random;
-  private final List<MasterApi> masters;
   private boolean changing;
   private int lookups;
 
@@ -78,16 +77,11 @@ public final class CacheWorkload {
             return process.wallMillis();
           }
         };
-    ClientEdges edges = new ClientEdges(clock, process, process, world.clientNetwork(process));
-    masters = world.masters().addresses().stream().map(edges.network()::master).toList();
-    router =
-        new MasterRouter(
-            world.masters().addresses(),
-            new ClientId(random.nextLong(), random.nextLong()),
-            edges,
-            RetryPolicy.DEFAULT,
-            10_000 * MILLI);
-    cache = new MetadataCache(edges, router, process.host().name(), maxEntries);
+    ClientStack stack = new ClientStack(world, process, swarm, world.clientNetwork(process), clock);
+    masters = world.masters().addresses().stream().map(stack.uncheckedNetwork::master).toList();
+    router = stack.router;
+    namespace = stack.newNamespaceClient();
+    cache = new MetadataCache(stack.edges, router, process.host().name(), maxEntries);
     rules.watch(this);
   }
 
@@ -174,42 +168,23 @@ public final class CacheWorkload {
   }
 
   private CompletableFuture<?> change(FilePath path, FilePath other) {
-    var attributes =
-        new MasterApi.Attributes(
-            Optional.empty(), Optional.of(random.nextInt(0777)), Optional.empty());
-    PathChange.At mkdir = new PathChange.Mkdir(true, 0755).at(path);
+    Optional<Integer> mode = Optional.of(random.nextInt(0777));
     return switch (random.nextInt(9)) {
-      case 0, 1 ->
-          change(
-              new PathChange.Rename(other, true).at(path),
-              (master, id) -> master.rename(id, path, other, true));
-      case 2 ->
-          change(
-              new PathChange.Delete(true, false, false).at(path),
-              (master, id) -> master.delete(id, path, true, false));
-      case 3 -> router.change("restore", (master, id) -> master.restore(id, path));
+      case 0, 1 -> change(path, new PathChange.Rename(other, true));
+      case 2 -> change(path, new PathChange.Delete(true, false, false));
+      case 3 -> change(path, new PathChange.Restore());
       case 4 ->
-          change(
-              new PathChange.SetAttributes(Optional.empty(), attributes.mode(), Optional.empty())
-                  .at(path),
-              (master, id) -> master.setAttributes(id, path, attributes));
+          change(path, new PathChange.SetAttributes(Optional.empty(), mode, Optional.empty()));
       case 5 -> put(path.parent().child(FilePath.HIDDEN_PREFIX + random.nextInt(1_000)), other);
-      case 6 -> router.writeFiles("mkdir", new SmallFiles.Batch(List.of(mkdir), List.of(), false));
-      default -> change(mkdir, (master, id) -> master.mkdir(id, path, true, 0755));
+      default -> change(path, new PathChange.Mkdir(true, 0755));
     };
   }
 
   /** Lookups follow at once, so that they race with the release of this client's own leases. */
-  private CompletableFuture<?> change(
-      PathChange.At change, BiFunction<MasterApi, RequestId, CompletableFuture<?>> ordinary) {
-    lookUp(change.path().parent());
-    CompletableFuture<Boolean> changed =
-        router.changePath(
-            "change",
-            change,
-            _ -> true,
-            (master, id) -> ordinary.apply(master, id).thenApply(_ -> true));
-    lookUp(change.path());
+  private CompletableFuture<?> change(FilePath path, PathChange change) {
+    lookUp(path.parent());
+    CompletableFuture<?> changed = namespace.apply(path, change);
+    lookUp(path);
     return changed.whenComplete((_, _) -> READ.forEach(this::verify));
   }
 

@@ -4,6 +4,7 @@ import io.leasefs.client.append.OpenFiles;
 import io.leasefs.client.buffer.BoundedBufferPool;
 import io.leasefs.client.buffer.FramePermits;
 import io.leasefs.client.buffer.StreamBuffers;
+import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.file.FileContext;
@@ -99,6 +100,11 @@ public final class ClientStack {
 
   SmallFileClient newSmallFileClient() {
     return new SmallFileClient(edges, router, session, openFiles, limits);
+  }
+
+  NamespaceClient newNamespaceClient() {
+    FileContext context = newFileContext(newSmallFileClient());
+    return new NamespaceClient(context, session, newOpenFileTable(context));
   }
 
   OpenFileTable newOpenFileTable(SmallFileClient smallFiles) {

@@ -1,5 +1,6 @@
 package io.leasefs.simulator.workload;
 
+import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.delegation.NewEntry;
 import io.leasefs.client.edge.Futures;
@@ -7,17 +8,13 @@ import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.file.OpenFileTable;
 import io.leasefs.client.lock.RangeSession;
-import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.Delegating;
-import io.leasefs.common.api.PathChange;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LockRange;
-import io.leasefs.common.model.Xattrs;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -27,16 +24,15 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
-/** Makes the calls of a mount: under a delegation if it can, and else as ordinary requests. */
+/** The parts of a mount's client, and the lookups and name cache of its kernel. */
 final class DelegatingClient {
   static final int FILE_MODE = 0644;
   private static final long KERNEL_DELAY_NANOS = 150_000_000L;
 
   final ClientStack stack;
   final DelegationWorkload.Mode mode;
-  private final SmallFileClient smallFiles;
+  final NamespaceClient namespace;
   private final OpenFileTable files;
   private final Optional<DelegationClient> delegations;
   private final Map<FilePath, Long> loanEndByRoot = new HashMap<>();
@@ -46,9 +42,9 @@ final class DelegatingClient {
       ClientStack stack, DelegationWorkload.Mode mode, Consumer<LeaseFsException> onLoss) {
     this.stack = stack;
     this.mode = mode;
-    this.smallFiles = stack.newSmallFileClient();
-    FileContext context = stack.newFileContext(smallFiles);
+    FileContext context = stack.newFileContext(stack.newSmallFileClient());
     this.files = stack.newOpenFileTable(context);
+    this.namespace = new NamespaceClient(context, stack.session, files);
     var settings =
         new DelegationClient.Settings(
             toString(), Optional.empty(), mode == DelegationWorkload.Mode.WRITE_BACK);
@@ -58,6 +54,7 @@ final class DelegatingClient {
             : Optional.of(new DelegationClient(settings, context, files));
     delegations.ifPresent(
         client -> {
+          namespace.use(client);
           client.whenDropped(_ -> drops++);
           client.whenLost(
               (cause, changes) -> {
@@ -101,49 +98,36 @@ final class DelegatingClient {
   }
 
   CompletableFuture<Optional<FileStatus>> entry(FileStatus directory, String name) {
-    return attempt(
-        client ->
-            client
-                .entry(directory, name)
-                .thenApply(
-                    known -> {
-                      known.ifPresent(found -> found.ifPresent(this::borrowName));
-                      return known;
-                    }),
-        () ->
-            stack
-                .router
-                .ask("stat", master -> master.stat(address(directory, name)))
-                .thenApply(Optional::of)
-                .exceptionallyCompose(
-                    failure ->
-                        Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND
-                            ? CompletableFuture.completedFuture(Optional.empty())
-                            : CompletableFuture.failedFuture(failure)));
+    return delegations
+        .map(client -> client.entry(directory, name))
+        .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()))
+        .thenCompose(
+            known ->
+                known.isPresent()
+                    ? CompletableFuture.completedFuture(known.get().map(this::borrowName))
+                    : find(FilePath.ofId(directory.id()).child(name)));
   }
 
-  /** Creates a directory or a symbolic link. */
-  CompletableFuture<FileStatus> create(
-      FileStatus directory, String name, PathChange creation, int mode) {
-    var entry = new NewEntry(Optional.of(creation), mode, "", "", Xattrs.NONE, false);
-    return attempt(
-        client -> client.create(directory, name, entry),
-        () -> atMaster(address(directory, name), creation));
+  private CompletableFuture<Optional<FileStatus>> find(FilePath path) {
+    return stack
+        .router
+        .ask("stat", master -> master.stat(path))
+        .thenApply(Optional::of)
+        .exceptionallyCompose(
+            failure ->
+                Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND
+                    ? CompletableFuture.completedFuture(Optional.empty())
+                    : CompletableFuture.failedFuture(failure));
   }
 
   CompletableFuture<Descriptor> createFile(FileStatus directory, String name) {
-    var entry =
-        new NewEntry(
-            Optional.empty(), FILE_MODE, "", "", Xattrs.NONE, true, stack.swarm.durability());
-    return attempt(
-        client ->
-            client
-                .create(directory, name, entry)
-                .thenApply(s -> s.map(this::borrowName).map(files::adoptDelegated)),
-        () ->
-            smallFiles
-                .create(stack.smallFile(address(directory, name)).asExclusive(false))
-                .thenApply(files::adopt));
+    return namespace
+        .createFile(directory, name, NewEntry.openFile(FILE_MODE, stack.swarm.durability()))
+        .thenApply(
+            file -> {
+              borrowName(file.status());
+              return file.descriptor();
+            });
   }
 
   CompletableFuture<Descriptor> openForWrite(FileStatus file) {
@@ -168,52 +152,10 @@ final class DelegatingClient {
     return reader.file().beforeRead().thenCompose(_ -> stack.readAll(file, FilePath.ofId(file)));
   }
 
-  CompletableFuture<FileStatus> remove(FileStatus directory, String name) {
-    return attempt(
-        client -> client.remove(directory, name),
-        () -> atMaster(address(directory, name), new PathChange.Delete(false, true, false)));
-  }
-
   CompletableFuture<FileStatus> rename(
       FileStatus from, String name, FileStatus to, String newName) {
-    return attempt(
-        client -> client.rename(from, name, to, newName, true),
-        () -> atMaster(address(from, name), new PathChange.Rename(address(to, newName), true)));
-  }
-
-  CompletableFuture<FileStatus> link(FileStatus file, FileStatus directory, String name) {
-    return attempt(
-        client -> client.link(file.id(), file.path(), directory, name),
-        () ->
-            atMaster(
-                address(directory, name), new PathChange.CreateLink(FilePath.ofId(file.id()))));
-  }
-
-  CompletableFuture<FileStatus> exchange(FileStatus one, FileStatus other) {
-    return ifDelegating(
-            client ->
-                client
-                    .beforePublishing(one.id())
-                    .thenCompose(_ -> client.beforePublishing(other.id())))
-        .thenCompose(_ -> atMaster(one.path(), new PathChange.Exchange(other.path())));
-  }
-
-  CompletableFuture<FileStatus> change(FileStatus entry, PathChange change) {
-    return attempt(
-        client -> client.change(entry.id(), entry.path(), List.of(change)),
-        () -> atMaster(FilePath.ofId(entry.id()), change));
-  }
-
-  CompletableFuture<?> hold(FileId file, FilePath path) {
-    return attempt(
-        client -> client.hold(file, path).thenApply(held -> Optional.of(held).filter(is -> is)),
-        () -> atMaster(FilePath.ofId(file), new PathChange.Hold(true)).thenApply(_ -> true));
-  }
-
-  CompletableFuture<Void> release(FileId file) {
-    return ifDelegating(client -> client.settle(file))
-        .thenCompose(_ -> atMaster(FilePath.ofId(file), new PathChange.Hold(false)))
-        .thenRun(() -> {});
+    return entry(to, newName)
+        .thenCompose(replaced -> namespace.rename(from, name, to, newName, true, replaced));
   }
 
   CompletableFuture<?> sync(FileStatus directory) {
@@ -236,34 +178,6 @@ final class DelegatingClient {
   CompletableFuture<?> close() {
     return ClientStack.andFinally(files.shutDown(), _ -> ifDelegating(DelegationClient::close))
         .whenComplete((_, _) -> stack.session.stop());
-  }
-
-  private static FilePath address(FileStatus directory, String name) {
-    return FilePath.ofId(directory.id()).child(name);
-  }
-
-  CompletableFuture<FileStatus> atMaster(FilePath path, PathChange change) {
-    var batch = new SmallFiles.Batch(List.of(change.at(path)), List.of(), false);
-    return stack
-        .router
-        .change("change " + path, (master, id) -> master.writeFiles(id, batch))
-        .thenApply(
-            result -> {
-              stack.session.seen(result.session());
-              return switch (result.outcomes().getFirst()) {
-                case SmallFiles.Succeeded succeeded -> succeeded.status();
-                case SmallFiles.Failed failed -> throw failed.toException();
-              };
-            });
-  }
-
-  private <T> CompletableFuture<T> attempt(
-      Function<DelegationClient, CompletableFuture<Optional<T>>> delegated,
-      Supplier<CompletableFuture<T>> ordinary) {
-    return delegations
-        .map(delegated)
-        .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()))
-        .thenCompose(done -> done.map(CompletableFuture::completedFuture).orElseGet(ordinary));
   }
 
   private CompletableFuture<?> ifDelegating(Function<DelegationClient, CompletableFuture<?>> call) {

@@ -134,11 +134,13 @@ public final class LinkWorkload extends SteppedWorkload {
       return random.nextInt(3) == 0
           ? create(other)
           : mount
-              .link(file, other.directory(), other.name())
+              .namespace
+              .link(file.id(), file.path(), other.directory(), other.name())
               .thenRun(() -> files.put(other, file.id()));
     }
     return switch (random.nextInt(otherFile.equals(file.id()) ? 2 : 4)) {
-      case 0 -> mount.remove(name.directory(), name.name()).thenRun(() -> files.remove(name));
+      case 0 ->
+          mount.namespace.remove(name.directory(), name.name()).thenRun(() -> files.remove(name));
       case 1 -> mount.openForWrite(file).thenCompose(this::append);
       case 2 ->
           mount
@@ -150,7 +152,9 @@ public final class LinkWorkload extends SteppedWorkload {
                   });
       default ->
           lookUp(mount, other)
-              .thenCompose(found -> mount.exchange(file, found.orElse(file)))
+              .thenApply(found -> found.orElse(file))
+              .thenCompose(
+                  to -> mount.namespace.exchange(file.id(), file.path(), to.id(), to.path()))
               .thenRun(
                   () -> {
                     files.put(name, otherFile);
@@ -230,15 +234,17 @@ public final class LinkWorkload extends SteppedWorkload {
     FilePath other = ROOT.child(newName());
     var times =
         new ExactTimes(Optional.of(Instant.ofEpochSecond(random.nextInt())), Optional.empty());
-    CompletableFuture<FileStatus> done =
+    CompletableFuture<?> done =
         random.nextInt(3) == 0
-            ? observer.atMaster(cached, new PathChange.Exchange(pick(CacheWorkload.CHANGED)))
+            ? observer.namespace.apply(cached, new PathChange.Exchange(pick(CacheWorkload.CHANGED)))
             : observer
-                .atMaster(other, new PathChange.CreateLink(cached))
+                .namespace
+                .apply(other, new PathChange.CreateLink(cached))
                 .thenCompose(_ -> pause(client.swarm.ttlNanos() / 4))
-                .thenCompose(_ -> observer.atMaster(other, new PathChange.SetTimes(times)))
+                .thenCompose(_ -> observer.namespace.apply(other, new PathChange.SetTimes(times)))
                 .thenCompose(
-                    _ -> observer.atMaster(other, new PathChange.Delete(false, true, false)));
+                    _ ->
+                        observer.namespace.apply(other, new PathChange.Delete(false, true, false)));
     return done.thenApply(_ -> true)
         .exceptionallyCompose(
             failure ->

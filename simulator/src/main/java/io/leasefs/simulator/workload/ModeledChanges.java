@@ -2,6 +2,7 @@ package io.leasefs.simulator.workload;
 
 import static java.util.Objects.requireNonNull;
 
+import io.leasefs.client.delegation.NewEntry;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.Resize;
@@ -96,7 +97,7 @@ final class ModeledChanges {
         .thenCompose(
             parent -> {
               put(path, new Entry(type, mode, EMPTY, false));
-              return client.create(parent, path.name(), creation, mode);
+              return client.namespace.create(parent, path.name(), NewEntry.of(creation));
             });
   }
 
@@ -177,6 +178,7 @@ final class ModeledChanges {
     ByteBuffer old = requireNonNull(model.latest().get(path)).content();
     ByteBuffer expected = ByteBuffer.wrap(resized(old, old.limit() + 1));
     return client
+        .namespace
         .hold(id, path)
         .thenCompose(_ -> remove(path))
         .thenRun(() -> holds = true)
@@ -192,7 +194,7 @@ final class ModeledChanges {
                           }
                         })
                     .thenCompose(_ -> file.release())
-                    .thenCompose(_ -> client.release(id)));
+                    .thenCompose(_ -> client.namespace.setHeld(id, false).thenRun(() -> {})));
   }
 
   /** A hold ends with the client's session. */
@@ -212,7 +214,7 @@ final class ModeledChanges {
         .thenCompose(
             status -> {
               put(path, new Entry(old.type(), mode, old.content(), false));
-              return client.change(status, change);
+              return client.namespace.change(status.id(), status.path(), List.of(change));
             });
   }
 
@@ -221,7 +223,7 @@ final class ModeledChanges {
         .thenCompose(
             parent -> {
               change(path, state -> state.remove(path));
-              return client.remove(parent, path.name());
+              return client.namespace.remove(parent, path.name());
             });
   }
 

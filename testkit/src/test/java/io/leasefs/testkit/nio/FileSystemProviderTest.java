@@ -89,6 +89,8 @@ class FileSystemProviderTest {
     Files.writeString(link, "new");
     FileTime modified = FileTime.from(Instant.ofEpochSecond(-5, 123_456_789));
     Files.setLastModifiedTime(link, modified);
+    assertThat(Files.getAttribute(file, "lastAccessTime"))
+        .isEqualTo(Files.getAttribute(file, "creationTime"));
     Files.setAttribute(link, "lastAccessTime", FileTime.fromMillis(7));
     assertThat(Files.isSameFile(file, link)).isTrue();
     assertThat(Files.getAttribute(file, "unix:nlink")).isEqualTo(2);

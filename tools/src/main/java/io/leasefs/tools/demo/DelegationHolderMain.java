@@ -1,7 +1,11 @@
 package io.leasefs.tools.demo;
 
-import io.leasefs.client.Delegations;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.delegation.DelegationClient;
+import io.leasefs.client.delegation.NewEntry;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -19,14 +23,14 @@ import java.util.Map;
  */
 public final class DelegationHolderMain {
   private final LeaseFs client;
-  private final Delegations delegations;
+  private final DelegationClient delegations;
 
   /** Looking one up again would recall its delegation. */
   private final Map<String, FileStatus> parents = new HashMap<>();
 
   private DelegationHolderMain(LeaseFs client) {
     this.client = client;
-    this.delegations = client.useDelegations("alice", true);
+    this.delegations = InternalAccess.delegate(client, "alice", true);
   }
 
   public static void main(String[] arguments) throws IOException {
@@ -52,15 +56,13 @@ public final class DelegationHolderMain {
 
   private String create(FilePath path) {
     FileStatus parent = parent(path.parent().text());
-    if (delegations.createDirectory(parent, path.name(), 0755, "", "").isPresent()) {
-      return "DELEGATED";
-    }
-    client.mkdir(path.text());
-    return "DIRECT";
+    NewEntry entry = NewEntry.of(new PathChange.Mkdir(false, 0755));
+    Waits.change(InternalAccess.namespace(client).create(parent, path.name(), entry));
+    return delegations.directories().stream().anyMatch(path::isWithin) ? "DELEGATED" : "DIRECT";
   }
 
   private String sync(String directory) {
-    delegations.syncDirectory(parent(directory).id(), parent(directory).path());
+    Waits.change(delegations.syncDirectory(parent(directory).id(), parent(directory).path()));
     return "OK";
   }
 

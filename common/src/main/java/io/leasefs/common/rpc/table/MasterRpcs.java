@@ -1124,6 +1124,7 @@ public interface MasterRpcs extends MasterApi {
             .build());
   }
 
+  @Deprecated
   Rpc<CacheChangePathRequest, Caching.PathChanged> CACHE_CHANGE_PATH =
       TABLE.add(
           MasterServiceGrpc.getCacheChangePathMethod(),
@@ -1138,6 +1139,7 @@ public interface MasterRpcs extends MasterApi {
           CachingCodec::toModel);
 
   @Override
+  @Deprecated
   default CompletableFuture<Caching.PathChanged> cacheChangePath(
       RequestId id, FilePath path, PathChange change, Caching.Release release) {
     return CACHE_CHANGE_PATH.call(

@@ -1,0 +1,32 @@
+package io.leasefs.client;
+
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.change.NamespaceClient;
+import io.leasefs.client.delegation.DelegationClient;
+import io.leasefs.client.delegation.NewEntry;
+import io.leasefs.client.lock.RangeSession;
+import io.leasefs.common.model.FileStatus;
+
+/** Gives LeaseFS's own modules the parts of a client. Not an API: any release may change it. */
+public final class InternalAccess {
+  private InternalAccess() {}
+
+  public static NamespaceClient namespace(LeaseFs client) {
+    return client.namespace;
+  }
+
+  /** Makes {@link #namespace} use delegations. Call it once, before any handle is opened. */
+  public static DelegationClient delegate(LeaseFs client, String name, boolean writeBack) {
+    return client.delegate(name, writeBack);
+  }
+
+  /** Waits for {@link NamespaceClient#createFile}. */
+  public static FileHandle createFile(LeaseFs client, FileStatus in, String name, NewEntry entry) {
+    NamespaceClient.Created file = Waits.change(client.namespace.createFile(in, name, entry));
+    return client.handles().handle(file.descriptor(), file.status());
+  }
+
+  public static RangeSession session(RangeLocks locks) {
+    return locks.session();
+  }
+}

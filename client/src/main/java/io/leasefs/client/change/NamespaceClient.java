@@ -1,0 +1,235 @@
+package io.leasefs.client.change;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.base.Preconditions;
+import io.leasefs.client.delegation.DelegationClient;
+import io.leasefs.client.delegation.NewEntry;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.file.Descriptor;
+import io.leasefs.client.file.FileContext;
+import io.leasefs.client.file.OpenFileTable;
+import io.leasefs.client.meta.ClientSession;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.common.api.ChangeGroup;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Makes changes to the namespace, each by the first route that can carry it. Thread-safe; never
+ * blocks.
+ *
+ * <ol>
+ *   <li>A delegation, if the caller names inodes. A change by path would recall it.
+ *   <li>A batch, if there are several changes, cache leases to release, or no RPC for the change.
+ *   <li>{@link ReleasedRpcs}, which also take over if the masters are too old for the batch.
+ * </ol>
+ */
+public final class NamespaceClient {
+  /** A file that has been created and opened. */
+  public record Created(FileStatus status, Descriptor descriptor) {}
+
+  private final MasterRouter router;
+  private final ClientSession session;
+  private final SmallFileClient smallFiles;
+  private final OpenFileTable files;
+  private final ReleasedRpcs released;
+  private volatile Optional<DelegationClient> delegations = Optional.empty();
+
+  public NamespaceClient(FileContext context, ClientSession session, OpenFileTable files) {
+    this.router = context.router();
+    this.session = session;
+    this.smallFiles = context.smallFiles();
+    this.files = files;
+    this.released = new ReleasedRpcs(router, session);
+  }
+
+  public void use(DelegationClient holder) {
+    delegations = Optional.of(holder);
+  }
+
+  /**
+   * Makes changes in one step or, with older masters, one by one. Completes with the status after
+   * the last, unless that is a deletion.
+   */
+  public CompletableFuture<Optional<FileStatus>> apply(List<PathChange.At> changes) {
+    Preconditions.checkArgument(!changes.isEmpty(), "no changes");
+    PathChange last = changes.get(changes.size() - 1).change();
+    if (changes.size() == 1 && ReleasedRpcs.isExact(last) && !router.releasesLeases()) {
+      return smallFiles.flushCloses().thenCompose(closed -> released.send(changes));
+    }
+    return Futures.ifUnsupported(
+        atomically(changes)
+            .thenApply(
+                all ->
+                    last instanceof PathChange.Delete
+                        ? Optional.<FileStatus>empty()
+                        : Optional.of(all.get(all.size() - 1))),
+        () -> released.send(changes));
+  }
+
+  public CompletableFuture<Optional<FileStatus>> apply(FilePath path, PathChange change) {
+    return apply(List.of(change.at(path)));
+  }
+
+  /** Completes with the status after each change. Older masters refuse it as UNSUPPORTED. */
+  public CompletableFuture<List<FileStatus>> atomically(List<PathChange.At> changes) {
+    ChangeGroup group = new ChangeGroup(List.copyOf(changes));
+    return smallFiles
+        .flushCloses()
+        .thenCompose(closed -> smallFiles.apply(ReleasedRpcs.describe(changes.get(0)), group));
+  }
+
+  /**
+   * Creates a directory, a symbolic link or an empty file. Without a delegation, a file begins with
+   * the default owner and group.
+   */
+  public CompletableFuture<FileStatus> create(FileStatus directory, String name, NewEntry entry) {
+    FilePath path = address(directory, name);
+    List<PathChange> changes =
+        Stream.concat(entry.creation().stream(), entry.assignment().stream()).toList();
+    return route(
+        holder -> holder.create(directory, name, entry),
+        () -> entry.creation().isPresent() ? atMaster(path, changes) : putEmpty(path, entry));
+  }
+
+  /** Like {@link #create}, and opens the file. */
+  public CompletableFuture<Created> createFile(FileStatus directory, String name, NewEntry entry) {
+    Function<FileStatus, Created> adopt = file -> new Created(file, files.adoptDelegated(file));
+    return route(
+        holder -> holder.create(directory, name, entry).thenApply(file -> file.map(adopt)),
+        () ->
+            smallFiles
+                .create(entry.fileAt(address(directory, name)).asExclusive(false))
+                .thenApply(creator -> new Created(creator.status(), files.adopt(creator))));
+  }
+
+  /** Deletes a file or an empty directory permanently. */
+  public CompletableFuture<?> remove(FileStatus directory, String name) {
+    PathChange delete = new PathChange.Delete(false, true, false);
+    return route(
+        holder -> holder.remove(directory, name).thenApply(last -> last.map(status -> true)),
+        () -> apply(address(directory, name), delete).thenApply(none -> true));
+  }
+
+  /**
+   * Moves an entry. Without {@code replace}, any entry at the target is ALREADY_EXISTS.
+   *
+   * @param replaced what the caller has found at the target, if it may be replaced
+   */
+  public CompletableFuture<FileStatus> rename(
+      FileStatus from,
+      String name,
+      FileStatus to,
+      String newName,
+      boolean replace,
+      Optional<FileStatus> replaced) {
+    FilePath target = address(to, newName);
+    PathChange rename =
+        replaced.isPresent()
+            ? DelegationClient.replacing(target, replaced.get().isDirectory())
+            : new PathChange.Rename(target, replace);
+    return route(
+            holder -> holder.rename(from, name, to, newName, replace),
+            () -> atMaster(address(from, name), List.of(rename)))
+        .exceptionally(
+            thrown -> {
+              LeaseFsException failure = Futures.failureOf(thrown);
+              throw !replace && failure.code() == ErrorCode.IS_A_DIRECTORY
+                  ? LeaseFsException.at(target.text(), ErrorCode.ALREADY_EXISTS, "exists already")
+                  : failure;
+            });
+  }
+
+  /** Gives a file, which was last seen at this path, another name. */
+  public CompletableFuture<FileStatus> link(
+      FileId file, FilePath lastPath, FileStatus directory, String name) {
+    PathChange link = new PathChange.CreateLink(FilePath.ofId(file));
+    return route(
+        holder -> holder.link(file, lastPath, directory, name),
+        () -> atMaster(address(directory, name), List.of(link)));
+  }
+
+  /** Exchanges two paths, at which the caller has found these inodes. */
+  public CompletableFuture<FileStatus> exchange(
+      FileId one, FilePath path, FileId other, FilePath otherPath) {
+    return ifDelegating(holder -> holder.beforePublishing(one))
+        .thenCompose(done -> ifDelegating(holder -> holder.beforePublishing(other)))
+        .thenCompose(done -> atMaster(path, List.of(new PathChange.Exchange(otherPath))));
+  }
+
+  /** Changes the owner, the mode, the times or extended attributes of an inode. */
+  public CompletableFuture<FileStatus> change(
+      FileId id, FilePath lastPath, List<PathChange> changes) {
+    return route(
+        holder -> holder.change(id, lastPath, changes), () -> atMaster(FilePath.ofId(id), changes));
+  }
+
+  /** Keeps a file usable by its id after the removal that follows. */
+  public CompletableFuture<?> hold(FileId file, FilePath lastPath) {
+    return route(
+        holder -> holder.hold(file, lastPath).thenApply(held -> Optional.of(held).filter(is -> is)),
+        () -> setHeld(file, true).thenApply(status -> true));
+  }
+
+  /** Begins or ends a hold at the master. Its RPC names the session that must then be renewed. */
+  public CompletableFuture<?> setHeld(FileId file, boolean held) {
+    PathChange.At hold = new PathChange.Hold(held).at(FilePath.ofId(file));
+    return ifDelegating(holder -> holder.settle(file))
+        .thenCompose(done -> released.send(List.of(hold)));
+  }
+
+  /** Begins or ends holds in one batch. Each succeeds or fails on its own. */
+  public CompletableFuture<Void> setAllHeld(List<FileId> ids, boolean held) {
+    PathChange change = held ? new PathChange.HoldOpen() : new PathChange.Hold(false);
+    var changes = ids.stream().<SmallFiles.Change>map(id -> change.at(FilePath.ofId(id))).toList();
+    var batch = new SmallFiles.Batch(changes, List.of(), false);
+    SmallFiles.verify(batch);
+    return router.writeFiles("hold files", batch).thenAccept(done -> session.seen(done.session()));
+  }
+
+  private <T> CompletableFuture<T> route(
+      Function<DelegationClient, CompletableFuture<Optional<T>>> delegated,
+      Supplier<CompletableFuture<T>> atMaster) {
+    return delegations
+        .map(delegated)
+        .orElseGet(() -> completedFuture(Optional.empty()))
+        .thenCompose(done -> done.isPresent() ? completedFuture(done.get()) : atMaster.get());
+  }
+
+  private CompletableFuture<?> ifDelegating(Function<DelegationClient, CompletableFuture<?>> call) {
+    return delegations.isPresent() ? call.apply(delegations.get()) : completedFuture(true);
+  }
+
+  private CompletableFuture<FileStatus> atMaster(FilePath path, List<PathChange> changes) {
+    return apply(changes.stream().map(one -> one.at(path)).toList())
+        .thenApply(Optional::orElseThrow);
+  }
+
+  private CompletableFuture<FileStatus> putEmpty(FilePath path, NewEntry entry) {
+    PublishOptions options = PublishOptions.NONE.withXattrs(entry.xattrs());
+    return router
+        .greeting()
+        .thenApply(all -> entry.fileAt(path).withDefaults(all.replication(), all.chunkBytes()))
+        .thenCompose(
+            file -> smallFiles.put(file, ByteBuffer.allocate(0), false, Optional.empty(), options));
+  }
+
+  private static FilePath address(FileStatus directory, String name) {
+    return FilePath.ofId(directory.id()).child(name);
+  }
+}
