@@ -13,6 +13,7 @@ import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
@@ -174,6 +175,8 @@ class UpgradeTest {
         LeaseFs files = cluster.connect()) {
       raiseGeneration(files);
       expected.remove("/late");
+      assertThat(LeaseFs.join(files.admin().status()).featureLevel())
+          .contains(FeatureLevel.INITIAL);
       assertContents(cluster);
       assertThat(files.exists("/late")).isFalse();
       assertMetadata(files, "token1");

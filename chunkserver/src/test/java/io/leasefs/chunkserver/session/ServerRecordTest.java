@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.edge.Disk;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.server.disk.LocalDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
@@ -71,5 +73,22 @@ class ServerRecordTest {
     assertThatThrownBy(
             () -> ServerRecord.open(List.of(new LocalDisk(folder), new LocalDisk(other))))
         .hasMessageContaining("different clusters");
+  }
+
+  @Test
+  void featureLevelIsUsedOnlyOnceADirectoryHasItsFormat() throws IOException {
+    ServerRecord.DirectoryFormat broken =
+        _ -> {
+          throw new IOException("broken");
+        };
+    ServerRecord record = ServerRecord.open(List.of(), List.of(broken));
+    assertThatThrownBy(() -> record.storeFeatureLevel(FeatureLevel.NEWEST)).hasMessage("broken");
+    assertThat(record.featureLevel()).isEqualTo(FeatureLevel.INITIAL);
+
+    List<FeatureLevel> raised = new ArrayList<>();
+    ServerRecord other = ServerRecord.open(List.of(), List.of(broken, raised::add));
+    other.storeFeatureLevel(FeatureLevel.NEWEST);
+    assertThat(raised).containsExactly(FeatureLevel.NEWEST);
+    assertThat(other.featureLevel()).isEqualTo(FeatureLevel.NEWEST);
   }
 }

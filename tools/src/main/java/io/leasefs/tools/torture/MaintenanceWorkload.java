@@ -6,6 +6,7 @@ import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerId;
 import java.time.Duration;
 import java.util.List;
@@ -23,6 +24,7 @@ final class MaintenanceWorkload implements Workload {
       new Rebalance.Request(Rebalance.Action.START, 1, 4 << 20);
 
   private final LeaseFs admin;
+  private FeatureLevel finalized = FeatureLevel.INITIAL;
 
   MaintenanceWorkload(Clients clients) {
     this.admin = clients.admin();
@@ -38,7 +40,22 @@ final class MaintenanceWorkload implements Workload {
     return List.of(
         new Step("drain", this::drain),
         new Step("rebalance", _ -> rebalance()),
-        new Step("throttle", this::throttle));
+        new Step("throttle", this::throttle),
+        new Step("finalize", _ -> finalizeUpgrade()));
+  }
+
+  /** The first success raises the level, which must then outlast every fault. */
+  private void finalizeUpgrade() {
+    FeatureLevel level = LeaseFs.join(admin.admin().status()).featureLevel().orElseThrow();
+    Violation.unless(!level.isBelow(finalized), "the feature level fell to " + level);
+    try {
+      finalized = LeaseFs.join(admin.admin().finalizeUpgrade());
+    } catch (LeaseFsException e) {
+      if (e.code() == ErrorCode.INVALID_ARGUMENT && level.isBelow(FeatureLevel.NEWEST)) {
+        throw new LeaseFsException(ErrorCode.BUSY, "a server is down: " + e.getMessage(), null, e);
+      }
+      throw e;
+    }
   }
 
   /** Sets a rate of 8 to 64 MiB/s or resets it. The rate stays for the following steps. */

@@ -20,8 +20,12 @@ import java.util.function.Consumer;
 
 /** Runs all workloads at once on a cluster. One thread calls its methods. */
 public final class WorkloadMix implements AutoCloseable {
-  /** Keeps a leader whose wall clock is days ahead from expiring the trash. */
-  public static final List<String> MASTER_FLAGS = List.of("--trash-expiry", "365d");
+  /**
+   * Keeps a leader whose wall clock is days ahead from expiring the trash, and leaves an upgrade to
+   * finalize.
+   */
+  public static final List<String> MASTER_FLAGS =
+      List.of("--trash-expiry", "365d", "--initial-feature-level", "1");
 
   private static final String RESTORE = "backup-restore";
   private static final Duration POLL = Duration.ofSeconds(3);
