@@ -146,21 +146,21 @@ class SimulationTest {
   void failureIsCutDownToItsSmallestPrefixAndThenToFewerFaults() {
     // What is looked for need not be a bug: here it is so many records, and then so many faults.
     Outcome whole = Simulation.run(3);
-    Outcome records = Simulation.shortest(whole, outcome -> outcome.acknowledged() >= 100);
+    Outcome records = Shrinker.shortest(whole, outcome -> outcome.acknowledged() >= 100);
     int all = Integer.MAX_VALUE;
     assertThat(records.acknowledged()).isEqualTo(100);
     assertThat(Simulation.run(3, null, all, records.events()).digest()).isEqualTo(records.digest());
     assertThat(Simulation.run(3, null, all, records.events() - 1).acknowledged()).isEqualTo(99);
-    Outcome faults = Simulation.shortest(whole, outcome -> outcome.faults() >= 2);
+    Outcome faults = Shrinker.shortest(whole, outcome -> outcome.faults() >= 2);
     assertThat(faults.faults()).isEqualTo(2);
     assertThat(Simulation.run(3, null, all, faults.events() - 1).faults()).isEqualTo(1);
-    assertThat(Simulation.simpler(faults, outcome -> outcome.faults() >= 1))
+    assertThat(Shrinker.simpler(faults, outcome -> outcome.faults() >= 1))
         .hasValueSatisfying(
             simpler -> {
               assertThat(simpler.faults()).isEqualTo(1);
               assertThat(simpler.events()).isLessThanOrEqualTo(faults.events());
             });
-    assertThat(Simulation.simpler(faults, outcome -> outcome.faults() >= 3)).isEmpty();
+    assertThat(Shrinker.simpler(faults, outcome -> outcome.faults() >= 3)).isEmpty();
   }
 
   /** Of several masters one after another leads; what they log, grant and renew is one history. */
@@ -253,7 +253,7 @@ class SimulationTest {
   }
 
   private static Set<Swarm.Fault> faultsOf(long seed) {
-    return Simulation.drawSwarm(seed, new SplitMixRandom(seed)).faults();
+    return Scenario.drawSwarm(seed, new SplitMixRandom(seed)).faults();
   }
 
   private static void assertPassed(Outcome outcome) {

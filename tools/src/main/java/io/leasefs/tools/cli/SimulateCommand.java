@@ -9,6 +9,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.simulator.Outcome;
+import io.leasefs.simulator.Shrinker;
 import io.leasefs.simulator.Simulation;
 import io.leasefs.simulator.runtime.Violation;
 import java.util.ArrayDeque;
@@ -189,8 +190,8 @@ public final class SimulateCommand extends BaseCommand {
    * Prints a failing seed's shortest failing prefix, and a run with fewer faults if there is one.
    */
   private void shorten(Outcome whole) {
-    Outcome prefix = Simulation.shortest(whole);
-    Optional<Outcome> simpler = Simulation.simpler(prefix);
+    Outcome prefix = Shrinker.shortest(whole);
+    Optional<Outcome> simpler = Shrinker.simpler(prefix);
     out()
         .event(
             Json.object(
