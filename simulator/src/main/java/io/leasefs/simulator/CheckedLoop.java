@@ -130,7 +130,7 @@ final class CheckedLoop {
       histories++;
       if (verdict.isEmpty()) {
         undecided++;
-      } else if (!verdict.get()) {
+      } else if (loop.evaluates("I22", scenario.edited.history.hasAnswers()) && !verdict.get()) {
         loop.violated("I22", "no order explains the edited file:" + scenario.edited.history);
       }
     }

@@ -1,6 +1,7 @@
 package io.leasefs.simulator;
 
 import io.leasefs.simulator.rules.LeaseRules;
+import io.leasefs.simulator.runtime.Coverage;
 import io.leasefs.simulator.runtime.Violation;
 import java.util.Collections;
 import java.util.List;
@@ -29,6 +30,7 @@ import java.util.TreeMap;
  * @param faultsByKind the number of faults by kind
  * @param struck the kinds of all faults, in order
  * @param stops the number of task pauses at each pause point
+ * @param coverage the checks that were evaluated and the exemptions that were used
  * @param histories files whose history was checked for linearizability
  * @param undecided histories whose check exceeded its budget
  * @param convergeNanos the time from the end of faults until all clients had written and closed
@@ -55,6 +57,7 @@ public record Outcome(
     Map<String, Integer> faultsByKind,
     List<String> struck,
     Map<String, Integer> stops,
+    Coverage coverage,
     long histories,
     long undecided,
     long convergeNanos,

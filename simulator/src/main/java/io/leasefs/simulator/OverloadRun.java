@@ -197,6 +197,7 @@ final class OverloadRun {
         /* faultsByKind= */ Map.of(),
         /* struck= */ List.of(),
         /* stops= */ Map.of(),
+        loop.coverage(),
         /* histories= */ 0,
         /* undecided= */ 0,
         /* convergeNanos= */ 0,

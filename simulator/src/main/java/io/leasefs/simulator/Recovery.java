@@ -68,7 +68,7 @@ final class Recovery implements RestoreWorkload.Driver {
     if (!loop.isOver() && !unrecoverable) {
       rest();
     }
-    if (unrecoverable) {
+    if (loop.exempts("I19.no-healthy-replica", unrecoverable)) {
       checked.check();
       checked.linearizable();
     }
@@ -118,6 +118,7 @@ final class Recovery implements RestoreWorkload.Driver {
       }
     }
     if (!loop.isOver() && !unrecoverable) {
+      loop.evaluated("I19");
       loop.note("WRITABLE");
     }
   }
@@ -127,7 +128,9 @@ final class Recovery implements RestoreWorkload.Driver {
     scenario.sliceTime.reset();
     boolean holds = pass(nanos, condition);
     long added = 0;
-    while (!holds && !loop.isOver() && scenario.sliceTime.nanos() > added) {
+    while (!holds
+        && !loop.isOver()
+        && loop.exempts("I19.slices", scenario.sliceTime.nanos() > added)) {
       long more = scenario.sliceTime.nanos() - added;
       added += more;
       holds = pass(more, condition);

@@ -164,6 +164,9 @@ final class Scenario {
         runs(Workload.EDITS)
             ? new EditWorkload.Shared(loop, new SplitMixRandom(seed ^ EDITS))
             : null;
+    if (edited != null) {
+      world.checks().observe(edited);
+    }
     this.raw = new SplitMixRandom(seed ^ RAW);
     if (!swarm.clocksInBound() && raw.nextBoolean()) {
       workloads.add(Workload.RAW_FRAMES); // most useful with two primaries

@@ -191,6 +191,7 @@ public final class Simulation {
         faults,
         chaos.injected(),
         stops(),
+        loop.coverage(),
         checked.histories,
         checked.undecided,
         recovery.converged,

@@ -19,8 +19,12 @@ import io.leasefs.simulator.log.SimulatedGroup;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.workload.Workload;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -30,6 +34,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,6 +48,9 @@ import org.slf4j.LoggerFactory;
 class SimulationTest {
   private static final long MAX_SEED = 5_000;
   private static final Logger LOGGER = (Logger) LoggerFactory.getLogger("io.leasefs");
+
+  /** The runs that several tests judge. */
+  private static final Map<Long, Outcome> OUTCOMES = new HashMap<>();
 
   /** Servers that are killed and cut off have a lot to say. */
   @BeforeAll
@@ -89,7 +97,7 @@ class SimulationTest {
   @ParameterizedTest
   @MethodSource("overloadSeeds")
   void overloadedClusterSlowsDownWithoutFailing(long seed) {
-    Outcome outcome = Simulation.run(seed);
+    Outcome outcome = outcomeOf(seed);
 
     assertPassed(outcome);
     assertThat(outcome.workloads()).containsExactly("OVERLOAD");
@@ -112,7 +120,7 @@ class SimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void nothingAcknowledgedIsLostAndNoInvariantBroken(long seed) {
-    Outcome outcome = Simulation.run(seed);
+    Outcome outcome = outcomeOf(seed);
     assertThat(outcome.violation()).as(outcome.drawn()).isEmpty();
     assertThat(outcome.acknowledged()).isPositive();
     assertThat(outcome.faults()).isPositive();
@@ -122,6 +130,28 @@ class SimulationTest {
     assertThat(outcome.undecided()).isZero();
     assertThat(outcome.handOverNanos()).isPositive();
     assertThat(outcome.earlyHandOverNanos()).isPositive();
+  }
+
+  /** Further seeds run only if a change has made those of the other tests miss a rare case. */
+  @Test
+  void everyInvariantIsEvaluated() throws IOException {
+    Set<String> missing =
+        new TreeSet<>(Set.of("E1", "CONCAT", "QUOTA", "RESTORE", "RESTORE.mixed"));
+    Pattern.compile("(?m)^\\| (I\\d+)")
+        .matcher(Files.readString(Path.of("../docs/internals/protocol.md")))
+        .results()
+        .forEach(row -> missing.add(row.group(1)));
+    assertThat(missing).contains("I1", "I28");
+
+    LongStream.concat(LongStream.concat(seeds(), overloadSeeds()), LongStream.rangeClosed(1, 100))
+        .takeWhile(_ -> !missing.isEmpty())
+        .forEach(seed -> missing.removeAll(outcomeOf(seed).coverage().evaluated().keySet()));
+
+    assertThat(missing).as("invariants that no seed has evaluated").isEmpty();
+  }
+
+  private static Outcome outcomeOf(long seed) {
+    return OUTCOMES.computeIfAbsent(seed, Simulation::run);
   }
 
   @Test

@@ -124,6 +124,7 @@ final class ProcessFaults {
     long millis = loop.random().nextLong(2 * DAY_MILLIS + 1) - DAY_MILLIS;
     loop.note("WALL STEP of " + host + " by " + millis + " ms");
     host.setWallStep(millis);
+    loop.evaluated("I20"); // by all other checks from here on
   }
 
   /** Simulates repeated short garbage collection pauses. */

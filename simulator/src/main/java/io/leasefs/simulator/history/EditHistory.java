@@ -61,11 +61,15 @@ public final class EditHistory {
     }
   }
 
+  /** A logged punch, and the ascending chunk boundaries in its range. */
+  private record Layout(long time, int at, int count, List<Integer> boundaries) {}
+
   private record State(List<Integer> cells, long fence) {}
 
   private record Visit(BitSet done, State state) {}
 
   private final List<Timed> operations = new ArrayList<>();
+  private final List<Layout> layouts = new ArrayList<>();
   private final LongSupplier clock;
   private long instant;
 
@@ -82,6 +86,15 @@ public final class EditHistory {
   /** Records that the file had exactly these cells at some time between the two. */
   public void snapshot(long start, long end, List<Integer> cells) {
     operations.add(new Timed(new Call(Kind.SNAPSHOT, 0, cells.size(), 0, 0), start, end, cells));
+  }
+
+  /** Records that a punch is logged now, with these chunk boundaries in its range. */
+  public void punchLogged(int at, int count, List<Integer> boundaries) {
+    layouts.add(new Layout(now(), at, count, boundaries));
+  }
+
+  public boolean hasAnswers() {
+    return operations.stream().anyMatch(one -> one.end != NEVER);
   }
 
   /** Records a change that may take effect at any later time, or never; returns its start. */
@@ -146,7 +159,7 @@ public final class EditHistory {
   }
 
   /** The states that the operation can lead to; none if it is impossible in this one. */
-  private static List<State> after(Timed operation, State state) {
+  private List<State> after(Timed operation, State state) {
     Call call = operation.call;
     int size = state.cells.size();
     boolean answered = operation.end != NEVER;
@@ -175,7 +188,7 @@ public final class EditHistory {
         yield states;
       }
       case EXTEND -> List.of(written(state, size, Math.max(0, call.at - size), 0));
-      case PUNCH -> punched(state, call.at, Math.min(size, call.at + call.count));
+      case PUNCH -> punched(state, operation);
       case APPEND -> List.of(written(state, size, 1, call.value));
       case TRUNCATE ->
           List.of(new State(List.copyOf(state.cells.subList(0, call.at)), state.fence));
@@ -184,15 +197,19 @@ public final class EditHistory {
     };
   }
 
-  /** The model does not know where chunks begin and end. */
-  private static List<State> punched(State state, int start, int end) {
-    List<State> states = new ArrayList<>(List.of(state));
-    for (int from = start; from < end; from++) {
-      for (int to = from + 1; to <= end; to++) {
-        states.add(written(state, from, to - from, 0));
-      }
-    }
-    return states;
+  /** Any log entry for the same range during the call may be its own. */
+  private List<State> punched(State state, Timed punch) {
+    return layouts.stream()
+        .filter(one -> one.at == punch.call.at && one.count == punch.call.count)
+        .filter(one -> punch.start < one.time && one.time < punch.end)
+        .map(Layout::boundaries)
+        .filter(ends -> ends.size() < 2 || ends.getLast() <= state.cells.size())
+        .map(
+            ends ->
+                ends.size() < 2
+                    ? state
+                    : written(state, ends.getFirst(), ends.getLast() - ends.getFirst(), 0))
+        .toList();
   }
 
   private static State written(State state, int at, int count, int value) {

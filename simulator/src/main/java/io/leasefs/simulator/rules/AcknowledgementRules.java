@@ -147,13 +147,13 @@ public final class AcknowledgementRules {
     // into it, even if the version continued without it. A replica created after the seal joins
     // without a new version (section 4), and a removed member that has not learned of its removal
     // still has all sealed data.
-    if (applied.version() == at
-        && !holdsWhatIsSealed(server, answer.chunk())
+    if (loop.evaluates("I11", applied.version() == at)
         && chain.stream()
             .noneMatch(
                 member ->
                     cluster.report(member, answer.chunk()) != null
-                        && member.server().equals(server))) {
+                        && member.server().equals(server))
+        && !loop.exempts("I11.sealed", holdsWhatIsSealed(server, answer.chunk()))) {
       loop.violated(
           "I11",
           server + " acknowledges " + applied + " in " + version + ", which it is no member of");
@@ -177,21 +177,25 @@ public final class AcknowledgementRules {
             .filter(member -> member.server().equals(server))
             .map(member -> cluster.report(member, answer.chunk()))
             .anyMatch(own -> own != null && own.state() == Heartbeat.ReplicaState.SEALED);
-    if (before == null && applied.version() == at && promised > at && !decidedEarlier && !sealed) {
+    if (loop.evaluates("I7", before == null && applied.version() == at)
+        && promised > at
+        && !loop.exempts("I7.sealed", sealed)
+        && !loop.exempts("I7.paused", decidedEarlier)) {
       loop.violated(
           "I7",
           server + " acknowledges " + applied + " in " + version + " and has promised " + promised);
     }
+    loop.evaluated("I18");
     if (chain.size() < minReplicas) {
       loop.violated("I18", server + " acknowledges " + applied + " with no more than " + chain);
     }
     for (Member member : chain) {
       Heartbeat.ReplicaReport report = cluster.report(member, answer.chunk());
       if (report != null
-          && !mayHaveLostData.contains(member.server())
-          && report.state() != Heartbeat.ReplicaState.DAMAGED
-          && report.accepted() == at
-          && report.lastSerial() < applied.serial()) {
+          && loop.evaluates("I6", report.accepted() == at)
+          && report.lastSerial() < applied.serial()
+          && !loop.exempts("I6.lost-data", mayHaveLostData.contains(member.server()))
+          && !loop.exempts("I6.damaged", report.state() == Heartbeat.ReplicaState.DAMAGED)) {
         loop.violated(
             "I6",
             server

@@ -45,7 +45,7 @@ public final class Checks implements MessageObserver {
   public final LeaseRules leases;
   public final ReplicaRules replicas;
   public final AcknowledgementRules acknowledgements;
-  public final ConvergenceRules convergence = new ConvergenceRules(cluster);
+  public final ConvergenceRules convergence;
 
   /** The ordinal of the newest log entry that any master has applied. */
   private long applied;
@@ -68,6 +68,7 @@ public final class Checks implements MessageObserver {
     this.replies = new ReplyRules(loop, cluster);
     observers.add(replies);
     observers.add(new StripeRules(loop, cluster));
+    this.convergence = new ConvergenceRules(loop, cluster);
     this.load = new LoadRules(loop);
     this.seeds = new SeedRules(loop);
     this.sessions = new SessionRules(loop, terms, clocksInBound);

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.replica.ReplicaCore;
+import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
@@ -12,6 +13,7 @@ import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.runtime.Host;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,8 +38,11 @@ public final class ClusterView {
   /** The replicas that a master has told their server to delete. */
   final Set<ReplicaName> released = new HashSet<>();
 
-  /** The chunks that a master has told a server to compute from a stripe. */
-  final Set<ChunkHandle> rebuilt = new HashSet<>();
+  /** The replicas that a master has had computed from a stripe, or copied from such a replica. */
+  private final Set<ReplicaName> rebuilt = new HashSet<>();
+
+  /** The state of each chunk's replica when it became a member of a stripe. */
+  final Map<ChunkHandle, Snapshot> coded = new HashMap<>();
 
   private @Nullable Supplier<ReplicatedState> log;
 
@@ -61,11 +66,15 @@ public final class ClusterView {
       if (command instanceof Heartbeat.DeleteCommand delete) {
         released.add(new ReplicaName(server, delete.chunk(), delete.replica()));
       } else if (command instanceof Heartbeat.CopyCommand copy
-          && copy.rebuild().isPresent()
+          && (copy.rebuild().isPresent() || isRebuilt(copy.source(), copy.chunk()))
           && copy.original().isEmpty()) {
-        rebuilt.add(copy.chunk());
+        rebuilt.add(new ReplicaName(server, copy.chunk(), copy.learner().replica()));
       }
     }
+  }
+
+  boolean isRebuilt(Member member, ChunkHandle chunk) {
+    return rebuilt.contains(new ReplicaName(member.server(), chunk, member.replica()));
   }
 
   ReplicatedState newestLog() {

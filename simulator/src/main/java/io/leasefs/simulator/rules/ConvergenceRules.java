@@ -8,7 +8,9 @@ import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.state.StripeReads;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.runtime.EventLoop;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,9 +18,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks that replicas are equal, intact and accounted for once the cluster is idle. */
 public final class ConvergenceRules {
+  private final EventLoop loop;
   private final ClusterView cluster;
 
-  ConvergenceRules(ClusterView cluster) {
+  ConvergenceRules(EventLoop loop, ClusterView cluster) {
+    this.loop = loop;
     this.cluster = cluster;
   }
 
@@ -80,25 +84,46 @@ public final class ConvergenceRules {
     Snapshot first = null;
     Integer content = null;
     Member by = null;
-    for (Member member : members) {
+    // The others are compared with the first, which must have all results if any member does.
+    for (Member member :
+        members.stream()
+            .sorted(Comparator.comparing(one -> cluster.isRebuilt(one, chunk)))
+            .toList()) {
       ChunkServer.Copy held = cluster.replica(member, chunk);
       if (held == null) {
         return "chunk " + chunk + " is not at " + member;
       }
       Snapshot snapshot = held.core().snapshot();
       int checksum = held.stored().checksum();
+      boolean rebuilt = cluster.isRebuilt(member, chunk);
+      Snapshot coded = cluster.coded.get(chunk);
+      if (rebuilt && coded != null && !knowsOrRefusesSessions(snapshot, coded)) {
+        return "chunk " + chunk + " had " + coded + ", and is rebuilt as " + snapshot;
+      }
       if (first == null || content == null) {
         first = snapshot;
         content = checksum;
         by = member;
-      } else if (!first.equals(snapshot)
-          && !(cluster.rebuilt.contains(chunk) && endAlike(first, snapshot))) {
+        continue;
+      }
+      loop.evaluated("I10");
+      if (!first.equals(snapshot)
+          && !loop.exempts("I10.rebuilt", rebuilt && endAlike(first, snapshot))) {
         return "chunk " + chunk + ": " + by + " has " + first + ", " + member + " has " + snapshot;
       } else if (content != checksum) {
         return "chunk " + chunk + ": content differs between " + by + " and " + member;
       }
     }
     return null;
+  }
+
+  /** Otherwise the replica would tell a client that a write which it holds was not applied. */
+  private boolean knowsOrRefusesSessions(Snapshot rebuilt, Snapshot coded) {
+    return coded.rows().stream()
+        .map(row -> row.session())
+        .filter(session -> rebuilt.rows().stream().noneMatch(row -> row.session().equals(session)))
+        .allMatch(
+            session -> loop.exempts("I10.rebuilt", session.value() < rebuilt.forgottenBelow()));
   }
 
   /** Parity covers neither results nor earlier versions. */

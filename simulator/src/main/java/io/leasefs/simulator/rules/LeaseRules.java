@@ -216,9 +216,12 @@ public final class LeaseRules {
     }
     for (Map.Entry<ServerId, Map<ChunkHandle, Hold>> each : holds.entrySet()) {
       Hold hold = each.getKey().equals(primary) ? null : each.getValue().remove(grant.handle());
-      if (hold == null || cluster.hasSealed(each.getKey(), grant.handle(), hold.version)) {
+      if (hold == null
+          || loop.exempts(
+              "I2.sealed", cluster.hasSealed(each.getKey(), grant.handle(), hold.version))) {
         continue;
       }
+      loop.evaluated("I2");
       long gap = loop.now() - hold.end;
       if (gap < 0) {
         loop.violated(
@@ -257,9 +260,10 @@ public final class LeaseRules {
         long incarnation = incarnations.getOrDefault(each.getKey(), 0L);
         Heartbeat.LeaseName name = new Heartbeat.LeaseName(lease.chunk(), lease.version());
         ServerVersion given = new ServerVersion(each.getKey(), incarnation, name);
-        if (givenBack.contains(given)) {
+        if (loop.evaluates("I12", !givenBack.isEmpty()) && givenBack.contains(given)) {
           loop.violated("I12", each.getKey() + " has given back " + name + " and uses it");
         }
+        loop.evaluated("I13");
         if (!granted.contains(given)) {
           loop.violated(
               "I13",
@@ -272,10 +276,14 @@ public final class LeaseRules {
         }
         isLogged(each.getKey(), lease);
         Holder other = holders.get(lease.chunk());
-        if (other == null || cluster.hasSealed(other.server(), lease.chunk(), other.version())) {
+        boolean exclusive = loop.evaluates("I1", clocksInBound);
+        if (other == null
+            || loop.exempts(
+                "I1.sealed", cluster.hasSealed(other.server(), lease.chunk(), other.version()))) {
           holders.put(lease.chunk(), holder);
-        } else if (clocksInBound
-            && !cluster.hasSealed(each.getKey(), lease.chunk(), lease.version())) {
+        } else if (!loop.exempts("I1.clock-drift", !exclusive)
+            && !loop.exempts(
+                "I1.sealed", cluster.hasSealed(each.getKey(), lease.chunk(), lease.version()))) {
           loop.violated(
               "I1",
               "chunk " + lease.chunk() + " has two valid holders: " + other + " and " + holder);
@@ -299,7 +307,7 @@ public final class LeaseRules {
     if (known.filter(right -> right.server().equals(holder)).isEmpty()
         && !(entry.isPresent()
             && entry.get().isSealed()
-            && cluster.isDamaged(holder, lease.chunk()))) {
+            && loop.exempts("I2.damaged", cluster.isDamaged(holder, lease.chunk())))) {
       loop.violated(
           "I2",
           holder
@@ -347,7 +355,11 @@ public final class LeaseRules {
   }
 
   void renews(Heartbeat.Response response, long receivedNanos) {
-    if (committedSince != null && !committedSince.holds(receivedNanos, response.term())) {
+    if (committedSince == null) {
+      return;
+    }
+    loop.evaluated("I14");
+    if (!committedSince.holds(receivedNanos, response.term())) {
       loop.violated(
           "I14",
           response.leader()

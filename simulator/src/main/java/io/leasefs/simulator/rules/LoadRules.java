@@ -149,7 +149,7 @@ public final class LoadRules {
             .formatted(
                 sent, sentBytes, necessary, writtenBytes, readBytes, background, newVersionBytes);
     loop.note("TRAFFIC " + traffic);
-    if (sent > MAX_SENT_PER_NECESSARY * necessary) {
+    if (loop.evaluates(NAME, sent > 0) && sent > MAX_SENT_PER_NECESSARY * necessary) {
       loop.violated(NAME, traffic);
     }
   }

@@ -241,7 +241,8 @@ public final class ReadRules {
 
   /** Checks a failed read of any chunk. A client reports CORRUPT to its user as lost data. */
   void refused(ReadArrival read, Throwable failure) {
-    if (!mayCorrupt && Futures.failureOf(failure).code() == ErrorCode.CORRUPT) {
+    if (loop.evaluates("I26", !mayCorrupt)
+        && Futures.failureOf(failure).code() == ErrorCode.CORRUPT) {
       loop.violated("I26", read + " finds corruption that no fault has caused: " + failure);
     }
   }
@@ -252,9 +253,11 @@ public final class ReadRules {
   }
 
   private void fresh(ReadArrival read, ReadEnd end) {
+    loop.evaluated("I8");
     Extent required = read.required();
     if (end.version() < required.version()
-        || (end.committedLength() < required.length() && !isCut(read.request().chunk()))) {
+        || (end.committedLength() < required.length()
+            && !loop.exempts("I8.truncated", isCut(read.request().chunk())))) {
       loop.violated("I8", read + " has been shown " + end);
     }
   }
@@ -288,7 +291,8 @@ public final class ReadRules {
           queries == null ? null : queries.answered.ceilingEntry(read.nanos());
       if (extent == null) {
         loop.violated("I8", read + " is served by what was asked before it came");
-      } else if (end.committedLength() < extent.getValue() && !isCut(request.chunk())) {
+      } else if (end.committedLength() < extent.getValue()
+          && !loop.exempts("I8.truncated", isCut(request.chunk()))) {
         loop.violated("I8", read + " is told " + end + ", and its primary " + extent.getValue());
       }
     }

@@ -269,7 +269,9 @@ public final class ReplicaRules {
     }
     ReplicaName name = new ReplicaName(id, report.spec().handle(), report.replica());
     Promise promise = promises.get(name);
-    if (promise != null && report.promised() < promise.promised) {
+    if (promise != null
+        && loop.evaluates("I3", promise.promised > 0)
+        && report.promised() < promise.promised) {
       loop.violated(
           "I3", name + " promised " + promise.promised + " and has now " + report.promised());
     }
@@ -313,7 +315,11 @@ public final class ReplicaRules {
         for (VersionStart start : copy.core().snapshot().history()) {
           Version version = new Version(copy.stored().handle(), start.version());
           Long other = starts.putIfAbsent(version, start.firstSerial());
-          if (other != null && other != start.firstSerial()) {
+          if (other == null) {
+            continue;
+          }
+          loop.evaluated("I4");
+          if (other != start.firstSerial()) {
             loop.violated(
                 "I4",
                 version

@@ -95,6 +95,7 @@ public final class SessionRules {
       return;
     }
     long over = host.bootNanos() + (endNanos - now) - allowed.getOrDefault(holder, 0L);
+    loop.evaluated("E1");
     if (over > SLACK_NANOS) {
       loop.violated("E1", holder + " would act " + over + " ns longer than s_k + T - g");
     }

@@ -1,5 +1,6 @@
 package io.leasefs.simulator.rules;
 
+import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.checksum.ReedSolomon;
 import io.leasefs.common.model.ChunkHandle;
@@ -46,7 +47,12 @@ public final class StripeRules implements Checks.LogObserver {
         Stripe stripe = view.stripes().of(add.replicas().getFirst().chunk()).orElseThrow();
         loop.note("STRIPE " + stripe);
         dataByStripe.put(stripe.id(), stripe.data());
-        add.replicas().forEach(one -> checkAlone(view, one.chunk(), one.member().server()));
+        for (Operation.AddStripe.Replica one : add.replicas()) {
+          checkAlone(view, one.chunk(), one.member().server());
+          Optional.ofNullable(cluster.replica(one.member(), one.chunk()))
+              .filter(held -> held.core().certainty() == Heartbeat.Certainty.CERTAIN)
+              .ifPresent(held -> cluster.coded.put(one.chunk(), held.core().snapshot()));
+        }
         checkParity(add, (int) stripe.longestBytes());
       }
       case Operation.JoinReplica join -> checkAlone(view, join.chunk(), join.server());
@@ -104,6 +110,7 @@ public final class StripeRules implements Checks.LogObserver {
               bytes -> data.put(data.size(), Arrays.copyOf(bytes, Math.ceilDiv(length, 8) * 8)));
     }
     for (int i = data.size(); data.size() == add.scheme().data() && i < add.scheme().width(); i++) {
+      loop.evaluated(NAME);
       if (Crc32c.of(ByteBuffer.wrap(ReedSolomon.compute(data, i), 0, length))
           != add.replicas().get(i).seal().checksum()) {
         loop.violated(NAME, "member " + i + " is not the parity of " + add);

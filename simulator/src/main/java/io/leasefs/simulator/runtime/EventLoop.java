@@ -144,6 +144,7 @@ public final class EventLoop {
   private long resumeIds;
 
   private final Map<PausePoint, Integer> stops = new EnumMap<>(PausePoint.class);
+  private final Coverage coverage = new Coverage();
 
   /**
    * @param trace receives a line for every event, or null to disable tracing
@@ -204,6 +205,33 @@ public final class EventLoop {
   /** The newest events and notes, oldest first. */
   public List<String> newest() {
     return newest.stream().map(Note::toString).toList();
+  }
+
+  public Coverage coverage() {
+    return coverage;
+  }
+
+  /** Counts a check of each invariant. Call it only where there is something to judge. */
+  public void evaluated(String... invariants) {
+    for (String invariant : invariants) {
+      coverage.evaluated().merge(invariant, 1L, Long::sum);
+    }
+  }
+
+  /** Counts an evaluation if the invariant applies, and returns whether it does. */
+  public boolean evaluates(String invariant, boolean applies) {
+    if (applies) {
+      evaluated(invariant);
+    }
+    return applies;
+  }
+
+  /** Counts a use of the exemption if it applies, and returns whether it does. */
+  public boolean exempts(String exemption, boolean applies) {
+    if (applies) {
+      coverage.exempted().merge(exemption, 1L, Long::sum);
+    }
+    return applies;
   }
 
   public void violated(String invariant, String message) {

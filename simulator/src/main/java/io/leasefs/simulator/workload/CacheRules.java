@@ -81,6 +81,7 @@ public final class CacheRules {
   }
 
   void answered(Host host, FilePath path, Optional<FileStatus> cached) {
+    loop.evaluated("I15");
     if (!cached.equals(logged.get(path))) {
       loop.violated(
           "I15",

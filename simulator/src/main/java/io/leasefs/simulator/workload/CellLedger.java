@@ -214,6 +214,7 @@ public final class CellLedger {
           List<Write> found = parse(file.path(), content);
           for (int i = 0; i < found.size(); i++) {
             Write cell = found.get(i).cell;
+            loop.evaluated(name);
             if (!stored.add(cell)) {
               violated(cell + " is stored twice, once in " + file.path());
             }

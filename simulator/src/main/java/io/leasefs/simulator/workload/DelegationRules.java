@@ -92,6 +92,7 @@ public final class DelegationRules implements Checks.LogObserver {
     if (now.equals(before)) {
       return;
     }
+    loop.evaluated(NAME);
     int state = model.find(model.logged, equalTo(now));
     if (state < 0) {
       violated("the log has " + now + ", which is none of " + model.describe(model.logged));
@@ -248,7 +249,10 @@ public final class DelegationRules implements Checks.LogObserver {
     }
 
     private void check(Object answer, Predicate<Map<FilePath, Entry>> explains) {
-      if (!leasesHold || restored || model.unchecked || model.find(returned, explains) >= 0) {
+      if (restored
+          || model.find(returned, explains) >= 0
+          || loop.exempts("I24.clock-drift", !leasesHold)
+          || loop.exempts("I24.after-loss", model.unchecked)) {
         return;
       }
       model.missed =

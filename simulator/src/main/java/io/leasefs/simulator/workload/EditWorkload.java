@@ -18,9 +18,13 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.history.EditHistory;
 import io.leasefs.simulator.history.EditHistory.Call;
 import io.leasefs.simulator.history.EditHistory.Kind;
+import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
@@ -32,6 +36,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +50,7 @@ public final class EditWorkload {
   private static final int MAX_CELLS = 3;
 
   /** What the clients of one run share. */
-  public static final class Shared {
+  public static final class Shared implements Checks.LogObserver {
     public final EditHistory history;
 
     /** A divisor of the checksum block size, so that a cell is read atomically. */
@@ -64,6 +69,24 @@ public final class EditWorkload {
       cellBytes = random.nextInt(4) == 0 ? 32 << 10 : 64;
       fences = random.nextInt(3) == 0;
       holes = random.nextBoolean();
+    }
+
+    /** No other workload punches holes. A punch moves no chunk boundary. */
+    @Override
+    public void applied(Operation operation, OperationResult result, StateView view) {
+      if (result.isApplied()
+          && operation instanceof Operation.MakeHole hole
+          && hole.change() instanceof HoleChange.Punch(long start, long end)) {
+        List<Integer> boundaries =
+            IntStream.rangeClosed(0, view.file(hole.file()).orElseThrow().chunks().size())
+                .mapToLong(index -> view.fileOffset(hole.file(), index))
+                .filter(offset -> start <= offset && offset <= end)
+                .mapToObj(offset -> (int) (offset / cellBytes))
+                .distinct()
+                .toList();
+        history.punchLogged(
+            (int) (start / cellBytes), (int) ((end - start) / cellBytes), boundaries);
+      }
     }
 
     /** As {@link FileModel#whenHeld}. The order of the writes is checked with the whole history. */

@@ -11,6 +11,7 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
 import java.nio.ByteBuffer;
@@ -141,17 +142,15 @@ public final class ExclusiveWorkload {
       close(writer);
       return;
     }
-    boolean fenced = writer.openNumber() <= shared.fencedThrough;
+    EventLoop loop = process.host().loop();
+    boolean fenced = loop.evaluates("I23", writer.openNumber() <= shared.fencedThrough);
     ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES).putLong(0, shared.steps);
     Futures.onDone(
         writer.appendNext(bytes, Checksums.of(bytes, Frame.PIECE), random.nextInt(4) == 0),
         written -> {
           if (fenced) {
-            process
-                .host()
-                .loop()
-                .violated(
-                    "I23", process.host() + " appended after losing " + PATH + ": " + written);
+            loop.violated(
+                "I23", process.host() + " appended after losing " + PATH + ": " + written);
           }
           CompletableFuture<Void> pause = new CompletableFuture<>();
           shared.holderPause = pause;

@@ -74,12 +74,15 @@ public final class QuotaRules implements Checks.LogObserver {
       if (directory.folder()) {
         QuotaUsage usage = view.quota(directory.path());
         QuotaUsage recount = recount(view, directory.path(), usage);
+        loop.evaluated(QuotaWorkload.NAME);
         if (!usage.equals(recount)) {
           violated(directory.path() + " has " + usage + ", but a recount gives " + recount);
         }
         totals.put(directory.id(), recount);
         QuotaUsage earlier = before.get(directory.id());
-        if (earlier != null && exceeds(earlier, recount) && !isExempt(operation, view)) {
+        if (earlier != null
+            && exceeds(earlier, recount)
+            && !loop.exempts("QUOTA.over-limit", isExempt(operation, view))) {
           violated(
               operation + " takes " + directory.path() + " from " + earlier + " to " + recount);
         }
@@ -135,7 +138,7 @@ public final class QuotaRules implements Checks.LogObserver {
             .sum();
     if (view.exists(QuotaWorkload.OUTER)
         && exceeds(before, keptBytes, view.quota(QuotaWorkload.OUTER).quota().maxRetainedBytes())
-        && !isExempt(operation, view)) {
+        && !loop.exempts("QUOTA.over-limit", isExempt(operation, view))) {
       violated(operation + " takes the retained bytes from " + before + " to " + keptBytes);
     }
   }

@@ -322,6 +322,7 @@ public final class RecordLedger {
         loop.violated("I5", file + " has at " + at + " of " + content.limit() + " no record");
         return;
       }
+      loop.evaluated("I5", "I9");
       if (record.foundIn == checks) {
         loop.violated("I9", record + " is there twice: at " + record.seen + " and at " + at);
         return;
@@ -439,14 +440,18 @@ public final class RecordLedger {
     Map<Integer, Entry> newest = new TreeMap<>();
     long token = 0;
     for (Entry record : inPlace) {
-      if (record.token < token) {
+      if (loop.evaluates("I16", token > 0) && record.token < token) {
         loop.violated(
             "I16", record + " with token " + record.token + " lies behind one with " + token);
         return;
       }
       token = record.token;
       Entry before = newest.put(record.writer, record);
-      if (before != null && before.number > record.number) {
+      if (before == null) {
+        continue;
+      }
+      loop.evaluated("I21");
+      if (before.number > record.number) {
         loop.violated("I21", record + " comes after " + before);
         return;
       }

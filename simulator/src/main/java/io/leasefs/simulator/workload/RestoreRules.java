@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class RestoreRules implements Checks.LogObserver {
   static final String NAME = "RESTORE";
 
+  final CellVersions cells;
   private final EventLoop loop;
   private final RecordLedger records;
   private final Collection<CellLedger> ledgers;
@@ -63,6 +64,7 @@ final class RestoreRules implements Checks.LogObserver {
       Collection<CellLedger> ledgers,
       @Nullable SnapshotRules snapshots) {
     this.snapshots = snapshots;
+    this.cells = snapshots == null ? new CellVersions(loop) : snapshots.cells;
     this.loop = loop;
     this.records = records;
     this.ledgers = ledgers;
@@ -93,6 +95,7 @@ final class RestoreRules implements Checks.LogObserver {
     this.backupStep = backupStep;
     this.lastLostOrdinal = lastLostOrdinal;
     awaitsGeneration = true;
+    mixed.clear();
   }
 
   boolean awaitsGeneration() {
@@ -127,9 +130,9 @@ final class RestoreRules implements Checks.LogObserver {
 
   /** Whether the lost history has removed or replaced no part of the file, so it must survive. */
   boolean isIntact(FileStatus file) {
-    return keepsItsLength(file)
-        && !commonBytes.containsKey(file.id())
-        && !unwritten.contains(file.id());
+    return !loop.exempts("RESTORE.removed", !keepsItsLength(file))
+        && !loop.exempts("RESTORE.replaced", commonBytes.containsKey(file.id()))
+        && !loop.exempts("RESTORE.unwritten", unwritten.contains(file.id()));
   }
 
   private boolean keepsItsLength(FileStatus file) {
@@ -156,16 +159,20 @@ final class RestoreRules implements Checks.LogObserver {
     records.checkRestored(file.path(), content, complete);
     if (snapshots != null) {
       snapshots.readRestored(file, content, complete);
-      if (snapshots.cells.knows(file.id()) && !snapshots.cells.onceBeganWith(file.id(), content)) {
-        mixed.add(file.path());
-      }
+    }
+    if (cells.knows(file.id()) && !cells.onceBeganWith(file.id(), content)) {
+      mixed.add(file.path());
     }
     // After an idle cluster is restored, each surviving chunk has its last content.
     ByteBuffer last = lastContents.get(file.id());
     int mismatch = last == null ? -1 : content.mismatch(last);
+    if (last != null && content.hasRemaining()) {
+      loop.evaluated(NAME);
+    }
     if (mismatch >= 0
         && mismatch < content.limit()
-        && mismatch < commonBytes.getOrDefault(file.id(), Long.MAX_VALUE)) {
+        && !loop.exempts(
+            "RESTORE.replaced", mismatch >= commonBytes.getOrDefault(file.id(), Long.MAX_VALUE))) {
       violated(file.path() + " differs from its last content at byte " + mismatch);
     }
     if (complete && keepsItsLength(file) && content.limit() < file.lengthBytes()) {
@@ -176,6 +183,7 @@ final class RestoreRules implements Checks.LogObserver {
   /** Call after the files have been read and before any is changed. */
   void checkMixedAreReported(Collection<FilePath> reported) {
     for (FilePath path : mixed) {
+      loop.evaluated("RESTORE.mixed");
       if (!reported.contains(path)) {
         violated(path + " has a content that it never had, and fsck does not name it");
       }

@@ -8,6 +8,7 @@ import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
@@ -50,6 +51,8 @@ public final class RestoreWorkload {
   private static final long READ_TIMEOUT_NANOS = SECOND;
   private static final int PAGE = 1_000;
   private static final int APPENDED_FILES = 3;
+  private static final FilePath MIXED = new FilePath("/mixed");
+  private static final FilePath CLONE = new FilePath("/mixed-clone");
 
   /** Advances the simulation. */
   public interface Driver {
@@ -68,6 +71,7 @@ public final class RestoreWorkload {
   private final Driver driver;
   private final boolean interruptsLoad;
   private final boolean sharesChunks;
+  private final boolean codesChunks;
 
   /** Replicas keep refusing smaller tokens than the lost log had for their file. */
   private final Map<FileId, Long> fencingTokens = new HashMap<>();
@@ -90,6 +94,7 @@ public final class RestoreWorkload {
     this.random = random;
     this.driver = driver;
     this.rules = new RestoreRules(loop, records, ledgers, snapshots);
+    this.codesChunks = codesChunks;
     this.sharesChunks = snapshots != null || codesChunks;
     this.interruptsLoad = !swarm.losesAcknowledged() && random.nextBoolean();
     world.checks().observe(rules);
@@ -97,13 +102,12 @@ public final class RestoreWorkload {
 
   /** Call when the load begins. */
   public void scheduleBackup() {
-    loop.post(
-        random.nextLong(swarm.loadNanos()),
-        "backup",
-        () -> {
-          loop.note("BACKUP at " + world.state().lastApplied());
-          backup = new MasterBackup(world.state(), world.checks().newestTerm(), loop.steps());
-        });
+    loop.post(random.nextLong(swarm.loadNanos()), "backup", this::takeBackup);
+  }
+
+  private void takeBackup() {
+    loop.note("BACKUP at " + world.state().lastApplied());
+    backup = new MasterBackup(world.state(), world.checks().newestTerm(), loop.steps());
   }
 
   /**
@@ -114,8 +118,50 @@ public final class RestoreWorkload {
     return interruptsLoad;
   }
 
-  /** Kills all clients and masters, and restarts from the backup. */
+  /** Restores the backup, and then a second one that mixes a file, as the load rarely does. */
   public void restore() {
+    restoreBackup();
+    if (!loop.isOver()) {
+      ClientStack client = newClient();
+      ByteBuffer content = rules.cells.newContent(1);
+      await(
+              "creating " + MIXED,
+              client
+                  .newSmallFileClient()
+                  .put(client.smallFile(MIXED), content.duplicate(), false, Optional.empty()))
+          .ifPresent(
+              file -> {
+                rules.cells.add(file.id(), content);
+                mix(client, file.id());
+                restoreBackup();
+              });
+    }
+  }
+
+  /** After the backup, the first chunk is copied on write, and then the second changes in place. */
+  private void mix(ClientStack client, FileId file) {
+    await(
+        "cloning " + MIXED,
+        client.router.change(
+            "clone",
+            (master, id) -> master.cloneTree(id, MIXED, CLONE, SnapshotApi.CloneMode.CREATE)));
+    writeCell(client, file, 1);
+    takeBackup();
+    writeCell(client, file, 0);
+    writeCell(client, file, 1);
+  }
+
+  private void writeCell(ClientStack client, FileId file, int index) {
+    CellVersions.Change change = rules.cells.write(file, index);
+    long offset = (long) index * CellVersions.CELL_BYTES;
+    await(
+        "writing " + MIXED,
+        client.edit(
+            MIXED, editor -> editor.write(offset, change.bytes()).thenRun(change::acknowledged)));
+  }
+
+  /** Kills all clients and masters, and restarts from the backup. */
+  private void restoreBackup() {
     MasterBackup restored = requireNonNull(backup);
     ReplicatedState saved = new ReplicatedState();
     restored.loadInto(saved);
@@ -138,6 +184,7 @@ public final class RestoreWorkload {
             file ->
                 sharesChunks
                     || isSparse(file)
+                    || file.path().equals(MIXED)
                     || file.path().isWithin(DelegationRules.ROOT)
                     || file.path().isWithin(LinkWorkload.ROOT))
         .forEach(file -> findDroppedChunk(saved, file));
@@ -307,6 +354,8 @@ public final class RestoreWorkload {
     List<FilePath> unavailable =
         reportedPaths(client, finding -> finding.severity() == AdminApi.Severity.UNAVAILABLE);
     return files.stream()
+        // Its clone keeps the first chunk, and only a coded second one is replaced.
+        .filter(file -> codesChunks || !file.path().equals(MIXED))
         .filter(file -> unavailable.contains(file.path()) && !rules.isIntact(file))
         .toList();
   }

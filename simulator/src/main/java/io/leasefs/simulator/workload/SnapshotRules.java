@@ -191,6 +191,9 @@ public final class SnapshotRules implements Checks.LogObserver {
     for (FileModel model : models) {
       copy.instant = model.whenHeld(origin.source, content, copy.instant);
     }
+    if (content.hasRemaining()) {
+      loop.evaluated(NAME);
+    }
     if (copy.instant.isEmpty()) {
       violated(file.path() + " is not what " + origin.source.path() + " held in " + before);
     }

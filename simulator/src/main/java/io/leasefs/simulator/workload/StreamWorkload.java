@@ -179,6 +179,9 @@ public final class StreamWorkload extends SteppedWorkload {
     }
 
     private void check(LongBuffer content) {
+      if (content.hasRemaining()) {
+        client.process.host().loop().evaluated("I27");
+      }
       boolean truncated = interference == Interference.TRUNCATE;
       boolean fenced = false;
       long last = 0;

@@ -11,6 +11,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.simulator.Outcome;
 import io.leasefs.simulator.Shrinker;
 import io.leasefs.simulator.Simulation;
+import io.leasefs.simulator.runtime.Coverage;
 import io.leasefs.simulator.runtime.Violation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -288,6 +289,8 @@ public final class SimulateCommand extends BaseCommand {
                 "workloads", outcome.workloads(),
                 "faults", outcome.faultsByKind(),
                 "stoppedInside", outcome.stops(),
+                "evaluated", outcome.coverage().evaluated(),
+                "exempted", outcome.coverage().exempted(),
                 "invariant", outcome.violation().map(Violation::invariant).orElse(null),
                 "message", outcome.violation().map(Violation::message).orElse(null)),
             text.toString());
@@ -314,6 +317,7 @@ public final class SimulateCommand extends BaseCommand {
     private final Map<String, Integer> workloads = new TreeMap<>();
     private final Map<String, Integer> faults = new TreeMap<>();
     private final Map<String, Integer> stops = new TreeMap<>();
+    private final Coverage coverage = new Coverage();
     private long digest;
 
     void add(Outcome outcome) {
@@ -336,6 +340,7 @@ public final class SimulateCommand extends BaseCommand {
       outcome.workloads().forEach(name -> workloads.merge(name, 1, Integer::sum));
       outcome.faultsByKind().forEach((kind, count) -> faults.merge(kind, count, Integer::sum));
       outcome.stops().forEach((point, count) -> stops.merge(point, count, Integer::sum));
+      coverage.add(outcome.coverage());
       digest = 31 * digest + outcome.digest();
     }
 
@@ -360,6 +365,8 @@ public final class SimulateCommand extends BaseCommand {
           "workloads", workloads,
           "faults", faults,
           "stoppedInside", stops,
+          "evaluated", coverage.evaluated(),
+          "exempted", coverage.exempted(),
           "digest", String.format("%016x", digest));
     }
 
@@ -367,7 +374,7 @@ public final class SimulateCommand extends BaseCommand {
       return nanos == Outcome.NONE ? "none" : String.format(Locale.ROOT, "%.6f s", nanos / 1e9);
     }
 
-    private static String counts(Map<String, Integer> counts) {
+    private static String counts(Map<String, ? extends Number> counts) {
       StringBuilder text = new StringBuilder();
       counts.forEach((name, count) -> text.append(' ').append(name).append('=').append(count));
       return counts.isEmpty() ? " none" : text.toString();
@@ -380,7 +387,8 @@ public final class SimulateCommand extends BaseCommand {
               + "%nhistories checked for linearizability: %d, undecided within the budget: %d"
               + "%nschedules that left a chunk without a healthy replica,"
               + " checked for safety only: %d"
-              + "%nschedules by workload:%s%nfaults:%s%ntasks paused:%s",
+              + "%nschedules by workload:%s%nfaults:%s%ntasks paused:%s"
+              + "%ninvariants evaluated:%s%nexemptions used:%s",
           runs,
           failed,
           events,
@@ -395,7 +403,9 @@ public final class SimulateCommand extends BaseCommand {
           unavailable,
           counts(workloads),
           counts(faults),
-          counts(stops));
+          counts(stops),
+          counts(coverage.evaluated()),
+          counts(coverage.exempted()));
     }
   }
 }

@@ -1,0 +1,21 @@
+package io.leasefs.simulator.runtime;
+
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Counts what the checks did, so that one which cannot fail is noticed.
+ *
+ * @param evaluated by invariant, how often its main check had something to judge
+ * @param exempted by exemption, how often it excused a case from a check
+ */
+public record Coverage(Map<String, Long> evaluated, Map<String, Long> exempted) {
+  public Coverage() {
+    this(new TreeMap<>(), new TreeMap<>());
+  }
+
+  public void add(Coverage other) {
+    other.evaluated.forEach((name, count) -> evaluated.merge(name, count, Long::sum));
+    other.exempted.forEach((name, count) -> exempted.merge(name, count, Long::sum));
+  }
+}
