@@ -196,7 +196,9 @@ class FailingMasterTest {
 
   @Test
   void directoriesComeAndGoWithMastersThatHaveNoAtomicGroups() {
-    failure = new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "injected");
+    failure =
+        LeaseFsException.decode(
+            ErrorCode.INVALID_ARGUMENT, "unknown or missing file change in a message");
     fails = "writeFiles"::equals;
 
     execute("PUT", "/" + bucket + "/jobs/day/", Map.of(), new byte[0]);
