@@ -392,6 +392,10 @@ public final class MasterRouter {
         failed(asked, refused);
         return;
       }
+      if (!everAnswered && failures == 0) {
+        // The first call starts this process's network stack, which is slow on a loaded machine.
+        deadline += edges.clock().nanos() - attemptBegun;
+      }
       if (answer.isDone() && !answer.isCompletedExceptionally()) {
         current = asked;
         everAnswered = true;

@@ -122,6 +122,22 @@ class MasterRouterTest {
   }
 
   @Test
+  void slowStartOfTheClientDoesNotCountAgainstTheMaster() {
+    first.silent = true;
+    CompletableFuture<FileStatus> status =
+        router.ask(
+            "stat /file",
+            master -> {
+              if (asked.isEmpty()) {
+                time.pass(20 * SECOND);
+              }
+              return master.stat(Layouts.PATH);
+            });
+    time.pass(3 * SECOND);
+    assertThat(status).isCompleted();
+  }
+
+  @Test
   void anAttemptThatTimesOutAfterAnOutageIsRepeatedSoon() {
     MasterRouter single =
         new MasterRouter(
