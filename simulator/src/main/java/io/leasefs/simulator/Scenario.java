@@ -38,6 +38,7 @@ import io.leasefs.simulator.workload.SimulatedClient;
 import io.leasefs.simulator.workload.SnapshotRules;
 import io.leasefs.simulator.workload.SnapshotWorkload;
 import io.leasefs.simulator.workload.StreamWorkload;
+import io.leasefs.simulator.workload.UpgradeWorkload;
 import io.leasefs.simulator.workload.Workload;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
@@ -193,6 +194,9 @@ final class Scenario {
       Random slicing = streamOf(SNAPSHOTS);
       world.masters().setCopySlice(slicing.nextBoolean() ? 0 : 2 + slicing.nextInt(30));
     }
+    if (runs(Workload.UPGRADE)) {
+      world.masters().startBeforeFinalizing();
+    }
     this.delegations = new DelegationRules(loop, swarm);
     if (runs(Workload.DELEGATIONS)) {
       world.checks().observe(delegations);
@@ -277,6 +281,9 @@ final class Scenario {
     if (runs(Workload.REBALANCE) && position == 0) {
       rebalance(process);
       throttle(process);
+    }
+    if (runs(Workload.UPGRADE) && position == 0) {
+      new UpgradeWorkload(world, process, () -> finishing).startWithin(swarm.loadNanos());
     }
     if (runs(Workload.SMALL_FILES)) {
       client.writeSmallFiles(new SplitMixRandom(seed * 1_000 + writers));

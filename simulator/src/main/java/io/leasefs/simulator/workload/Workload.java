@@ -45,7 +45,9 @@ public enum Workload {
   /** Links and disks have moderate rates, which differ between hosts. */
   LIMITED_RATES(4),
   /** More load than slow links and disks can carry. It replaces all faults and other workloads. */
-  OVERLOAD(12);
+  OVERLOAD(12),
+  /** The cluster starts at an older feature level, and an operator finalizes the upgrade. */
+  UPGRADE(3);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

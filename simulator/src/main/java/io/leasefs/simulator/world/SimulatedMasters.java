@@ -73,6 +73,8 @@ public final class SimulatedMasters {
   /** 0 for the default. */
   private int copySlice;
 
+  private FeatureLevel initialLevel = FeatureLevel.NEWEST;
+
   private SimulatedLog.Kept kept = new SimulatedLog.Kept();
   private @Nullable SimulatedLog log;
   private @Nullable ReplicatedState state;
@@ -118,6 +120,11 @@ public final class SimulatedMasters {
   /** Makes masters that start from now on copy trees in slices of this many entries. */
   public void setCopySlice(int entries) {
     copySlice = entries;
+  }
+
+  /** Makes the cluster start with an upgrade left to finalize. */
+  public void startBeforeFinalizing() {
+    initialLevel = FeatureLevel.AUTOMATIC;
   }
 
   /** Allows proposals with an unknown outcome to commit in a later term. */
@@ -275,7 +282,7 @@ public final class SimulatedMasters {
             10_000,
             copySlice > 0 ? copySlice : ControlSettings.COPY_SLICE,
             Copies.Rate.DEFAULT,
-            FeatureLevel.NEWEST);
+            initialLevel);
     Master master =
         new Master(
             settings,
