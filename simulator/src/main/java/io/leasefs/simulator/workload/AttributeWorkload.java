@@ -72,7 +72,7 @@ public final class AttributeWorkload extends SteppedWorkload {
         .thenRun(
             () -> {
               if (!replaced.add(seen.id())) {
-                client.process.host().loop().violated(NAME, "two conditional puts replace " + seen);
+                client.violated(NAME, "two conditional puts replace " + seen);
               }
             });
   }
@@ -99,11 +99,7 @@ public final class AttributeWorkload extends SteppedWorkload {
   private void checkWhole(FileStatus directory, SmallFiles.BatchResult result) {
     if (directory.details().xattrs().isEmpty()
         || !result.outcomes().stream().allMatch(SmallFiles.Succeeded.class::isInstance)) {
-      client
-          .process
-          .host()
-          .loop()
-          .violated(NAME, "a part of a group has left " + directory + ": " + result);
+      client.violated(NAME, "a part of a group has left " + directory + ": " + result);
     }
   }
 

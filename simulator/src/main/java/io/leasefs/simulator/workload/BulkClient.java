@@ -4,7 +4,6 @@ import io.leasefs.client.append.AsyncAppender;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.Frame;
-import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.simulator.rules.LoadRules;
@@ -50,15 +49,7 @@ final class BulkClient {
   }
 
   CompletableFuture<AsyncAppender> create(FilePath path, int chunkBytes) {
-    return stack.openFiles.create(
-        new CreateFile(
-            path,
-            true,
-            stack.swarm.replication(),
-            chunkBytes,
-            stack.swarm.durability(),
-            0644,
-            true));
+    return stack.openFiles.create(stack.streamedFile(path, true, chunkBytes));
   }
 
   /**
@@ -125,7 +116,7 @@ final class BulkClient {
         .thenRun(
             () -> {
               if (!found.flip().equals(content(path, offset, bytes))) {
-                stack.process.host().loop().violated("I8", path + " has wrong content");
+                stack.violated("I8", path + " has wrong content");
               }
             });
   }

@@ -65,18 +65,7 @@ public final class CacheWorkload {
     this.random =
         new SplitMixRandom(seeds.nextLong()); // Consecutive seeds give overlapping streams.
     // The checks read this clock from a master's task, which must not be paused by the read.
-    Clock clock =
-        new Clock() {
-          @Override
-          public long nanos() {
-            return process.host().monotonicNanos();
-          }
-
-          @Override
-          public long wallMillis() {
-            return process.wallMillis();
-          }
-        };
+    Clock clock = new HostClock(process);
     ClientStack stack = new ClientStack(world, process, swarm, world.clientNetwork(process), clock);
     masters = world.masters().addresses().stream().map(stack.uncheckedNetwork::master).toList();
     router = stack.router;

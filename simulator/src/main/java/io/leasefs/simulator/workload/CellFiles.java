@@ -7,14 +7,12 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.Frame;
-import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
-import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.workload.CellLedger.Write;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -75,11 +73,7 @@ final class CellFiles {
   }
 
   private CompletableFuture<?> putStream(Write write, Publication publication) {
-    Swarm swarm = client.swarm;
-    FilePath hidden = hiddenName(publication);
-    var create =
-        new CreateFile(
-            hidden, false, swarm.replication(), CHUNK_BYTES, swarm.durability(), 0644, true);
+    var create = client.streamedFile(hiddenName(publication), false, CHUNK_BYTES);
     return publish(
         client.openFiles.create(create), appender -> writeAndClose(appender, write, publication));
   }

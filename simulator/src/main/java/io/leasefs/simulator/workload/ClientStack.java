@@ -6,6 +6,7 @@ import io.leasefs.client.buffer.FramePermits;
 import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.file.OpenFileTable;
@@ -20,8 +21,10 @@ import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
@@ -36,6 +39,7 @@ import io.leasefs.simulator.world.SimulatedWorld;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -98,6 +102,13 @@ public final class ClientStack {
             /* metadata= */ null);
   }
 
+  /** A source with its own cache of one layout. */
+  AsyncReader.Source newSource(long ttlNanos, long timeoutNanos) {
+    LocationCache cache = new LocationCache(1);
+    return new AsyncReader.Source(
+        edges, router, cache, source.reads(), source.policy(), ttlNanos, timeoutNanos, null);
+  }
+
   SmallFileClient newSmallFileClient() {
     return new SmallFileClient(edges, router, session, openFiles, limits);
   }
@@ -146,6 +157,11 @@ public final class ClientStack {
         });
   }
 
+  /** Reports a broken invariant. */
+  void violated(String invariant, String message) {
+    process.host().loop().violated(invariant, message);
+  }
+
   /** Default reads are only safe while clocks keep their bound. */
   ReadMode safeReadMode() {
     return swarm.clocksInBound() ? ReadMode.DEFAULT : ReadMode.STRICT;
@@ -187,6 +203,12 @@ public final class ClientStack {
         path, false, swarm.replication(), CellFiles.CHUNK_BYTES, swarm.durability(), 0644);
   }
 
+  /** The same for a file that begins with an open chunk. */
+  CreateFile streamedFile(FilePath path, boolean parents, int chunkBytes) {
+    return new CreateFile(
+        path, parents, swarm.replication(), chunkBytes, swarm.durability(), 0644, true);
+  }
+
   /** Opens an editor, runs the change, and closes the editor even if the change fails. */
   CompletableFuture<?> edit(FilePath path, Function<AsyncEditor, CompletableFuture<?>> change) {
     return AsyncEditor.open(edges, router.forSpareClient(), path, 0, TIMEOUT_NANOS)
@@ -200,5 +222,17 @@ public final class ClientStack {
         .handle((value, _) -> Optional.ofNullable(value))
         .thenCompose(last::apply)
         .thenCompose(_ -> first);
+  }
+
+  /** The request's result, or nothing if it has none or fails with one of these codes. */
+  static <T> CompletableFuture<Optional<T>> tolerate(
+      CompletableFuture<T> request, Set<ErrorCode> codes) {
+    return request
+        .thenApply(Optional::ofNullable)
+        .exceptionallyCompose(
+            failure ->
+                codes.contains(Futures.failureOf(failure).code())
+                    ? CompletableFuture.completedFuture(Optional.empty())
+                    : CompletableFuture.failedFuture(failure));
   }
 }

@@ -3,7 +3,6 @@ package io.leasefs.simulator.workload;
 import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.delegation.NewEntry;
-import io.leasefs.client.edge.Futures;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.file.OpenFileTable;
@@ -21,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -109,15 +109,8 @@ final class DelegatingClient {
   }
 
   private CompletableFuture<Optional<FileStatus>> find(FilePath path) {
-    return stack
-        .router
-        .ask("stat", master -> master.stat(path))
-        .thenApply(Optional::of)
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND
-                    ? CompletableFuture.completedFuture(Optional.empty())
-                    : CompletableFuture.failedFuture(failure));
+    return ClientStack.tolerate(
+        stack.router.ask("stat", master -> master.stat(path)), Set.of(ErrorCode.NOT_FOUND));
   }
 
   CompletableFuture<Descriptor> createFile(FileStatus directory, String name) {

@@ -356,18 +356,16 @@ public final class DelegationWorkload extends SteppedWorkload {
             found -> {
               lockedFile = found.orElse(null);
               return found.isPresent()
-                  ? CompletableFuture.completedFuture(true)
-                  : client
-                      .newSmallFileClient()
-                      .put(
-                          client.smallFile(LOCKED), ByteBuffer.allocate(0), false, Optional.empty())
-                      .thenApply(_ -> true)
-                      .exceptionallyCompose(
-                          failure ->
-                              Futures.failureOf(failure).code() == ErrorCode.ALREADY_EXISTS
-                                  ? CompletableFuture.completedFuture(true)
-                                  : CompletableFuture.failedFuture(failure));
+                  ? CompletableFuture.completedFuture(found)
+                  : createLockedFile();
             });
+  }
+
+  private CompletableFuture<Optional<FileStatus>> createLockedFile() {
+    var create = client.smallFile(LOCKED);
+    return ClientStack.tolerate(
+        client.newSmallFileClient().put(create, ByteBuffer.allocate(0), false, Optional.empty()),
+        Set.of(ErrorCode.ALREADY_EXISTS));
   }
 
   private CompletableFuture<?> confirmLock() {

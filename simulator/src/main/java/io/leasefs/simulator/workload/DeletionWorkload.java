@@ -1,9 +1,7 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.client.append.AsyncAppender;
-import io.leasefs.client.append.OpenFiles;
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.error.ErrorCode;
@@ -92,11 +90,9 @@ public final class DeletionWorkload {
   }
 
   private final EventLoop loop;
+  private final ClientStack stack;
   private final SimulatedProcess process;
-  private final Swarm swarm;
   private final RecordLedger records;
-  private final MasterRouter router;
-  private final OpenFiles openFiles;
   private final SimulatedClient client;
 
   /** The files that any client may write to. */
@@ -114,21 +110,11 @@ public final class DeletionWorkload {
    * @param shared the files that any client may write to
    */
   DeletionWorkload(
-      EventLoop loop,
-      SimulatedProcess process,
-      Swarm swarm,
-      RecordLedger records,
-      MasterRouter router,
-      OpenFiles openFiles,
-      SimulatedClient client,
-      List<Spare> shared,
-      Random random) {
-    this.loop = loop;
-    this.process = process;
-    this.swarm = swarm;
+      SimulatedClient client, RecordLedger records, List<Spare> shared, Random random) {
+    this.stack = client.stack();
+    this.loop = stack.process.host().loop();
+    this.process = stack.process;
     this.records = records;
-    this.router = router;
-    this.openFiles = openFiles;
     this.client = client;
     this.shared = shared;
     this.random = random;
@@ -153,12 +139,10 @@ public final class DeletionWorkload {
     boolean inDirectory = random.nextInt(3) == 0;
     FilePath top = FilePath.parse("/" + name);
     Spare spare = new Spare(inDirectory ? FilePath.parse("/" + name + "/file") : top, top);
-    CreateFile request =
-        new CreateFile(
-            spare.path, true, swarm.replication(), 1 << 20, swarm.durability(), 0644, true);
+    CreateFile request = stack.streamedFile(spare.path, true, CellFiles.CHUNK_BYTES);
     busy++;
     Futures.onDone(
-        openFiles.create(request),
+        stack.openFiles.create(request),
         appender -> {
           busy--;
           records.opened(spare.path, 0);
@@ -180,7 +164,7 @@ public final class DeletionWorkload {
     }
     busy++;
     Futures.onDone(
-        openFiles.openForWrite(spare.path, 0),
+        stack.openFiles.openForWrite(spare.path, 0),
         appender -> {
           busy--;
           write(new Writing(spare, appender, false, 1 + random.nextInt(3 * MAX_RECORDS)));
@@ -327,7 +311,7 @@ public final class DeletionWorkload {
     gone(spare);
     busy++;
     Futures.onDone(
-        router.change(
+        stack.router.change(
             "delete " + spare.top,
             (master, id) -> master.delete(id, spare.top, isDirectory(spare), true)),
         done -> {
@@ -354,7 +338,7 @@ public final class DeletionWorkload {
 
   private void checkAbsent(Spare spare) {
     Futures.onDone(
-        router.ask("stat " + spare.path, master -> master.stat(spare.path)),
+        stack.router.ask("stat " + spare.path, master -> master.stat(spare.path)),
         status -> loop.violated("I9", spare + " was deleted and is there: " + status),
         failure -> {});
   }
@@ -363,7 +347,7 @@ public final class DeletionWorkload {
     gone(spare);
     busy++;
     Futures.onDone(
-        router.change(
+        stack.router.change(
             "delete " + spare.top,
             (master, id) -> master.delete(id, spare.top, isDirectory(spare), false)),
         done -> {
@@ -389,7 +373,7 @@ public final class DeletionWorkload {
     }
     busy++;
     Futures.onDone(
-        router.change("restore " + spare.top, (master, id) -> master.restore(id, spare.top)),
+        stack.router.change("restore " + spare.top, (master, id) -> master.restore(id, spare.top)),
         status -> {
           busy--;
           loop.note(process.host() + " has got back " + spare);
@@ -401,7 +385,7 @@ public final class DeletionWorkload {
           busy--;
           loop.note(process.host() + " has not got back " + spare + ": " + failure);
           if (failure.code() == ErrorCode.NOT_FOUND
-              && !swarm.faults().contains(Swarm.Fault.WALL_STEP)) {
+              && !stack.swarm.faults().contains(Swarm.Fault.WALL_STEP)) {
             loop.violated("I6", spare + " is not in the trash any more: " + failure);
           }
         });

@@ -1,9 +1,7 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.client.append.AsyncAppender;
-import io.leasefs.client.append.OpenFiles;
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.overwrite.AsyncEditor;
 import io.leasefs.client.read.AsyncReader;
@@ -11,7 +9,6 @@ import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.HoleChange;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -27,7 +24,6 @@ import io.leasefs.simulator.history.EditHistory.Kind;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SimulatedProcess;
-import io.leasefs.simulator.runtime.Swarm;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -115,13 +111,12 @@ public final class EditWorkload {
     }
   }
 
+  private final ClientStack stack;
   private final SimulatedProcess process;
   private final EventLoop loop;
-  private final Swarm swarm;
   private final Shared shared;
   private final EditHistory history;
   private final AsyncReader.Source source;
-  private final OpenFiles openFiles;
   private final SimulatedClient client;
   private final Random random;
   private @Nullable AsyncEditor editor;
@@ -130,30 +125,13 @@ public final class EditWorkload {
   private boolean finishing;
   private boolean done;
 
-  EditWorkload(
-      SimulatedProcess process,
-      Swarm swarm,
-      Shared shared,
-      AsyncReader.Source source,
-      OpenFiles openFiles,
-      SimulatedClient client,
-      Random random) {
-    this.process = process;
-    this.loop = process.host().loop();
-    this.swarm = swarm;
+  EditWorkload(SimulatedClient client, Shared shared, Random random) {
+    this.stack = client.stack();
+    this.process = stack.process;
+    this.loop = stack.process.host().loop();
     this.shared = shared;
     this.history = shared.history;
-    this.source =
-        new AsyncReader.Source(
-            source.edges(),
-            source.router(),
-            new LocationCache(1),
-            source.reads(),
-            source.policy(),
-            0,
-            source.timeoutNanos(),
-            /* metadata= */ null);
-    this.openFiles = openFiles;
+    this.source = stack.newSource(0, ClientStack.TIMEOUT_NANOS);
     this.client = client;
     this.random = random;
   }
@@ -166,8 +144,7 @@ public final class EditWorkload {
     }
     Call call = new Call(Kind.WRITE, 0, MAX_CELLS, shared.nextId++, 0);
     long start = history.begin(call);
-    var create =
-        new SmallFiles.Create(PATH, false, swarm.replication(), 1 << 20, swarm.durability(), 0644);
+    var create = stack.smallFile(PATH);
     await(
         files.put(create, bytes(call), false, Optional.empty()),
         _ -> {
@@ -187,8 +164,8 @@ public final class EditWorkload {
   private void next() {
     long mean =
         random.nextInt(3) == 0
-            ? swarm.wireNanos()
-            : swarm.loadNanos() * swarm.clients() / MAX_STEPS;
+            ? stack.swarm.wireNanos()
+            : stack.swarm.loadNanos() * stack.swarm.clients() / MAX_STEPS;
     var _ = process.after(random.nextLong(1 + 3 * mean), this::step);
   }
 
@@ -315,7 +292,7 @@ public final class EditWorkload {
 
   private void append() {
     if (appender == null) {
-      await(openFiles.openForWrite(PATH, token), opened -> appender = opened);
+      await(stack.openFiles.openForWrite(PATH, token), opened -> appender = opened);
       return;
     }
     Call call = new Call(Kind.APPEND, 0, 1, shared.nextId++, token);
@@ -361,7 +338,7 @@ public final class EditWorkload {
   private CompletableFuture<Void> read() {
     long start = history.now();
     ReadMode mode =
-        swarm.clocksInBound() && random.nextBoolean() ? ReadMode.DEFAULT : ReadMode.STRICT;
+        stack.swarm.clocksInBound() && random.nextBoolean() ? ReadMode.DEFAULT : ReadMode.STRICT;
     return AsyncReader.open(PATH, source, mode)
         .thenCompose(
             reader ->

@@ -1,6 +1,5 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.client.edge.Futures;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.error.ErrorCode;
@@ -70,14 +69,9 @@ public final class ErasureWorkload extends SteppedWorkload {
 
   /** The master refuses a scheme that needs a draining server. */
   private CompletableFuture<?> send(Optional<ErasurePolicy> policy) {
-    return client
-        .router
-        .askAdmin("policy", 0, admin -> admin.setErasurePolicy(FilePath.ROOT, policy))
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).code() == ErrorCode.INVALID_ARGUMENT
-                    ? CompletableFuture.allOf()
-                    : CompletableFuture.failedFuture(failure));
+    return ClientStack.tolerate(
+        client.router.askAdmin("policy", 0, admin -> admin.setErasurePolicy(FilePath.ROOT, policy)),
+        Set.of(ErrorCode.INVALID_ARGUMENT));
   }
 
   private CompletableFuture<?> put() {
@@ -101,11 +95,7 @@ public final class ErasureWorkload extends SteppedWorkload {
         .thenAccept(
             found -> {
               if (!found.equals(content(path))) {
-                client
-                    .process
-                    .host()
-                    .loop()
-                    .violated(StripeRules.NAME, path + " has wrong content");
+                client.violated(StripeRules.NAME, path + " has wrong content");
               }
             });
   }

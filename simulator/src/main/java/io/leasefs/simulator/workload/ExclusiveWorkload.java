@@ -1,19 +1,15 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.client.append.AsyncAppender;
-import io.leasefs.client.append.OpenFiles;
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.Frame;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SimulatedProcess;
-import io.leasefs.simulator.runtime.Swarm;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.Random;
@@ -46,11 +42,9 @@ public final class ExclusiveWorkload {
     }
   }
 
+  private final ClientStack stack;
   private final SimulatedProcess process;
-  private final Swarm swarm;
   private final Shared shared;
-  private final MasterRouter router;
-  private final OpenFiles openFiles;
   private final SmallFileClient smallFiles;
   private final SimulatedClient client;
   private final Random random;
@@ -58,19 +52,10 @@ public final class ExclusiveWorkload {
   private int running;
 
   ExclusiveWorkload(
-      SimulatedProcess process,
-      Swarm swarm,
-      Shared shared,
-      MasterRouter router,
-      OpenFiles openFiles,
-      SmallFileClient smallFiles,
-      SimulatedClient client,
-      Random random) {
-    this.process = process;
-    this.swarm = swarm;
+      SimulatedClient client, Shared shared, SmallFileClient smallFiles, Random random) {
+    this.stack = client.stack();
+    this.process = stack.process;
     this.shared = shared;
-    this.router = router;
-    this.openFiles = openFiles;
     this.smallFiles = smallFiles;
     this.client = client;
     this.random = random;
@@ -95,23 +80,21 @@ public final class ExclusiveWorkload {
   }
 
   private void later(Runnable step) {
-    var _ = process.after(random.nextLong(1 + swarm.loadNanos() / 5), step);
+    var _ = process.after(random.nextLong(1 + stack.swarm.loadNanos() / 5), step);
   }
 
   private void takeOver() {
     if (stops()) {
       running--;
     } else if (!shared.exists) {
-      var create =
-          new SmallFiles.Create(
-              PATH, false, swarm.replication(), 1 << 20, swarm.durability(), 0644);
+      var create = stack.smallFile(PATH);
       Futures.onDone(smallFiles.create(create.asExclusive(false)), this::opened, this::failed);
     } else if (random.nextBoolean()) {
       open();
     } else {
       long granted = shared.newestOpening;
       Futures.onDone(
-          router.change("recover", (master, id) -> master.recoverLease(id, PATH)),
+          stack.router.change("recover", (master, id) -> master.recoverLease(id, PATH)),
           closed -> {
             if (closed) {
               shared.fenced(granted);
@@ -127,7 +110,7 @@ public final class ExclusiveWorkload {
   }
 
   private void open() {
-    Futures.onDone(openFiles.openExclusive(PATH), this::opened, this::failed);
+    Futures.onDone(stack.openFiles.openExclusive(PATH), this::opened, this::failed);
   }
 
   private void opened(AsyncAppender writer) {

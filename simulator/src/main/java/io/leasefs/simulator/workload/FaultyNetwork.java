@@ -1,6 +1,7 @@
 package io.leasefs.simulator.workload;
 
 import com.google.common.base.Throwables;
+import com.google.common.reflect.Reflection;
 import io.leasefs.client.edge.Network;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
@@ -10,7 +11,6 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -75,25 +75,21 @@ final class FaultyNetwork implements Network {
   }
 
   private <T> T proxy(Class<T> api, T target, Function<String, CompletableFuture<Boolean>> gates) {
-    return api.cast(
-        Proxy.newProxyInstance(
-            api.getClassLoader(),
-            new Class<?>[] {api},
-            (_, method, arguments) -> {
-              if (NEED_SPACE.contains(method.getName())
-                  && process.host().loop().now() < fullUntil) {
-                return CompletableFuture.failedFuture(
-                    new LeaseFsException(ErrorCode.NO_SPACE, "no space for small files"));
-              }
-              CompletableFuture<Boolean> gate = gates.apply(method.getName());
-              Object result =
-                  gate.isDone()
-                      ? call(target, method, arguments)
-                      : gate.thenCompose(
-                          _ -> (CompletableFuture<?>) call(target, method, arguments));
-              observer.called(method.getName(), arguments, result);
-              return result;
-            }));
+    return Reflection.newProxy(
+        api,
+        (_, method, arguments) -> {
+          if (NEED_SPACE.contains(method.getName()) && process.host().loop().now() < fullUntil) {
+            return CompletableFuture.failedFuture(
+                new LeaseFsException(ErrorCode.NO_SPACE, "no space for small files"));
+          }
+          CompletableFuture<Boolean> gate = gates.apply(method.getName());
+          Object result =
+              gate.isDone()
+                  ? call(target, method, arguments)
+                  : gate.thenCompose(_ -> (CompletableFuture<?>) call(target, method, arguments));
+          observer.called(method.getName(), arguments, result);
+          return result;
+        });
   }
 
   private static Object call(Object target, Method method, Object[] arguments) {

@@ -1,12 +1,12 @@
 package io.leasefs.simulator.workload;
 
+import com.google.common.reflect.Reflection;
 import io.leasefs.client.edge.Network;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.ServerAddress;
-import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
 
 /** A client's network that withholds the master's answers to LocateWrite until it is released. */
@@ -31,16 +31,14 @@ final class HeldLayout implements Network {
   @Override
   public MasterApi master(ServerAddress address) {
     MasterApi master = network.master(address);
-    return (MasterApi)
-        Proxy.newProxyInstance(
-            MasterApi.class.getClassLoader(),
-            new Class<?>[] {MasterApi.class},
-            (_, method, arguments) -> {
-              Object answer = method.invoke(master, arguments);
-              return method.getName().equals("locateWrite")
-                  ? ((CompletableFuture<?>) answer).thenCompose(layout -> hold((FileLayout) layout))
-                  : answer;
-            });
+    return Reflection.newProxy(
+        MasterApi.class,
+        (_, method, arguments) -> {
+          Object answer = method.invoke(master, arguments);
+          return method.getName().equals("locateWrite")
+              ? ((CompletableFuture<?>) answer).thenCompose(layout -> hold((FileLayout) layout))
+              : answer;
+        });
   }
 
   private CompletableFuture<FileLayout> hold(FileLayout layout) {

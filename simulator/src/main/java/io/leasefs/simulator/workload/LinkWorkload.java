@@ -2,7 +2,6 @@ package io.leasefs.simulator.workload;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasefs.client.edge.Futures;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
@@ -217,11 +216,7 @@ public final class LinkWorkload extends SteppedWorkload {
 
   private <T> void check(DelegatingClient reader, T expected, T actual) {
     if (!uncertain && leasesHold && !expected.equals(actual)) {
-      client
-          .process
-          .host()
-          .loop()
-          .violated(NAME, reader + " sees " + actual + " instead of " + expected);
+      client.violated(NAME, reader + " sees " + actual + " instead of " + expected);
     }
   }
 
@@ -245,12 +240,7 @@ public final class LinkWorkload extends SteppedWorkload {
                 .thenCompose(
                     _ ->
                         observer.namespace.apply(other, new PathChange.Delete(false, true, false)));
-    return done.thenApply(_ -> true)
-        .exceptionallyCompose(
-            failure ->
-                REFUSALS.contains(Futures.failureOf(failure).code())
-                    ? CompletableFuture.completedFuture(false)
-                    : CompletableFuture.failedFuture(failure));
+    return ClientStack.tolerate(done, REFUSALS);
   }
 
   private static CompletableFuture<Void> nothing() {

@@ -123,7 +123,7 @@ public final class OpenFileWorkload extends SteppedWorkload {
         yield CompletableFuture.completedFuture(true);
       }
       case 15, 16, 17 -> burst(descriptor, 1 + random.nextInt(MAX_BURST));
-      default -> pause();
+      default -> pause(MAX_IDLE_NANOS);
     };
   }
 
@@ -185,25 +185,15 @@ public final class OpenFileWorkload extends SteppedWorkload {
               int at = content.mismatch(ByteBuffer.wrap(expected));
               if (at >= 0) {
                 String lengths = content.remaining() + " bytes of " + expected.length;
-                client
-                    .process
-                    .host()
-                    .loop()
-                    .violated(
-                        NAME,
-                        file.path()
-                            + " has "
-                            + lengths
-                            + ", and differs at "
-                            + at
-                            + " from what was written without an error");
+                client.violated(
+                    NAME,
+                    file.path()
+                        + " has "
+                        + lengths
+                        + ", and differs at "
+                        + at
+                        + " from what was written without an error");
               }
             });
-  }
-
-  private CompletableFuture<?> pause() {
-    CompletableFuture<Boolean> over = new CompletableFuture<>();
-    var _ = client.process.after(random.nextLong(MAX_IDLE_NANOS), () -> over.complete(true));
-    return over;
   }
 }

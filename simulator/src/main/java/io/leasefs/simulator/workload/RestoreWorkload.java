@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.lock.LockClient;
-import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
@@ -299,12 +298,7 @@ public final class RestoreWorkload {
       }
       await(
           "raising the generation",
-          admin(client, AdminApi::raiseGeneration)
-              .exceptionallyCompose(
-                  failure ->
-                      Futures.failureOf(failure).code() == ErrorCode.BUSY
-                          ? CompletableFuture.completedFuture(0)
-                          : CompletableFuture.failedFuture(failure)));
+          ClientStack.tolerate(admin(client, AdminApi::raiseGeneration), Set.of(ErrorCode.BUSY)));
     }
   }
 
@@ -374,16 +368,7 @@ public final class RestoreWorkload {
   }
 
   private CompletableFuture<?> read(ClientStack client, FileStatus file) {
-    var source =
-        new AsyncReader.Source(
-            client.edges,
-            client.router,
-            new LocationCache(1),
-            client.source.reads(),
-            client.source.policy(),
-            swarm.ttlNanos(),
-            READ_TIMEOUT_NANOS,
-            /* metadata= */ null);
+    var source = client.newSource(swarm.ttlNanos(), READ_TIMEOUT_NANOS);
     ReadMode mode = random.nextBoolean() ? client.safeReadMode() : ReadMode.STRICT;
     // Only the last chunk can have grown.
     ByteBuffer content =

@@ -181,13 +181,8 @@ public final class SimulatedClient {
         shared == null
             ? null
             : new DeletionWorkload(
-                loop,
-                process,
-                swarm,
-                records,
-                router,
-                openFiles,
                 this,
+                records,
                 shared,
                 new SplitMixRandom(router.client().high() ^ router.client().low()));
   }
@@ -265,21 +260,19 @@ public final class SimulatedClient {
   /** Also writes small files from now on. */
   public void writeSmallFiles(Random random) {
     SmallFileClient files = stack.newSmallFileClient();
-    smallFiles =
-        new SmallFileWorkload(process, swarm, records, router, openFiles, files, this, random);
+    smallFiles = new SmallFileWorkload(this, records, files, random);
   }
 
   /** Also overwrites and truncates a shared file from now on. */
   public void edit(EditWorkload.Shared shared, Random random) {
-    edits = new EditWorkload(process, swarm, shared, source, openFiles, this, random);
+    edits = new EditWorkload(this, shared, random);
     edits.begin(new SmallFileClient(edges, router, session, openFiles, WriteLimits.DEFAULT));
   }
 
   /** Also competes for a file with an exclusive writer from now on. */
   public void writeExclusively(ExclusiveWorkload.Shared shared, Random random) {
     var files = new SmallFileClient(edges, router, session, openFiles, WriteLimits.DEFAULT);
-    exclusive =
-        new ExclusiveWorkload(process, swarm, shared, router, openFiles, files, this, random);
+    exclusive = new ExclusiveWorkload(this, shared, files, random);
     exclusive.addWriter();
     exclusive.addWriter();
   }

@@ -1,9 +1,7 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.client.append.AsyncAppender;
-import io.leasefs.client.append.OpenFiles;
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.SmallFiles;
@@ -11,7 +9,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SimulatedProcess;
-import io.leasefs.simulator.runtime.Swarm;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -26,11 +23,9 @@ final class SmallFileWorkload {
   private static final int MAX_FILES = 10;
 
   private final EventLoop loop;
+  private final ClientStack stack;
   private final SimulatedProcess process;
-  private final Swarm swarm;
   private final RecordLedger records;
-  private final MasterRouter router;
-  private final OpenFiles openFiles;
   private final SmallFileClient files;
   private final SimulatedClient client;
   private final Random random;
@@ -38,20 +33,11 @@ final class SmallFileWorkload {
   private int pending;
 
   SmallFileWorkload(
-      SimulatedProcess process,
-      Swarm swarm,
-      RecordLedger records,
-      MasterRouter router,
-      OpenFiles openFiles,
-      SmallFileClient files,
-      SimulatedClient client,
-      Random random) {
-    this.loop = process.host().loop();
-    this.process = process;
-    this.swarm = swarm;
+      SimulatedClient client, RecordLedger records, SmallFileClient files, Random random) {
+    this.stack = client.stack();
+    this.loop = stack.process.host().loop();
+    this.process = stack.process;
     this.records = records;
-    this.router = router;
-    this.openFiles = openFiles;
     this.files = files;
     this.client = client;
     this.random = random;
@@ -72,7 +58,8 @@ final class SmallFileWorkload {
   private void start() {
     FilePath path = FilePath.parse("/small/" + client.writer() + "-" + ++started);
     var request =
-        new SmallFiles.Create(path, true, swarm.replication(), 1 << 20, swarm.durability(), 0644);
+        new SmallFiles.Create(
+            path, true, stack.swarm.replication(), 1 << 20, stack.swarm.durability(), 0644);
     records.mayBeGone(path);
     if (random.nextBoolean()) {
       RecordLedger.Entry content = record(path);
@@ -117,7 +104,8 @@ final class SmallFileWorkload {
         records.mayBeGone(path);
         await(
             path,
-            router.change("delete " + path, (master, id) -> master.delete(id, path, false, true)),
+            stack.router.change(
+                "delete " + path, (master, id) -> master.delete(id, path, false, true)),
             done -> {});
       }
       case 2 -> client.read(path, ChunkApi.ReadMode.STRICT, false, () -> {});
@@ -128,7 +116,7 @@ final class SmallFileWorkload {
   private void reopen(FilePath path, Runnable then) {
     await(
         path,
-        openFiles.openForWrite(path, 0),
+        stack.openFiles.openForWrite(path, 0),
         appender -> append(path, appender, record(path), then));
   }
 

@@ -203,7 +203,7 @@ public final class StreamWorkload extends SteppedWorkload {
     }
 
     private void violated(String what) {
-      client.process.host().loop().violated("I27", path + " with " + interference + " " + what);
+      client.violated("I27", path + " with " + interference + " " + what);
     }
   }
 }
