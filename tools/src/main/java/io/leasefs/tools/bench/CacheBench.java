@@ -8,7 +8,6 @@ import io.leasefs.client.LeaseFsConfig;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -26,8 +25,7 @@ public final class CacheBench {
   private CacheBench() {}
 
   /** Works in a new directory, which it removes. Reports each result as JSON and as text. */
-  public static void run(
-      LeaseFsConfig config, int operations, BiConsumer<Map<String, Object>, String> results) {
+  public static void run(LeaseFsConfig config, int operations, Results results) {
     String directory = "/bench-" + UUID.randomUUID();
     List<String> paths = IntStream.range(0, FILES).mapToObj(i -> directory + "/" + i).toList();
     try (LeaseFs plain = LeaseFs.connect(config);

@@ -3,7 +3,6 @@ package io.leasefs.tools.bench;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import com.google.common.math.Quantiles;
-import io.leasefs.cli.output.Json;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
@@ -21,11 +20,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.function.BiConsumer;
 import java.util.zip.CRC32C;
 
 /**
@@ -45,12 +42,10 @@ public final class ErasureBench {
 
   private final ErasureScheme scheme;
   private final int mebibytes;
-  private final BiConsumer<Map<String, Object>, String> results;
+  private final Results results;
   private final byte[] block = new byte[MIB];
 
-  /** Each figure is passed to {@code results} as a JSON object and as a line of text. */
-  public ErasureBench(
-      ErasureScheme scheme, int mebibytes, BiConsumer<Map<String, Object>, String> results) {
+  public ErasureBench(ErasureScheme scheme, int mebibytes, Results results) {
     this.scheme = scheme;
     this.mebibytes = mebibytes;
     this.results = results;
@@ -169,8 +164,6 @@ public final class ErasureBench {
   }
 
   private void report(String what, double value, String unit) {
-    results.accept(
-        Json.object("workload", "erasure", "what", what, "value", value, "unit", unit),
-        String.format(Locale.ROOT, "%-48s %12.2f %s", what, value, unit));
+    results.figure("erasure", what, value, unit);
   }
 }

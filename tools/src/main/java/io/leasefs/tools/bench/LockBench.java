@@ -22,7 +22,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
 
 /** Measures lock hand-overs and the cost of held locks, on a master of its own. */
 public final class LockBench {
@@ -36,10 +35,10 @@ public final class LockBench {
 
   private final int clients;
   private final Duration duration;
-  private final BiConsumer<Map<String, Object>, String> report;
+  private final Results report;
 
   /** The duration applies to the warm-up and again to the measurement. */
-  public LockBench(int clients, Duration duration, BiConsumer<Map<String, Object>, String> report) {
+  public LockBench(int clients, Duration duration, Results report) {
     this.clients = clients;
     this.duration = duration;
     this.report = report;

@@ -8,9 +8,7 @@ import io.leasefs.testkit.MiniConfig;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -24,11 +22,11 @@ public final class MastersBench {
   private static final List<Integer> THREADS = List.of(8, 64);
 
   private final int files;
-  private final BiConsumer<Map<String, Object>, String> results;
+  private final Results results;
   private final AtomicLong names = new AtomicLong();
 
   /** Each round creates {@code files} files. Results are reported as JSON and as a line. */
-  public MastersBench(int files, BiConsumer<Map<String, Object>, String> results) {
+  public MastersBench(int files, Results results) {
     this.files = files;
     this.results = results;
   }

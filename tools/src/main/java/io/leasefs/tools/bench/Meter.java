@@ -39,7 +39,7 @@ public final class Meter {
 
   /** Returns a meter that also measures the heap that the chunkservers allocate. */
   public static Meter of(MiniCluster cluster) {
-    return new Meter(ServerMeters.of(cluster));
+    return new Meter(new ServerMeters(cluster));
   }
 
   /**

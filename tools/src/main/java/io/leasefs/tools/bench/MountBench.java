@@ -4,12 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Printable;
 import io.leasefs.fuse.fs.ClusterFileSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Random;
-import java.util.function.Consumer;
 
 /** Measures a mount with the workloads w1 and r1, and with tar, find and rm. */
 public final class MountBench implements AutoCloseable {
@@ -17,18 +19,16 @@ public final class MountBench implements AutoCloseable {
   private static final int FILES_PER_DIRECTORY = 100;
   private static final int STATS = 10_000;
 
-  public record Result(String target, String workload, double value, String unit) {}
-
   private interface Work {
     void run() throws IOException, InterruptedException;
   }
 
   private final int mebibytes;
   private final int files;
-  private final Consumer<Result> results;
+  private final Results results;
   private final Path scratch = Files.createTempDirectory("leasefs-bench-");
 
-  public MountBench(int mebibytes, int files, Consumer<Result> results) throws IOException {
+  public MountBench(int mebibytes, int files, Results results) throws IOException {
     this.mebibytes = mebibytes;
     this.files = files;
     this.results = results;
@@ -63,8 +63,8 @@ public final class MountBench implements AutoCloseable {
     try {
       stats.run();
       long before = lookups(file);
-      results.accept(new Result("mount", "stat", STATS / seconds(stats), "calls/s"));
-      results.accept(new Result("mount", "stat RPCs", (double) (lookups(file) - before), "in all"));
+      report("mount", "stat", STATS / seconds(stats), "calls/s");
+      report("mount", "stat RPCs", (double) (lookups(file) - before), "in all");
     } finally {
       Files.delete(file);
     }
@@ -81,20 +81,27 @@ public final class MountBench implements AutoCloseable {
     try (Bench bench = new Bench(target, Meter.LOCAL, mebibytes, 1, 1)) {
       var _ = bench.run("r1");
       double write = bench.run("w1").getFirst().mebibytesPerSecond();
-      results.accept(new Result(name, "write", write, "MiB/s"));
+      report(name, "write", write, "MiB/s");
       if (target instanceof DirectoryTarget directory) {
         // Otherwise the read may measure only the kernel's page cache.
         Path file = directory.resolve(bench.sequential(1, 0)).toAbsolutePath();
         execute(scratch, "dd", "if=" + file, "iflag=nocache", "count=0", "status=none");
       }
       double read = bench.run("r1").getFirst().mebibytesPerSecond();
-      results.accept(new Result(name, "read", read, "MiB/s"));
+      report(name, "read", read, "MiB/s");
     }
   }
 
   private void measure(String target, String workload, Work work)
       throws IOException, InterruptedException {
-    results.accept(new Result(target, workload, seconds(work), "s"));
+    report(target, workload, seconds(work), "s");
+  }
+
+  private void report(String target, String workload, double value, String unit) {
+    results.accept(
+        Json.object("target", target, "workload", workload, "value", value, "unit", unit),
+        String.format(
+            Locale.ROOT, "%-12s %10.2f %-8s %s", workload, value, unit, Printable.of(target)));
   }
 
   private Path archive() throws IOException, InterruptedException {

@@ -2,7 +2,6 @@ package io.leasefs.tools.bench;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import io.leasefs.cli.output.Json;
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
@@ -17,11 +16,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 
 /** Fills a real cluster with small files and measures memory, idle CPU and restart time. */
 public final class ScaleBench {
@@ -36,10 +32,9 @@ public final class ScaleBench {
   private static final Duration LIMIT = Duration.ofMinutes(10);
 
   private final int files;
-  private final BiConsumer<Map<String, Object>, String> results;
+  private final Results results;
 
-  /** Each figure is passed to {@code results} as a JSON object and as a line of text. */
-  public ScaleBench(int files, BiConsumer<Map<String, Object>, String> results) {
+  public ScaleBench(int files, Results results) {
     if (files < PARTS) {
       throw invalid("--files: 'scale' needs at least " + PARTS + ", not " + files);
     }
@@ -153,8 +148,6 @@ public final class ScaleBench {
   }
 
   private void report(String what, double value, String unit) {
-    results.accept(
-        Json.object("workload", "scale", "what", what, "value", value, "unit", unit),
-        String.format(Locale.ROOT, "%-48s %12.2f %s", what, value, unit));
+    results.figure("scale", what, value, unit);
   }
 }

@@ -16,19 +16,13 @@ final class ServerMeters {
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
   private final HttpClient http = HttpClient.newBuilder().connectTimeout(LIMIT).build();
-  private final List<URI> pages;
+  private final List<URI> pages = new ArrayList<>();
 
-  private ServerMeters(List<URI> pages) {
-    this.pages = pages;
-  }
-
-  /** Returns a reader for the cluster's chunkservers. */
-  static ServerMeters of(MiniCluster cluster) {
-    List<URI> pages = new ArrayList<>();
+  /** Reads from the cluster's chunkservers. */
+  ServerMeters(MiniCluster cluster) {
     for (ServerChild server : cluster.chunkServers()) {
       pages.add(URI.create("http://" + server.fact("admin") + "/metrics"));
     }
-    return new ServerMeters(List.copyOf(pages));
   }
 
   /** Returns the sum of a metric over all servers. */

@@ -18,12 +18,10 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiConsumer;
 
 /** Measures how long snapshots take, and what other clients notice. */
 public final class SnapshotBench {
@@ -38,11 +36,9 @@ public final class SnapshotBench {
 
   private final MiniCluster cluster;
   private final LeaseFs client;
-  private final BiConsumer<Map<String, Object>, String> results;
+  private final Results results;
 
-  /** Each figure is passed to {@code results} as a JSON object and as a line of text. */
-  public SnapshotBench(
-      MiniCluster cluster, LeaseFs client, BiConsumer<Map<String, Object>, String> results) {
+  public SnapshotBench(MiniCluster cluster, LeaseFs client, Results results) {
     this.cluster = cluster;
     this.client = client;
     this.results = results;

@@ -3,6 +3,7 @@ package io.leasefs.tools.bench;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.util.Objects.requireNonNull;
 
+import io.leasefs.cli.output.Json;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.SmallFiles;
@@ -22,7 +23,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -32,7 +32,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -53,14 +52,12 @@ public final class SyntheticCluster {
 
   private final int serverCount;
   private final long chunks;
-  private final BiConsumer<Map<String, Object>, String> results;
+  private final Results results;
   private final Map<ServerId, SyntheticServer> servers = new HashMap<>();
   private final SyntheticServer.Counters counters = new SyntheticServer.Counters();
   private final AtomicLong nextFile = new AtomicLong();
 
-  /** {@code results} receives each measurement as JSON fields and as a line of text. */
-  public SyntheticCluster(
-      int servers, long chunks, BiConsumer<Map<String, Object>, String> results) {
+  public SyntheticCluster(int servers, long chunks, Results results) {
     if (servers < REPLICATION || chunks < 1) {
       throw invalid("a synthetic cluster needs at least " + REPLICATION + " servers and 1 chunk");
     }
@@ -236,12 +233,8 @@ public final class SyntheticCluster {
   }
 
   private void report(String key, Number value, String meaning) {
-    Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("servers", serverCount);
-    fields.put("chunks", chunks);
-    fields.put(key, value);
     results.accept(
-        fields,
+        Json.object("servers", serverCount, "chunks", chunks, key, value),
         String.format(
             Locale.ROOT,
             value instanceof Double ? "%,12.1f %s" : "%,12.0f %s",

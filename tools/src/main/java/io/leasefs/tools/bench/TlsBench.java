@@ -8,8 +8,6 @@ import io.leasefs.testkit.MiniConfig;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.function.BiConsumer;
 
 /**
  * Streams through a plaintext and a secure cluster in turn, so that a change in the machine's speed
@@ -22,8 +20,7 @@ public final class TlsBench {
 
   private TlsBench() {}
 
-  public static void run(
-      int mebibytes, int replication, BiConsumer<Map<String, Object>, String> report)
+  public static void run(int mebibytes, int replication, Results report)
       throws IOException, InterruptedException {
     try (MiniCluster plainCluster = start(false);
         MiniCluster secureCluster = start(true);
@@ -50,10 +47,7 @@ public final class TlsBench {
   }
 
   private static void compare(
-      String workload,
-      BenchResult plain,
-      BenchResult secure,
-      BiConsumer<Map<String, Object>, String> report) {
+      String workload, BenchResult plain, BenchResult secure, Results report) {
     double ratio = secure.mebibytesPerSecond() / plain.mebibytesPerSecond();
     report.accept(
         Json.object(

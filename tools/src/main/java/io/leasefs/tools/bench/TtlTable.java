@@ -88,7 +88,7 @@ public final class TtlTable {
         MiniCluster.start(
             MiniConfig.inNewFolder(
                 "leasefs-bench-", false, NODES, MiniConfig.leaseTtl(ttlNanos), List.of()))) {
-      ServerMeters meters = ServerMeters.of(cluster);
+      ServerMeters meters = new ServerMeters(cluster);
       progress.accept("counting renewals for " + Quantities.duration(window));
       double renewals = -meters.sum("leasefs_heartbeats_answered_total");
       double bytes = -meters.sum("leasefs_heartbeat_bytes_total");

@@ -5,8 +5,6 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import com.google.common.primitives.Ints;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
-import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
@@ -17,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -59,7 +56,7 @@ public final class MountBenchCommand extends BaseCommand {
     if (!Files.getFileStore(directory).type().equals("fuse.leasefs")) {
       throw invalid(mounted + ": is not in a mount", "see 'leasefs mount --help'");
     }
-    try (MountBench bench = new MountBench(Ints.saturatedCast(mebibytes), files, this::print)) {
+    try (MountBench bench = new MountBench(Ints.saturatedCast(mebibytes), files, out()::event)) {
       bench.measureClient(
           new ClientTarget(client(), () -> LeaseFs.connect(settings().clientConfig()), 0));
       bench.measureDirectory("mount", directory);
@@ -69,23 +66,6 @@ public final class MountBenchCommand extends BaseCommand {
       }
     }
     return ExitCode.DONE;
-  }
-
-  private void print(MountBench.Result result) {
-    out()
-        .event(
-            Json.object(
-                "target", result.target(),
-                "workload", result.workload(),
-                "value", result.value(),
-                "unit", result.unit()),
-            String.format(
-                Locale.ROOT,
-                "%-12s %10.2f %-8s %s",
-                result.workload(),
-                result.value(),
-                result.unit(),
-                Printable.of(result.target())));
   }
 
   @Override
