@@ -5,29 +5,26 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.s3.AccessKey;
+import io.leasefs.s3.RequestSigner;
 import io.leasefs.s3.auth.SignatureV4;
-import io.leasefs.s3.protocol.Timestamps;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
-import java.time.Instant;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
 /** A minimal S3 client that streams unsigned payloads. Thread-safe. */
 final class BenchClient {
   private static final int BUFFER_BYTES = 256 << 10;
 
   private final URI endpoint;
-  private final AccessKey key;
+  private final RequestSigner signer;
 
   BenchClient(URI endpoint, AccessKey key) {
     this.endpoint = endpoint;
-    this.key = key;
+    this.signer = new RequestSigner(key, endpoint.getAuthority());
   }
 
   /** Sends {@code length} bytes that repeat a block. */
@@ -74,17 +71,6 @@ final class BenchClient {
 
   private HttpURLConnection open(String method, String path, Map<String, String> query)
       throws IOException {
-    Instant now = Instant.now();
-    SortedMap<String, String> headers =
-        new TreeMap<>(
-            Map.of(
-                "host",
-                endpoint.getAuthority(),
-                "x-amz-content-sha256",
-                SignatureV4.UNSIGNED_PAYLOAD,
-                "x-amz-date",
-                Timestamps.signature(now)));
-    SignatureV4 signer = new SignatureV4(key.secret(), now, "us-east-1");
     URI uri =
         endpoint.resolve(path + (query.isEmpty() ? "" : "?" + SignatureV4.canonicalQuery(query)));
     HttpURLConnection request = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
@@ -92,18 +78,7 @@ final class BenchClient {
     request.setInstanceFollowRedirects(false);
     request.setConnectTimeout(10_000);
     request.setReadTimeout(120_000);
-    headers.tailMap("x-amz-").forEach(request::setRequestProperty);
-    request.setRequestProperty(
-        "Authorization",
-        SignatureV4.ALGORITHM
-            + " Credential="
-            + key.id()
-            + "/"
-            + signer.scope()
-            + ", SignedHeaders="
-            + String.join(";", headers.keySet())
-            + ", Signature="
-            + signer.signRequest(method, path, query, headers, SignatureV4.UNSIGNED_PAYLOAD));
+    signer.sign(method, path, query, Map.of()).forEach(request::setRequestProperty);
     return request;
   }
 

@@ -4,9 +4,17 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
+import io.leasefs.testkit.MiniConfig;
+import io.leasefs.tools.demo.ConcurrentDemo;
+import io.leasefs.tools.demo.DelegationDemo;
 import io.leasefs.tools.demo.Demo;
+import io.leasefs.tools.demo.DemoResult;
 import io.leasefs.tools.demo.DemoStage;
 import io.leasefs.tools.demo.Demos;
+import io.leasefs.tools.demo.ErasureDemo;
+import io.leasefs.tools.demo.LockDemo;
+import io.leasefs.tools.demo.MasterDemo;
+import io.leasefs.tools.demo.SnapshotDemo;
 import io.leasefs.tools.demo.Verdict;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,17 +30,17 @@ import picocli.CommandLine.Parameters;
 @Command(
     description = "Inject a failure and verify that no data is lost.",
     subcommands = {
-      ConcurrentDemoCommand.class,
+      DemoCommand.Concurrent.class,
       DemoCommand.Failover.class,
       DemoCommand.Pause.class,
       DemoCommand.Partition.class,
       DemoCommand.Drain.class,
-      MasterDemoCommand.class,
+      DemoCommand.Master.class,
       DemoCommand.Secondary.class,
-      LockDemoCommand.class,
-      DelegationDemoCommand.class,
-      ErasureDemoCommand.class,
-      SnapshotDemoCommand.class,
+      DemoCommand.Lock.class,
+      DemoCommand.Delegation.class,
+      DemoCommand.Erasure.class,
+      DemoCommand.Snapshot.class,
       DemoCommand.Verify.class
     },
     footer =
@@ -66,6 +74,13 @@ public final class DemoCommand extends CommandGroup {
     @Option(names = "--here", description = "Use the current cluster instead of starting one.")
     private boolean here;
 
+    private final List<Demo.Kind> kinds;
+
+    /** Takes the demos to run, in order. */
+    Run(Demo.Kind... kinds) {
+      this.kinds = List.of(kinds);
+    }
+
     private Verdict onOwnCluster(Demos demos, Demo.Kind kind)
         throws IOException, InterruptedException {
       try (DemoStage stage = startStage()) {
@@ -73,18 +88,15 @@ public final class DemoCommand extends CommandGroup {
       }
     }
 
-    /** Returns the demos to run, in order. */
-    abstract List<Demo.Kind> kinds();
-
     @Override
     protected int run() throws Exception {
       boolean passed = true;
-      for (Demo.Kind kind : kinds()) {
+      for (Demo.Kind kind : kinds) {
         Demos demos =
             new Demos(
                 this::say,
                 file,
-                kinds().size() > 1 && evidence != null
+                kinds.size() > 1 && evidence != null
                     ? evidence.resolve(kind.name().toLowerCase(Locale.ROOT))
                     : evidence);
         Verdict verdict =
@@ -158,9 +170,8 @@ public final class DemoCommand extends CommandGroup {
         "  leasefs demo failover --ttl 3s --json"
       })
   static final class Failover extends Run {
-    @Override
-    List<Demo.Kind> kinds() {
-      return List.of(Demo.Kind.FAILOVER);
+    Failover() {
+      super(Demo.Kind.FAILOVER);
     }
   }
 
@@ -175,9 +186,8 @@ public final class DemoCommand extends CommandGroup {
             leasefs demo pause --json
           """)
   static final class Pause extends Run {
-    @Override
-    List<Demo.Kind> kinds() {
-      return List.of(Demo.Kind.PAUSE);
+    Pause() {
+      super(Demo.Kind.PAUSE);
     }
   }
 
@@ -191,9 +201,8 @@ public final class DemoCommand extends CommandGroup {
         "  leasefs demo partition --json"
       })
   static final class Partition extends Run {
-    @Override
-    List<Demo.Kind> kinds() {
-      return List.of(Demo.Kind.PARTITION_MASTER, Demo.Kind.PARTITION_PEERS);
+    Partition() {
+      super(Demo.Kind.PARTITION_MASTER, Demo.Kind.PARTITION_PEERS);
     }
   }
 
@@ -208,9 +217,8 @@ public final class DemoCommand extends CommandGroup {
             leasefs demo drain --json
           """)
   static final class Drain extends Run {
-    @Override
-    List<Demo.Kind> kinds() {
-      return List.of(Demo.Kind.DRAIN);
+    Drain() {
+      super(Demo.Kind.DRAIN);
     }
   }
 
@@ -219,9 +227,119 @@ public final class DemoCommand extends CommandGroup {
       description = "Kill a secondary, then freeze one.",
       footer = {"", "Examples:", "  leasefs demo secondary", "  leasefs demo secondary --json"})
   static final class Secondary extends Run {
+    Secondary() {
+      super(Demo.Kind.SECONDARY_KILLED, Demo.Kind.SECONDARY_FROZEN);
+    }
+  }
+
+  @Command(
+      name = "concurrent",
+      description = "Overwrite one region from several clients and kill the primary.",
+      footer =
+          """
+
+          Examples:
+            leasefs demo concurrent
+            leasefs demo concurrent --json
+          """)
+  static final class Concurrent extends ScenarioCommand {
     @Override
-    List<Demo.Kind> kinds() {
-      return List.of(Demo.Kind.SECONDARY_KILLED, Demo.Kind.SECONDARY_FROZEN);
+    DemoResult run(DemoStage stage) throws Exception {
+      return new ConcurrentDemo(stage).run();
+    }
+  }
+
+  @Command(
+      name = "master",
+      description = "Kill the leader of three masters under load.",
+      footer =
+          """
+          Passes if nothing is lost or doubled, writes pause for less than 200 ms, metadata
+          changes pause for less than 2 s, and a lock stays held.
+
+          Examples:
+            leasefs demo master
+            leasefs demo master --ttl 5s --json
+          """)
+  static final class Master extends ScenarioCommand {
+    @Override
+    MiniConfig configure(MiniConfig config) {
+      return config.withMasters(3);
+    }
+
+    @Override
+    DemoResult run(DemoStage stage) throws InterruptedException {
+      return new MasterDemo(stage).run();
+    }
+  }
+
+  @Command(
+      name = "lock",
+      description = "Freeze a lock holder past its TTL and see its late write refused.",
+      footer = {"", "Examples:", "  leasefs demo lock", "  leasefs demo lock --ttl 5s --json"})
+  static final class Lock extends ScenarioCommand {
+    @Override
+    DemoResult run(DemoStage stage) throws Exception {
+      return new LockDemo(stage).run();
+    }
+  }
+
+  @Command(
+      name = "delegation",
+      description = "Recall a delegated directory, then freeze its holder and see it fenced.",
+      footer = {
+        "",
+        "Examples:",
+        "  leasefs demo delegation",
+        "  leasefs demo delegation --ttl 5s --json"
+      })
+  static final class Delegation extends ScenarioCommand {
+    @Override
+    DemoResult run(DemoStage stage) throws Exception {
+      return new DelegationDemo(stage).run();
+    }
+  }
+
+  @Command(
+      name = "erasure",
+      description = "Erasure code a tree, kill two servers, read it and rebuild.",
+      footer =
+          """
+          Passes if the tree shrinks to 5/3 of its length, every byte can be read without the two
+          servers, and all stripes are rebuilt.
+
+          Examples:
+            leasefs demo erasure
+            leasefs demo erasure --ttl 3s --json
+          """)
+  static final class Erasure extends ScenarioCommand {
+    @Override
+    int chunkServers() {
+      return ErasureDemo.CHUNK_SERVERS;
+    }
+
+    @Override
+    DemoResult run(DemoStage stage) throws Exception {
+      return new ErasureDemo(stage).run();
+    }
+  }
+
+  @Command(
+      name = "snapshot",
+      description = "Take snapshots under load, kill a primary and delete the source.",
+      footer =
+          """
+          Passes if each snapshot is one instant with all earlier writes and never changes, no
+          writer gets an error, and deleting everything frees all chunks.
+
+          Examples:
+            leasefs demo snapshot
+            leasefs demo snapshot --ttl 3s --json
+          """)
+  static final class Snapshot extends ScenarioCommand {
+    @Override
+    DemoResult run(DemoStage stage) throws Exception {
+      return new SnapshotDemo(stage).run();
     }
   }
 

@@ -1,5 +1,7 @@
 package io.leasefs.tools.cli;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.leasefs.cli.VersionCommand;
@@ -94,42 +96,33 @@ public final class SimulateCommand extends BaseCommand {
     // The simulated servers' logs are not part of this command's output.
     ((Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)).setLevel(Level.OFF);
     if (seed != null && seeds != null) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--seed cannot be combined with --seeds",
-          "use only one of them");
+      throw invalid("--seed cannot be combined with --seeds", "use only one of them");
     }
     long first = seed == null ? 1 : seed;
     long last = first;
     if (seeds != null) {
       Matcher range = RANGE.matcher(seeds);
       if (!range.matches()) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            "--seeds '" + seeds + "' is not a range",
-            "write it as --seeds 1..100");
+        throw invalid("--seeds '" + seeds + "' is not a range", "write it as --seeds 1..100");
       }
       first = Long.parseLong(range.group(1));
       last = Long.parseLong(range.group(2));
     }
     if (last < first) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "--seeds " + seeds + " is an empty range",
           "write the smaller number first: --seeds " + last + ".." + first);
     }
     if (jobs < 1) {
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "--jobs " + jobs + " is below 1");
+      throw invalid("--jobs " + jobs + " is below 1");
     }
     if (jobs > MAX_JOBS) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
+      throw invalid(
           "--jobs " + jobs + " is above " + MAX_JOBS,
           "each job holds a whole cluster in memory; one per processor is fastest");
     }
     if (faults < 0 || events < 0) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "--faults and --events cannot be negative");
+      throw invalid("--faults and --events cannot be negative");
     }
     Sum sum = new Sum();
     if (trace() || jobs == 1) {

@@ -142,20 +142,10 @@ public final class ConcurrentDemo {
                   return null;
                 }));
       }
-      String name;
       ServerChild primary;
       try {
         started.await();
-        name =
-            fs.layout(PATH)
-                .chunks()
-                .getFirst()
-                .configuration()
-                .members()
-                .getFirst()
-                .server()
-                .name();
-        primary = stage.cluster().chunkServer(name).orElseThrow();
+        primary = stage.primaryOf(fs.layout(PATH).chunks().getFirst());
         // Stopping it first leaves every client with an unanswered write when it dies.
         primary.freeze();
       } finally {
@@ -165,12 +155,12 @@ public final class ConcurrentDemo {
       primary.kill();
       stage.say(
           "Killed the primary, "
-              + name
+              + primary.name()
               + ", with writes in flight. Its lease must expire before another replica takes over.");
       for (Future<?> client : clients) {
         client.get();
       }
-      return name;
+      return primary.name();
     }
   }
 

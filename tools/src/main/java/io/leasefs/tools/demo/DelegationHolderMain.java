@@ -10,10 +10,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -33,11 +29,9 @@ public final class DelegationHolderMain {
     this.delegations = InternalAccess.delegate(client, "alice", true);
   }
 
-  public static void main(String[] arguments) throws IOException {
+  public static void main(String[] arguments) {
     var holder = new DelegationHolderMain(HolderProcess.connect(arguments[0], arguments[1]));
-    BufferedReader input =
-        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    for (String line = input.readLine(); line != null; line = input.readLine()) {
+    for (String line = IO.readln(); line != null; line = IO.readln()) {
       try {
         System.out.println(
             line.startsWith("sync ")

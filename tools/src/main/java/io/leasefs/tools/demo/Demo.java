@@ -313,8 +313,7 @@ public final class Demo {
   }
 
   private ChunkLayout lastChunk(String path) {
-    List<ChunkLayout> chunks = client.layout(path).chunks();
-    return chunks.get(chunks.size() - 1);
+    return client.layout(path).chunks().getLast();
   }
 
   private AdminApi.LeaseStatus leaseOf(String path) {
@@ -437,9 +436,7 @@ public final class Demo {
 
   /** Closes the open files and reads every replica directly from its server. */
   private List<Copy> copies(String path) {
-    for (FileWriter open : openFiles) {
-      open.close();
-    }
+    openFiles.forEach(FileWriter::close);
     openFiles.clear();
     return back.copies(path);
   }

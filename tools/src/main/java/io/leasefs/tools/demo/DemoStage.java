@@ -2,8 +2,11 @@ package io.leasefs.tools.demo;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.Member;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
+import io.leasefs.testkit.ServerChild;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,11 +29,8 @@ public final class DemoStage implements AutoCloseable {
     this.terms = LeaseTerms.ofTtl(ttlNanos);
     this.narrator = narrator;
     say(
-        "Starting a cluster with "
-            + config.chunkServers()
-            + " chunkservers in "
-            + config.folder()
-            + ".");
+        "Starting a cluster with %s chunkservers in %s."
+            .formatted(config.chunkServers(), config.folder()));
     this.cluster = MiniCluster.start(config);
   }
 
@@ -57,6 +57,12 @@ public final class DemoStage implements AutoCloseable {
     LeaseFs client = cluster.connect();
     clients.add(client);
     return client;
+  }
+
+  /** The first member of the chunk's configuration. */
+  ServerChild primaryOf(ChunkLayout chunk) {
+    Member first = chunk.configuration().members().getFirst();
+    return cluster.chunkServer(first.server().name()).orElseThrow();
   }
 
   /** Prints a sentence with the elapsed time. */

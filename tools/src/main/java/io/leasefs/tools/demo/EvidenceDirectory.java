@@ -3,10 +3,10 @@ package io.leasefs.tools.demo;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.collect.Lists;
 import com.google.gson.Gson;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.server.events.EventLines;
 import io.leasefs.tools.evidence.Evidence;
 import io.leasefs.tools.evidence.Evidence.Acknowledged;
@@ -14,7 +14,6 @@ import io.leasefs.tools.evidence.Evidence.Copy;
 import io.leasefs.tools.evidence.Evidence.Facts;
 import io.leasefs.tools.evidence.Evidence.Found;
 import io.leasefs.tools.evidence.Evidence.Refused;
-import java.io.BufferedWriter;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
@@ -49,12 +48,7 @@ final class EvidenceDirectory {
 
   private <T> void lines(String name, List<T> values, Function<T, String> toJson)
       throws IOException {
-    try (BufferedWriter out = Files.newBufferedWriter(directory.resolve(name))) {
-      for (T value : values) {
-        out.write(toJson.apply(value));
-        out.newLine();
-      }
-    }
+    Files.write(directory.resolve(name), Lists.transform(values, toJson::apply));
   }
 
   /**
@@ -112,14 +106,5 @@ final class EvidenceDirectory {
 
   private static LeaseFsException unreadable(Path file, int line, String why) {
     return invalid(file + ":" + line + ": cannot be read: " + why);
-  }
-
-  /** Reads one server's {@code events.jsonl}, skipping a torn last line. */
-  static List<ClusterEvent> readEvents(Path file) throws IOException {
-    List<ClusterEvent> events = new ArrayList<>();
-    for (String line : Files.readAllLines(file)) {
-      EventLines.parse(line).ifPresent(events::add);
-    }
-    return events;
   }
 }

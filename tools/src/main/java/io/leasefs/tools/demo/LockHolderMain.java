@@ -5,9 +5,6 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LockOptions;
 import io.leasefs.client.RecordAppender;
 import io.leasefs.common.error.LeaseFsException;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
@@ -19,7 +16,7 @@ import java.time.Duration;
 public final class LockHolderMain {
   private LockHolderMain() {}
 
-  public static void main(String[] arguments) throws IOException {
+  public static void main(String[] arguments) {
     LeaseFs client = HolderProcess.connect(arguments[0], arguments[1]);
     FencedLock lock =
         client
@@ -27,9 +24,7 @@ public final class LockHolderMain {
             .acquire(arguments[2], LockOptions.DEFAULT.withTtl(Duration.parse(arguments[4])));
     RecordAppender file = client.recordAppender(arguments[3], lock.token());
     System.out.println(lock.token());
-    BufferedReader input =
-        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    for (String line = input.readLine(); line != null; line = input.readLine()) {
+    for (String line = IO.readln(); line != null; line = IO.readln()) {
       try {
         var _ = file.append(StandardCharsets.UTF_8.encode(line + "\n"));
         System.out.println("OK");

@@ -4,6 +4,7 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.server.events.EventLines;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.ServerChild;
 import java.io.IOException;
@@ -75,7 +76,9 @@ public final class MiniDemoCluster implements DemoCluster {
       for (Path server : (Iterable<Path>) servers.sorted()::iterator) {
         Path recorded = server.resolve("events.jsonl");
         if (Files.exists(recorded)) {
-          events.addAll(EvidenceDirectory.readEvents(recorded));
+          // Skips a torn last line.
+          Files.readAllLines(recorded)
+              .forEach(line -> EventLines.parse(line).ifPresent(events::add));
         }
       }
     }

@@ -13,7 +13,7 @@ import io.leasefs.tools.evidence.Checks;
 record PairImage(long first, long second, long acknowledgedBefore, long startedAfter) {
   void check(String name, Checks checks) {
     if (first < 0 || second < 0) {
-      checks.safety(false, name + ": a file has lost, doubled or corrupt records");
+      checks.fail(name + ": a file has lost, doubled or corrupt records");
       return;
     }
     checks.safety(

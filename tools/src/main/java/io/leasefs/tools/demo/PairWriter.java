@@ -125,7 +125,7 @@ final class PairWriter implements AutoCloseable {
       if ((e instanceof IOException ? e.getCause() : e) instanceof LeaseFsException error) {
         checks.clientFailed(name, error);
       } else {
-        checks.safety(false, name + ": " + e);
+        checks.fail(name + ": " + e);
       }
     }
   }

@@ -147,11 +147,7 @@ public final class SnapshotDemo {
   }
 
   private ServerChild primaryOf(PairWriter writer) {
-    ChunkLayout chunk = client.layout(writer.files().getFirst()).chunks().getLast();
-    return stage
-        .cluster()
-        .chunkServer(chunk.configuration().members().getFirst().server().name())
-        .orElseThrow();
+    return stage.primaryOf(client.layout(writer.files().getFirst()).chunks().getLast());
   }
 
   private void overwriteSource() throws IOException {

@@ -10,9 +10,7 @@ import io.leasefs.tools.evidence.Failures;
 import io.leasefs.tools.evidence.LeaseCheck;
 import io.leasefs.tools.evidence.RecordCheck;
 import io.leasefs.tools.evidence.Tenure;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.TreeSet;
 
 /**
@@ -75,11 +73,7 @@ public record Verdict(
     List<String> differing = RecordCheck.differing(evidence.copies());
 
     Checks checks = new Checks();
-    checks.safety(records.lost() == 0, records.lost() + " acknowledged records are lost");
-    checks.safety(
-        records.doubled() == 0,
-        records.doubled() + " records are in the file more often than they may be");
-    checks.safety(records.outOfOrder() == 0, records.outOfOrder() + " records are out of order");
+    records.reportTo(checks);
     checks.safety(overlap <= 0, "two primaries for " + overlap / MILLION + " ms");
     checks.safety(
         leases.earlyGrants() == 0,
@@ -124,17 +118,12 @@ public record Verdict(
    */
   private static long gap(List<Acknowledged> records, Facts facts, boolean inChunk) {
     TreeSet<Long> times = new TreeSet<>();
-    Set<String> files = new HashSet<>();
     for (Acknowledged record : records) {
-      files.add(record.file());
       boolean counts =
           inChunk ? record.chunk().equals(facts.chunk()) : record.file().endsWith(Evidence.APPENDS);
       if (counts) {
         times.add(record.atNanos());
       }
-    }
-    if (!inChunk && files.stream().noneMatch(file -> file.endsWith(Evidence.APPENDS))) {
-      return -1;
     }
     // Requests in flight at the fault may still be answered, so take the longest gap from the last
     // acknowledgement before the fault on.

@@ -5,7 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects the failed checks of a demo. Thread-safe. */
+/** Collects the failed checks of a demo or torture run. Thread-safe. */
 public final class Checks {
   private final List<String> safety = new ArrayList<>();
   private final List<String> speed = new ArrayList<>();
@@ -15,6 +15,11 @@ public final class Checks {
     if (!holds) {
       safety.add(failure);
     }
+  }
+
+  /** Records a failure of safety. */
+  public void fail(String failure) {
+    safety(false, failure);
   }
 
   /** A check that something happened in time. */

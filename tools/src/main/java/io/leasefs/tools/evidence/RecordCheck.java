@@ -57,6 +57,13 @@ public record RecordCheck(long lost, long doubled, long outOfOrder, long strange
     return new RecordCheck(lost, doubled, outOfOrder, strange);
   }
 
+  /** Reports lost, doubled and reordered records. */
+  public void reportTo(Checks checks) {
+    checks.safety(lost == 0, lost + " acknowledged records are lost");
+    checks.safety(doubled == 0, doubled + " records are in the file more often than they may be");
+    checks.safety(outOfOrder == 0, outOfOrder + " records are out of order");
+  }
+
   private static long strange(
       List<Acknowledged> acknowledged, List<Refused> refused, List<Found> all) {
     Map<String, Long> answered = new HashMap<>();
@@ -82,10 +89,7 @@ public record RecordCheck(long lost, long doubled, long outOfOrder, long strange
     for (Copy copy : copies) {
       servers.computeIfAbsent(copy.chunk(), c -> new TreeSet<>()).add(copy.server());
     }
-    return servers.entrySet().stream()
-        .filter(entry -> entry.getValue().size() < 2)
-        .map(Map.Entry::getKey)
-        .toList();
+    return List.copyOf(Maps.filterValues(servers, read -> read.size() < 2).keySet());
   }
 
   /** Returns the chunks whose replicas differ. */

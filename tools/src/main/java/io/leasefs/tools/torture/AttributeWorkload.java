@@ -11,13 +11,9 @@ import java.util.List;
 
 /** Uses extended attributes, symbolic links and conditional puts. */
 final class AttributeWorkload implements Workload {
+  static final String NAME = "attributes";
   private static final int FILE_BYTES = 32 << 10;
   private static final int VALUE_BYTES = 200;
-
-  @Override
-  public String name() {
-    return "attributes";
-  }
 
   @Override
   public List<Step> steps() {
@@ -56,9 +52,7 @@ final class AttributeWorkload implements Workload {
     String moved = directory.newSubdirectoryName();
     createLink(directory, name);
     createLink(directory, name);
-    directory.change(
-        new Change.Rename(name, moved, IfExists.FAIL),
-        () -> directory.client().rename(directory.path(name), directory.path(moved), false));
+    directory.rename(name, moved);
   }
 
   private static void createLink(CheckedDirectory directory, String name) {

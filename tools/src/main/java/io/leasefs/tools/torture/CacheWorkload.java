@@ -1,26 +1,20 @@
 package io.leasefs.tools.torture;
 
 import io.leasefs.client.CacheOptions;
-import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.tools.torture.Change.IfExists;
 import java.util.List;
 
 /** Changes a file whose status another client has cached, and checks what that client sees. */
 final class CacheWorkload implements Workload {
+  static final String NAME = "cache";
   private static final int WRITE_BYTES = 8 << 10;
 
   private final LeaseFs caching;
 
   CacheWorkload(Clients clients) {
-    this.caching = clients.user(name(), config -> config.withCache(CacheOptions.named("torture")));
-  }
-
-  @Override
-  public String name() {
-    return "cache";
+    this.caching = clients.user(NAME, config -> config.withCache(CacheOptions.named("torture")));
   }
 
   @Override
@@ -35,17 +29,13 @@ final class CacheWorkload implements Workload {
     verifyTwice(directory);
 
     var _ = caching.exists(directory.path(renamed));
-    directory.change(
-        new Change.Rename(name, renamed, IfExists.FAIL),
-        () -> directory.client().rename(directory.path(name), directory.path(renamed), false));
+    directory.rename(name, renamed);
     verifyTwice(directory);
 
     directory.concat(renamed, List.of(directory.newFile(WRITE_BYTES)));
     verifyTwice(directory);
 
-    try (FileWriter writer = directory.client().append(directory.path(renamed))) {
-      directory.append(renamed, writer, directory.randomContent(WRITE_BYTES));
-    }
+    directory.append(renamed, directory.randomContent(WRITE_BYTES));
     verifyTwice(directory);
 
     directory.delete(renamed, true);

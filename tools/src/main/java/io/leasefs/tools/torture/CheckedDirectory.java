@@ -8,6 +8,7 @@ import io.leasefs.client.LeaseFsChannel;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.tools.torture.Change.IfExists;
 import io.leasefs.tools.torture.Reply.Outcome;
@@ -165,10 +166,37 @@ final class CheckedDirectory {
         });
   }
 
-  void concat(String target, List<String> sources) {
-    change(
+  /** Opens the file, appends and closes it. */
+  void append(String name, Content data) {
+    try (FileWriter writer = client.append(path(name))) {
+      append(name, writer, data);
+    }
+  }
+
+  /** Renames without replacing. */
+  void rename(String from, String to) {
+    record(List.of(sendRename(client, from, to)));
+  }
+
+  /** Sends such a rename without recording it. Any thread may call this. */
+  Reply sendRename(LeaseFs sender, String from, String to) {
+    return send(
+        new Change.Rename(from, to, IfExists.FAIL),
+        () -> sender.rename(path(from), path(to), false));
+  }
+
+  void clone(String source, String target) {
+    change(new Change.Clone(source, target), () -> client.clone(path(source), path(target)));
+  }
+
+  Reply sendConcat(String target, List<String> sources) {
+    return send(
         new Change.Concat(target, sources),
         () -> client.concat(path(target), sources.stream().map(this::path).toList()));
+  }
+
+  void concat(String target, List<String> sources) {
+    record(List.of(sendConcat(target, sources)));
   }
 
   void delete(String name, boolean skipTrash) {
@@ -323,46 +351,24 @@ final class CheckedDirectory {
     // A request with an unknown outcome may add a snapshot between the two steps.
     do {
       deleteSnapshots(client, root);
-    } while (Waiting.retry(
-        () ->
-            failsWith(
-                ErrorCode.NOT_EMPTY, () -> deleteIfExists(() -> client.delete(root, true, true)))));
+    } while (!Waiting.retryRun(this::deleteIfExists, ErrorCode.NOT_EMPTY));
   }
 
   /** Permanently deletes a directory without snapshots, if it exists. */
   static void deleteTree(LeaseFs client, String directory) throws InterruptedException {
-    var _ =
-        Waiting.retry(
-            () -> failsWith(ErrorCode.NOT_FOUND, () -> client.delete(directory, true, true)));
+    Waiting.retryRun(() -> client.delete(directory, true, true), ErrorCode.NOT_FOUND);
   }
 
   static void deleteSnapshots(LeaseFs client, String directory) throws InterruptedException {
     for (SnapshotStatus snapshot : Waiting.retry(() -> client.snapshots().list(directory))) {
-      var _ =
-          Waiting.retry(
-              () ->
-                  failsWith(
-                      ErrorCode.NOT_FOUND,
-                      () -> client.snapshots().delete(directory, snapshot.name())));
+      Waiting.retryRun(
+          () -> client.snapshots().delete(directory, snapshot.name()), ErrorCode.NOT_FOUND);
     }
   }
 
   /** An earlier attempt with an unknown outcome may have deleted it. */
-  private static void deleteIfExists(Runnable deletion) {
-    var _ = failsWith(ErrorCode.NOT_FOUND, deletion);
-  }
-
-  /** Runs a request, and throws any other error. */
-  private static boolean failsWith(ErrorCode code, Runnable request) {
-    try {
-      request.run();
-      return false;
-    } catch (LeaseFsException e) {
-      if (e.code() != code) {
-        throw e;
-      }
-      return true;
-    }
+  private void deleteIfExists() {
+    Tolerated.run(() -> client.delete(root, true, true), ErrorCode.NOT_FOUND);
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 
 /** Concatenates a source while another client is giving it its name by a put or a rename. */
 final class ConcatRaceWorkload implements Workload {
+  static final String NAME = "concat-races";
   private static final int FILE_BYTES = 16 << 10;
   private static final int RACES = 4;
   private static final int MAX_ATTEMPTS = 20;
@@ -16,12 +17,7 @@ final class ConcatRaceWorkload implements Workload {
   private final LeaseFs producer;
 
   ConcatRaceWorkload(Clients clients) {
-    this.producer = clients.user(name());
-  }
-
-  @Override
-  public String name() {
-    return "concat-races";
+    this.producer = clients.user(NAME);
   }
 
   @Override
@@ -50,10 +46,7 @@ final class ConcatRaceWorkload implements Workload {
           directory,
           target,
           i % 2 == 0 ? to : from,
-          () ->
-              CheckedDirectory.send(
-                  new Change.Rename(from, to, IfExists.FAIL),
-                  () -> producer.rename(directory.path(from), directory.path(to), false)));
+          () -> directory.sendRename(producer, from, to));
     }
   }
 
@@ -65,13 +58,7 @@ final class ConcatRaceWorkload implements Workload {
     Reply concat;
     int attempts = 0;
     do {
-      concat =
-          CheckedDirectory.send(
-              new Change.Concat(target, List.of(source)),
-              () ->
-                  directory
-                      .client()
-                      .concat(directory.path(target), List.of(directory.path(source))));
+      concat = directory.sendConcat(target, List.of(source));
     } while (isNotFound(concat) && !racing.isDone() && ++attempts < MAX_ATTEMPTS);
     directory.record(List.of(racing.join(), concat));
   }

@@ -2,7 +2,6 @@ package io.leasefs.tools.torture;
 
 import static io.leasefs.tools.torture.CheckedDirectory.MIB;
 
-import io.leasefs.client.FileWriter;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.tools.torture.Workload.Step;
@@ -11,12 +10,8 @@ import java.util.List;
 
 /** Overwrites, truncates, appends to and concatenates onto one file of a few chunks. */
 final class EditWorkload implements Workload {
+  static final String NAME = "edits";
   private static final Duration SEAL_LIMIT = Duration.ofSeconds(20);
-
-  @Override
-  public String name() {
-    return "edits";
-  }
 
   @Override
   public List<Step> steps() {
@@ -29,9 +24,7 @@ final class EditWorkload implements Workload {
 
   private void append(CheckedDirectory directory) {
     String name = file(directory);
-    try (FileWriter writer = directory.client().append(directory.path(name))) {
-      directory.append(name, writer, directory.randomContent(MIB));
-    }
+    directory.append(name, directory.randomContent(MIB));
   }
 
   private void concat(CheckedDirectory directory) throws InterruptedException {

@@ -14,17 +14,14 @@ import java.util.stream.Stream;
  * covers all workloads, so theirs are coded too.
  */
 final class ErasureWorkload implements Workload {
+  static final String NAME = "erasure";
+
   /** Leaves one of five servers free for drains and rebuilds. */
   private static final ErasureScheme SCHEME = new ErasureScheme(2, 2);
 
   static final ErasurePolicy POLICY = new ErasurePolicy(SCHEME, 2_000, 64 << 10);
   private static final int FILE_BYTES = 600 << 10;
   private static final Duration LIMIT = Duration.ofSeconds(30);
-
-  @Override
-  public String name() {
-    return "erasure";
-  }
 
   @Override
   public List<Step> steps() {

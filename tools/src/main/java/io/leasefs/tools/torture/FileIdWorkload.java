@@ -12,15 +12,11 @@ import java.util.List;
 
 /** Uses files by their ids, as a mount does: after a rename, and held after their deletion. */
 final class FileIdWorkload implements Workload {
+  static final String NAME = "file-ids";
   private static final int FILE_BYTES = 16 << 10;
 
   /** How long a deleted file is kept, so that faults and garbage collection occur meanwhile. */
   private static final Duration KEEP = Duration.ofSeconds(2);
-
-  @Override
-  public String name() {
-    return "file-ids";
-  }
 
   @Override
   public List<Step> steps() {
@@ -66,12 +62,7 @@ final class FileIdWorkload implements Workload {
       Thread.sleep(KEEP);
       checkBytes(client, pathOf(id), content);
     } finally {
-      var _ =
-          Waiting.retry(
-              () -> {
-                client.release(id);
-                return true;
-              });
+      Waiting.retryRun(() -> client.release(id));
     }
     Violation.unless(
         client.find(pathOf(id)).isEmpty(), "the deleted file " + name + " outlasts its hold");

@@ -11,10 +11,7 @@ import java.util.List;
 
 /** Extends files, fills their holes behind a clone, and punches new ones. */
 final class HoleWorkload implements Workload {
-  @Override
-  public String name() {
-    return "holes";
-  }
+  static final String NAME = "holes";
 
   @Override
   public List<Step> steps() {
@@ -28,9 +25,7 @@ final class HoleWorkload implements Workload {
         new Change.Extend(name, length),
         () -> directory.client().extend(directory.path(name), length));
     String copy = directory.newName();
-    directory.change(
-        new Change.Clone(name, copy),
-        () -> directory.client().clone(directory.path(name), directory.path(copy)));
+    directory.clone(name, copy);
     directory.overwrite(name, MIB / 16);
     checkHolesAreZeros(directory, name);
   }

@@ -1,18 +1,20 @@
 package io.leasefs.tools.torture;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Changes the same few files through the mounts, NIO, S3 and the client, and reads them back
  * through all of these after every step.
  */
-record InterfaceWorkload(String name, List<Step> steps, List<FileView> views) implements Workload {
+record InterfaceWorkload(List<Step> steps, List<FileView> views) implements Workload {
   /** One workload would need minutes for a round of all steps. */
   private static final int WORKLOADS = 5;
 
   /** Deals the steps out in turn, so that each workload uses every interface. */
-  static List<Workload> all(Frontends frontends) {
+  static Map<String, Workload> all(Frontends frontends) {
     List<FileInterface> mounts = frontends.mountInterfaces();
     FileInterface nio = frontends.nioInterface();
     S3Interface s3 = frontends.s3Interface();
@@ -25,19 +27,19 @@ record InterfaceWorkload(String name, List<Step> steps, List<FileView> views) im
     steps.addAll(new FileSteps(nio, mounts.isEmpty() ? nio : mounts.getFirst()).steps());
     List<FileView> views = new ArrayList<>(mounts);
     views.addAll(List.of(nio, s3));
-    List<Workload> workloads = new ArrayList<>();
+    Map<String, Workload> workloads = new LinkedHashMap<>();
     for (int first = 0; first < WORKLOADS; first++) {
       List<Step> share = new ArrayList<>();
       for (int i = first; i < steps.size(); i += WORKLOADS) {
         share.add(steps.get(i));
       }
-      workloads.add(new InterfaceWorkload("interfaces-" + (first + 1), share, views));
+      workloads.put("interfaces-" + (first + 1), new InterfaceWorkload(share, views));
     }
     return workloads;
   }
 
   @Override
-  public String user() {
+  public String user(String name) {
     return Frontends.USER;
   }
 }

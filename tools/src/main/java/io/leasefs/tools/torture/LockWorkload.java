@@ -12,6 +12,7 @@ import java.util.Optional;
 
 /** Passes a lock between two clients and checks that the former holder is fenced. */
 final class LockWorkload implements Workload {
+  static final String NAME = "locks";
   private static final String LOCK = "torture";
   private static final int WRITE_BYTES = 8 << 10;
   private static final Duration WAIT = Duration.ofSeconds(20);
@@ -20,12 +21,7 @@ final class LockWorkload implements Workload {
   private long lastToken;
 
   LockWorkload(Clients clients) {
-    this.rival = clients.user(name());
-  }
-
-  @Override
-  public String name() {
-    return "locks";
+    this.rival = clients.user(NAME);
   }
 
   @Override

@@ -14,6 +14,7 @@ import java.util.Optional;
 
 /** Drains servers and rebalances, which moves the replicas that the other workloads check. */
 final class MaintenanceWorkload implements Workload {
+  static final String NAME = "maintenance";
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(30);
   private static final Duration REBALANCE_LIMIT = Duration.ofSeconds(15);
 
@@ -28,11 +29,6 @@ final class MaintenanceWorkload implements Workload {
 
   MaintenanceWorkload(Clients clients) {
     this.admin = clients.admin();
-  }
-
-  @Override
-  public String name() {
-    return "maintenance";
   }
 
   @Override
@@ -74,9 +70,7 @@ final class MaintenanceWorkload implements Workload {
         throw new LeaseFsException(ErrorCode.TIMED_OUT, server + " is not drained yet");
       }
     } finally {
-      var _ =
-          Waiting.retry(
-              () -> LeaseFs.join(admin.admin().drain(server, true).thenApply(_ -> server)));
+      Waiting.retryRun(() -> LeaseFs.join(admin.admin().drain(server, true)));
     }
   }
 

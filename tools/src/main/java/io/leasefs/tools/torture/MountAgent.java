@@ -1,5 +1,6 @@
 package io.leasefs.tools.torture;
 
+import com.google.common.reflect.Reflection;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.io.Serializable;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -54,11 +54,8 @@ final class MountAgent implements AutoCloseable {
 
   /** Returns calls that run in the agent, on its local file system. */
   FileCalls calls() {
-    return (FileCalls)
-        Proxy.newProxyInstance(
-            FileCalls.class.getClassLoader(),
-            new Class<?>[] {FileCalls.class},
-            (_, method, arguments) -> call(method, List.of(arguments)));
+    return Reflection.newProxy(
+        FileCalls.class, (_, method, arguments) -> call(method, List.of(arguments)));
   }
 
   private @Nullable Object call(Method method, List<Object> arguments) throws Throwable {

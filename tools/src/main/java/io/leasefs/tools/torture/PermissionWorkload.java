@@ -10,6 +10,7 @@ import java.util.List;
 
 /** Checks that a second user can do exactly what a file's mode allows. Needs secure mode. */
 final class PermissionWorkload implements Workload {
+  static final String NAME = "permissions";
   private static final String GUEST = "guest";
   private static final int WRITE_BYTES = 8 << 10;
 
@@ -19,11 +20,6 @@ final class PermissionWorkload implements Workload {
   PermissionWorkload(Clients clients) {
     this.admin = clients.admin();
     this.guest = clients.user(GUEST);
-  }
-
-  @Override
-  public String name() {
-    return "permissions";
   }
 
   @Override

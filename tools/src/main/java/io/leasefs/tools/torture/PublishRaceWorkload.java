@@ -11,6 +11,7 @@ import java.util.concurrent.Callable;
 
 /** Three clients publish under one name with the same condition, so that only one may succeed. */
 final class PublishRaceWorkload implements Workload {
+  static final String NAME = "publish-races";
   private static final int SMALL_BYTES = 8 << 10;
 
   /** Half of the races have a put of up to this size, which may need several chunks. */
@@ -20,13 +21,8 @@ final class PublishRaceWorkload implements Workload {
   private final LeaseFs third;
 
   PublishRaceWorkload(Clients clients) {
-    this.second = clients.user(name());
-    this.third = clients.user(name());
-  }
-
-  @Override
-  public String name() {
-    return "publish-races";
+    this.second = clients.user(NAME);
+    this.third = clients.user(NAME);
   }
 
   @Override
@@ -46,10 +42,7 @@ final class PublishRaceWorkload implements Workload {
             List.of(
                 () -> directory.sendPut(directory.client(), one),
                 () -> directory.sendPut(second, two),
-                () ->
-                    CheckedDirectory.send(
-                        new Change.Rename(source, name, IfExists.FAIL),
-                        () -> third.rename(directory.path(source), directory.path(name), false)))));
+                () -> directory.sendRename(third, source, name))));
   }
 
   /** Each candidate has an attribute that the old file lacks, so the model tells them apart. */

@@ -1,7 +1,6 @@
 package io.leasefs.tools.torture;
 
 import io.leasefs.client.BulkWriter;
-import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.Quota;
@@ -13,17 +12,13 @@ import java.util.List;
  * reaches the limit on retained bytes.
  */
 final class QuotaWorkload implements Workload {
+  static final String NAME = "quotas";
   private static final int FILE_BYTES = 16 << 10;
 
   private final LeaseFs admin;
 
   QuotaWorkload(Clients clients) {
     this.admin = clients.admin();
-  }
-
-  @Override
-  public String name() {
-    return "quotas";
   }
 
   @Override
@@ -42,9 +37,7 @@ final class QuotaWorkload implements Workload {
     setQuota(directory, new Quota(maxBytes, Quota.UNLIMITED));
     String name = directory.newSubdirectoryName();
     put(directory, name, Content.EMPTY);
-    try (FileWriter writer = directory.client().append(directory.path(name))) {
-      directory.append(name, writer, data);
-    }
+    directory.append(name, data);
     put(directory, directory.newSubdirectoryName(), Content.random(directory.random(), 1));
   }
 
@@ -95,9 +88,7 @@ final class QuotaWorkload implements Workload {
     put(directory, inside, last);
     put(directory, outside, Content.random(directory.random(), 1));
     put(directory, extra, Content.random(directory.random(), 1));
-    directory.change(
-        new Change.Rename(outside, extra, IfExists.FAIL),
-        () -> directory.client().rename(directory.path(outside), directory.path(extra), false));
+    directory.rename(outside, extra);
     directory.concat(inside, List.of(outside));
     directory.verify();
     directory.delete(inside, true);

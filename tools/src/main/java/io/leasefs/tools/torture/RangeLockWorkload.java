@@ -12,6 +12,8 @@ import java.util.List;
 
 /** Two clients compete for overlapping ranges, share them and hand them over. */
 final class RangeLockWorkload implements Workload {
+  static final String NAME = "range-locks";
+
   /** How long a range is kept, so that faults occur while it is held. */
   private static final Duration KEEP = Duration.ofSeconds(1);
 
@@ -21,12 +23,7 @@ final class RangeLockWorkload implements Workload {
   private final LeaseFs rival;
 
   RangeLockWorkload(Clients clients) {
-    this.rival = clients.user(name());
-  }
-
-  @Override
-  public String name() {
-    return "range-locks";
+    this.rival = clients.user(NAME);
   }
 
   @Override

@@ -11,18 +11,14 @@ import java.util.List;
  * unknown.
  */
 final class RenameWorkload implements Workload {
+  static final String NAME = "renames";
   private static final int FILE_BYTES = 32 << 10;
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
   private final LeaseFs impatient;
 
   RenameWorkload(Clients clients) {
-    this.impatient = clients.user(name(), config -> config.withTimeout(SHORT_TIMEOUT));
-  }
-
-  @Override
-  public String name() {
-    return "renames";
+    this.impatient = clients.user(NAME, config -> config.withTimeout(SHORT_TIMEOUT));
   }
 
   @Override
@@ -38,14 +34,14 @@ final class RenameWorkload implements Workload {
   private void move(CheckedDirectory directory) {
     String from = directory.newFile(FILE_BYTES);
     String to = directory.newSubdirectoryName();
-    rename(directory, directory.client(), from, to);
-    rename(directory, directory.client(), from, directory.newName());
+    directory.rename(from, to);
+    directory.rename(from, directory.newName());
   }
 
   private void overwrite(CheckedDirectory directory) {
     String from = directory.newFile(FILE_BYTES);
     String to = directory.newFile(FILE_BYTES);
-    rename(directory, directory.client(), from, to);
+    directory.rename(from, to);
     directory.change(
         new Change.Rename(from, to, IfExists.DELETE),
         () ->
@@ -83,12 +79,7 @@ final class RenameWorkload implements Workload {
     String name = directory.newName();
     Change.Put put = new Change.Put(name, directory.randomContent(FILE_BYTES), IfExists.FAIL);
     directory.record(List.of(directory.sendPut(impatient, put)));
-    rename(directory, impatient, name, directory.newSubdirectoryName());
-  }
-
-  private static void rename(CheckedDirectory directory, LeaseFs client, String from, String to) {
-    directory.change(
-        new Change.Rename(from, to, IfExists.FAIL),
-        () -> client.rename(directory.path(from), directory.path(to), false));
+    directory.record(
+        List.of(directory.sendRename(impatient, name, directory.newSubdirectoryName())));
   }
 }

@@ -6,17 +6,13 @@ import java.util.Optional;
 
 /** Raises and lowers replication goals, including to more than the number of servers. */
 final class ReplicationWorkload implements Workload {
+  static final String NAME = "replication";
   private static final int FILE_BYTES = 512 << 10;
 
   private final int servers;
 
   ReplicationWorkload(int servers) {
     this.servers = servers;
-  }
-
-  @Override
-  public String name() {
-    return "replication";
   }
 
   @Override

@@ -5,18 +5,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.s3.AccessKey;
+import io.leasefs.s3.RequestSigner;
 import io.leasefs.s3.auth.SignatureV4;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.Tags;
-import io.leasefs.s3.protocol.Timestamps;
 import io.leasefs.s3.protocol.XmlElement;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -85,10 +85,7 @@ final class S3Interface implements FileView {
 
   @Override
   public long length(String path) {
-    return send("HEAD", path, Map.of(), Map.of(), Content.EMPTY)
-        .headers()
-        .firstValueAsLong("content-length")
-        .orElseThrow();
+    return head(path).firstValueAsLong("content-length").orElseThrow();
   }
 
   @Override
@@ -116,10 +113,7 @@ final class S3Interface implements FileView {
   }
 
   String etag(String path) {
-    return send("HEAD", path, Map.of(), Map.of(), Content.EMPTY)
-        .headers()
-        .firstValue("etag")
-        .orElseThrow();
+    return head(path).firstValue("etag").orElseThrow();
   }
 
   void deleteIfMatch(String path, String etag) {
@@ -171,6 +165,10 @@ final class S3Interface implements FileView {
         "CompleteMultipartUploadResult");
   }
 
+  private HttpHeaders head(String path) {
+    return send("HEAD", path, Map.of(), Map.of(), Content.EMPTY).headers();
+  }
+
   private static void checkResult(HttpResponse<byte[]> response, String root) {
     var _ = XmlElement.parse(response.body(), root).require("ETag");
   }
@@ -186,7 +184,9 @@ final class S3Interface implements FileView {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create("http://" + process.address() + target))
             .method(method, BodyPublishers.ofByteArray(body.bytes()));
-    sign(process.address(), method, path, query, headers).forEach(request::header);
+    new RequestSigner(key, process.address())
+        .sign(method, path, query, headers)
+        .forEach(request::header);
     return process.serve(() -> exchange(request.build(), "s3: " + method + " " + target));
   }
 
@@ -221,31 +221,5 @@ final class S3Interface implements FileView {
     String code = XmlElement.parse(response.body(), "Error").require("Code");
     return code.equals(S3Error.OPERATION_ABORTED.code())
         || code.equals(S3Error.CONDITIONAL_REQUEST_CONFLICT.code());
-  }
-
-  /** Returns the headers with their signature, and without the host, which the client adds. */
-  private Map<String, String> sign(
-      String host,
-      String method,
-      String path,
-      Map<String, String> query,
-      Map<String, String> given) {
-    Instant now = Instant.now();
-    SortedMap<String, String> headers = new TreeMap<>(given);
-    headers.put("host", host);
-    headers.put("x-amz-content-sha256", SignatureV4.UNSIGNED_PAYLOAD);
-    headers.put("x-amz-date", Timestamps.signature(now));
-    SignatureV4 signer = new SignatureV4(key.secret(), now, "us-east-1");
-    headers.put(
-        "authorization",
-        "%s Credential=%s/%s, SignedHeaders=%s, Signature=%s"
-            .formatted(
-                SignatureV4.ALGORITHM,
-                key.id(),
-                signer.scope(),
-                String.join(";", headers.keySet()),
-                signer.signRequest(method, path, query, headers, SignatureV4.UNSIGNED_PAYLOAD)));
-    headers.remove("host");
-    return headers;
   }
 }

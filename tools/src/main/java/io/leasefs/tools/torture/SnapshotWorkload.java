@@ -18,13 +18,9 @@ import java.util.stream.Stream;
 
 /** Takes, restores and deletes snapshots, and changes files that share chunks. */
 final class SnapshotWorkload implements Workload {
+  static final String NAME = "snapshots";
   private static final int FILE_BYTES = 2 * MIB;
   private static final int SMALL_FILE_BYTES = 16 << 10;
-
-  @Override
-  public String name() {
-    return "snapshots";
-  }
 
   @Override
   public List<Step> steps() {
@@ -99,9 +95,7 @@ final class SnapshotWorkload implements Workload {
     String source =
         directory.newFile(directory.random().nextBoolean() ? FILE_BYTES : SMALL_FILE_BYTES);
     String target = directory.newSubdirectoryName();
-    directory.change(
-        new Change.Clone(source, target),
-        () -> directory.client().clone(directory.path(source), directory.path(target)));
+    directory.clone(source, target);
     directory.overwrite(target, MIB / 4);
     directory.verify();
     directory.overwrite(source, MIB / 4);

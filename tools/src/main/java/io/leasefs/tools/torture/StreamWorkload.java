@@ -9,12 +9,8 @@ import java.util.List;
 
 /** Writes streams whose frames are large enough for {@code O_DIRECT}, and reopens files. */
 final class StreamWorkload implements Workload {
+  static final String NAME = "streams";
   private static final CreateOptions OPTIONS = CreateOptions.DEFAULT.withChunkBytes(4 * MIB);
-
-  @Override
-  public String name() {
-    return "streams";
-  }
 
   @Override
   public List<Step> steps() {
@@ -28,9 +24,7 @@ final class StreamWorkload implements Workload {
         new Change.Put(name, Content.EMPTY, IfExists.FAIL),
         () -> directory.client().create(path, OPTIONS).close());
     int length = directory.random().nextInt(5 * MIB, 7 * MIB);
-    try (FileWriter writer = directory.client().append(path)) {
-      directory.append(name, writer, Content.random(directory.random(), length));
-    }
+    directory.append(name, Content.random(directory.random(), length));
   }
 
   private void reopen(CheckedDirectory directory) throws InterruptedException {

@@ -5,12 +5,8 @@ import java.util.List;
 
 /** Deletes, replaces, restores and purges. No other workload may empty the shared trash. */
 final class TrashWorkload implements Workload {
+  static final String NAME = "trash";
   private static final int FILE_BYTES = 512 << 10;
-
-  @Override
-  public String name() {
-    return "trash";
-  }
 
   @Override
   public List<Step> steps() {

@@ -1,7 +1,9 @@
 package io.leasefs.tools.torture;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.tools.torture.Reply.Outcome;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +57,11 @@ final class Waiting {
    */
   static <T> T retry(Supplier<T> request) throws InterruptedException {
     return retry(request, System::nanoTime);
+  }
+
+  /** Like {@link #retry(Supplier)}. Returns false if the request fails with a tolerated code. */
+  static boolean retryRun(Runnable request, ErrorCode... tolerated) throws InterruptedException {
+    return retry(() -> Tolerated.run(request, tolerated));
   }
 
   /** Like {@link #retry(Supplier)}, with the limit measured on another clock. */

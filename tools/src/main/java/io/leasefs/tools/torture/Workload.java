@@ -5,12 +5,10 @@ import java.util.List;
 
 /** A group of related operations, which one thread runs in shuffled rounds. */
 interface Workload {
-  /** Also the name of its directory. */
-  String name();
 
-  /** The owner of its directory. */
-  default String user() {
-    return name();
+  /** The owner of its directory, which has the name of the workload. */
+  default String user(String name) {
+    return name;
   }
 
   /**

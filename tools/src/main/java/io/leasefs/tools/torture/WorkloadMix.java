@@ -7,6 +7,7 @@ import io.leasefs.testkit.MiniCluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -67,32 +68,30 @@ public final class WorkloadMix implements AutoCloseable {
     return frontends;
   }
 
-  private List<Workload> workloads() {
-    List<Workload> workloads =
-        new ArrayList<>(
-            List.of(
-                new StreamWorkload(),
-                new SmallFileWorkload(),
-                new EditWorkload(),
-                new HoleWorkload(),
-                new ErasureWorkload(),
-                new ConcatRaceWorkload(clients),
-                new RenameWorkload(clients),
-                new TrashWorkload(),
-                new SnapshotWorkload(),
-                new SnapshotAllWorkload(clients, root),
-                new AttributeWorkload(),
-                new FileIdWorkload(),
-                new PublishRaceWorkload(clients),
-                new QuotaWorkload(clients),
-                new LockWorkload(clients),
-                new RangeLockWorkload(clients),
-                new CacheWorkload(clients),
-                new ReplicationWorkload(cluster.chunkServers().size()),
-                new MaintenanceWorkload(clients)));
-    workloads.addAll(InterfaceWorkload.all(frontends));
+  private Map<String, Workload> workloadsByName() {
+    Map<String, Workload> workloads = new LinkedHashMap<>();
+    workloads.put(StreamWorkload.NAME, new StreamWorkload());
+    workloads.put(SmallFileWorkload.NAME, new SmallFileWorkload());
+    workloads.put(EditWorkload.NAME, new EditWorkload());
+    workloads.put(HoleWorkload.NAME, new HoleWorkload());
+    workloads.put(ErasureWorkload.NAME, new ErasureWorkload());
+    workloads.put(ConcatRaceWorkload.NAME, new ConcatRaceWorkload(clients));
+    workloads.put(RenameWorkload.NAME, new RenameWorkload(clients));
+    workloads.put(TrashWorkload.NAME, new TrashWorkload());
+    workloads.put(SnapshotWorkload.NAME, new SnapshotWorkload());
+    workloads.put(SnapshotAllWorkload.NAME, new SnapshotAllWorkload(clients, root));
+    workloads.put(AttributeWorkload.NAME, new AttributeWorkload());
+    workloads.put(FileIdWorkload.NAME, new FileIdWorkload());
+    workloads.put(PublishRaceWorkload.NAME, new PublishRaceWorkload(clients));
+    workloads.put(QuotaWorkload.NAME, new QuotaWorkload(clients));
+    workloads.put(LockWorkload.NAME, new LockWorkload(clients));
+    workloads.put(RangeLockWorkload.NAME, new RangeLockWorkload(clients));
+    workloads.put(CacheWorkload.NAME, new CacheWorkload(clients));
+    workloads.put(ReplicationWorkload.NAME, new ReplicationWorkload(cluster.chunkServers().size()));
+    workloads.put(MaintenanceWorkload.NAME, new MaintenanceWorkload(clients));
+    workloads.putAll(InterfaceWorkload.all(frontends));
     if (clients.isSecure()) {
-      workloads.add(new PermissionWorkload(clients));
+      workloads.put(PermissionWorkload.NAME, new PermissionWorkload(clients));
     }
     return workloads;
   }
@@ -113,9 +112,10 @@ public final class WorkloadMix implements AutoCloseable {
     // The root is the bucket, in which the gateway stages its uploads.
     var _ = admin.setOwner(root, Frontends.USER, Frontends.USER);
 
-    for (Workload workload : workloads()) {
-      String user = workload.user();
-      String home = root + "/" + workload.name();
+    for (var named : workloadsByName().entrySet()) {
+      Workload workload = named.getValue();
+      String user = workload.user(named.getKey());
+      String home = root + "/" + named.getKey();
       var _ = admin.mkdirs(home);
       var _ = admin.setOwner(home, user, user);
       LeaseFs.join(
@@ -134,7 +134,7 @@ public final class WorkloadMix implements AutoCloseable {
               heldBack,
               tally);
       loops.add(loop);
-      threads.add(Thread.ofPlatform().name("workload " + workload.name()).daemon().unstarted(loop));
+      threads.add(Thread.ofPlatform().name("workload " + named.getKey()).daemon().unstarted(loop));
     }
     ServerCounters counters =
         new ServerCounters(cluster.chunkServers(), directPort, metrics, tally);

@@ -217,9 +217,8 @@ final class FaultInjector {
       case CUT -> {
         String party = party(name);
         String direction = direction();
-        if (inject(name, "cut", List.of(party, direction), now + lasts)) {
-          recordFault(kind, name, " from " + party + " " + direction);
-        }
+        inject(
+            kind, name, List.of(party, direction), now + lasts, " from " + party + " " + direction);
       }
       case DELAY -> {
         String party = party(name);
@@ -227,21 +226,14 @@ final class FaultInjector {
         // Log-uniform: 1 to 10 ms is as likely as 100 ms to 1 s.
         double maxMillis = (double) terms.ttlNanos() / MILLION;
         String millis = Long.toString((long) Math.pow(maxMillis, random.nextDouble()));
-        if (inject(name, "delay", List.of(party, millis, direction), now + lasts)) {
-          recordFault(kind, name, " from " + party + " " + direction + " by " + millis + " ms");
-        }
+        String details = " from " + party + " " + direction + " by " + millis + " ms";
+        inject(kind, name, List.of(party, millis, direction), now + lasts, details);
       }
       case SLOW_DISK -> {
         String delay = Long.toString(drawn(1, 100));
-        if (inject(name, "slow-disk", List.of(delay), now + lasts)) {
-          recordFault(kind, name, " by " + delay + " ms");
-        }
+        inject(kind, name, List.of(delay), now + lasts, " by " + delay + " ms");
       }
-      case FULL_DISK -> {
-        if (inject(name, "full-disk", List.of(), now + lasts)) {
-          recordFault(kind, name, "");
-        }
-      }
+      case FULL_DISK -> inject(kind, name, List.of(), now + lasts, "");
       case MOUNT_KILL, MOUNT_FREEZE, S3_KILL, S3_FREEZE, WRONG_CLOCKS ->
           throw new IllegalStateException(kind + " is not injected into a running server");
     }
@@ -269,13 +261,16 @@ final class FaultInjector {
   }
 
   /**
-   * Returns whether the server confirmed the fault. It is healed in either case, because a request
+   * Records the fault if the server confirms it. It is healed in either case, because a request
    * that timed out may still take effect.
    */
-  private boolean inject(String name, String command, List<String> arguments, long healAtNanos) {
+  private void inject(
+      Kind kind, String name, List<String> arguments, long healAtNanos, String details) {
     faulty.add(name);
     healings.put(healAtNanos, new Healing(name, () -> healFaults(name)));
-    return sendCommand(name, command, arguments);
+    if (sendCommand(name, kind.text(), arguments)) {
+      recordFault(kind, name, details);
+    }
   }
 
   /** Prefers the leader, whose faults matter most. */

@@ -1,7 +1,14 @@
 package io.leasefs.tools.torture.run;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.LinkedHashMultimap;
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Multimaps;
+import com.google.common.collect.SetMultimap;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.tools.evidence.Checks;
 import io.leasefs.tools.evidence.Evidence.Acknowledged;
 import io.leasefs.tools.evidence.Evidence.Copy;
 import io.leasefs.tools.evidence.LeaseCheck;
@@ -11,7 +18,6 @@ import io.leasefs.tools.torture.MixReport;
 import io.leasefs.tools.torture.run.HistoryCheck.Unreadable;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -126,52 +132,37 @@ public record TortureVerdict(
       overlap =
           Math.max(overlap, LeaseCheck.crossedAcknowledgements(chunk.getKey(), chunk.getValue()));
     }
-    List<String> failures = new ArrayList<>();
-    failIf(failures, records.lost() > 0, records.lost() + " acknowledged records are lost");
-    failIf(
-        failures,
-        records.doubled() > 0,
-        records.doubled() + " records are in the file more often than they may be");
-    failIf(failures, records.outOfOrder() > 0, records.outOfOrder() + " records are out of order");
-    failIf(failures, early > 0, early + " grants came before the old holder's end");
-    failIf(failures, overlap > 0, "two primaries for " + overlap / MILLION + " ms");
-    failIf(failures, !differing.isEmpty(), "replicas differ: " + String.join(", ", differing));
-    failIf(
-        failures,
-        records.strange() > 0,
+    Checks checks = new Checks();
+    records.reportTo(checks);
+    checks.safety(early == 0, early + " grants came before the old holder's end");
+    checks.safety(overlap <= 0, "two primaries for " + overlap / MILLION + " ms");
+    checks.safety(differing.isEmpty(), "replicas differ: " + String.join(", ", differing));
+    checks.safety(
+        records.strange() == 0,
         records.strange() + " records in the files are none that a client can have sent");
     List<String> uncompared = RecordCheck.uncompared(acknowledged, evidence.copies());
-    failIf(
-        failures,
-        !uncompared.isEmpty() || evidence.copies().isEmpty(),
+    checks.safety(
+        uncompared.isEmpty() && !evidence.copies().isEmpty(),
         "fewer than two replicas were compared of " + String.join(", ", uncompared));
     List<String> cut = truncatedEventLogs(evidence.events());
-    failIf(
-        failures,
-        !cut.isEmpty(),
+    checks.safety(
+        cut.isEmpty(),
         "leases cannot be judged, records of events outgrew their files: "
             + String.join(", ", cut));
-    failIf(
-        failures,
-        !evidence.converged(),
-        "not every file could be written and read again when healed");
-    failures.addAll(evidence.broken());
+    checks.safety(
+        evidence.converged(), "not every file could be written and read again when healed");
+    evidence.broken().forEach(checks::fail);
     for (Unreadable each : story.unreadable()) {
       long there = acknowledged.stream().filter(record -> isBehind(record, each)).count();
-      failures.add(
-          each.file()
-              + " cannot be read from byte "
-              + each.offset()
-              + " on, where "
-              + there
-              + " acknowledged records are: "
-              + each.why());
+      checks.fail(
+          "%s cannot be read from byte %s on, where %s acknowledged records are: %s"
+              .formatted(each.file(), each.offset(), there, each.why()));
     }
-    failures.addAll(history.failures());
-    failures.addAll(evidence.mix().failures());
+    history.failures().forEach(checks::fail);
+    evidence.mix().failures().forEach(checks::fail);
     evidence
         .faults()
-        .forEach((fault, count) -> failIf(failures, count == 0, fault + " was never injected"));
+        .forEach((fault, count) -> checks.safety(count != 0, fault + " was never injected"));
     boolean isVoid =
         evidence.perSecond() < LEAST_PER_SECOND
             || evidence.faults().isEmpty()
@@ -194,7 +185,7 @@ public record TortureVerdict(
         evidence.mix(),
         differing,
         isVoid,
-        failures);
+        checks.failures().all());
   }
 
   /**
@@ -236,12 +227,7 @@ public record TortureVerdict(
    */
   private static Map<String, List<ClusterEvent>> byChunk(
       List<ClusterEvent> events, List<FaultInjector.Death> deaths) {
-    Map<String, List<ClusterEvent>> byChunk = new TreeMap<>();
-    for (ClusterEvent event : events) {
-      if (event.kind() == EventKind.LEASE_GRANTED) {
-        event.chunk().ifPresent(chunk -> byChunk.put(chunk.toString(), new ArrayList<>()));
-      }
-    }
+    ListMultimap<String, ClusterEvent> byChunk = ArrayListMultimap.create();
     List<ClusterEvent> sorted = new ArrayList<>(events);
     sorted.sort(Comparator.comparingLong(ClusterEvent::monotonicNanos));
     List<FaultInjector.Death> dying = new ArrayList<>(deaths);
@@ -255,32 +241,27 @@ public record TortureVerdict(
       }
       if (event.kind() == EventKind.HOLDER_RENEWED) {
         for (String chunk : held.chunksOf(event.recorder().name())) {
-          List<ClusterEvent> list = byChunk.get(chunk);
-          if (list != null) {
-            list.add(event);
-          }
+          byChunk.put(chunk, event);
         }
       } else if (event.chunk().isPresent()) {
         held.take(event);
-        List<ClusterEvent> list = byChunk.get(event.chunk().get().toString());
-        if (list != null) {
-          list.add(event);
-        }
+        byChunk.put(event.chunk().get().toString(), event);
       }
     }
-    return byChunk;
+    return Maps.filterValues(
+        Multimaps.asMap(byChunk),
+        all -> all.stream().anyMatch(event -> event.kind() == EventKind.LEASE_GRANTED));
   }
 
   /** The leases that each server holds, according to its own events. */
   private static final class Held {
     private record Lease(String chunk, long version) {}
 
-    private final Map<String, Set<Lease>> byServer = new HashMap<>();
+    private final SetMultimap<String, Lease> byServer = LinkedHashMultimap.create();
 
     void take(ClusterEvent event) {
       Lease lease = new Lease(event.chunk().orElseThrow().toString(), event.version());
-      Set<Lease> leases =
-          byServer.computeIfAbsent(event.recorder().name(), name -> new LinkedHashSet<>());
+      Set<Lease> leases = byServer.get(event.recorder().name());
       switch (event.kind()) {
         case HOLDER_GRANTED -> leases.add(lease);
         case HOLDER_ENDED -> leases.remove(lease);
@@ -289,12 +270,12 @@ public record TortureVerdict(
     }
 
     void died(String server) {
-      byServer.remove(server);
+      byServer.removeAll(server);
     }
 
     Set<String> chunksOf(String server) {
       Set<String> chunks = new LinkedHashSet<>();
-      byServer.getOrDefault(server, Set.of()).forEach(lease -> chunks.add(lease.chunk()));
+      byServer.get(server).forEach(lease -> chunks.add(lease.chunk()));
       return chunks;
     }
   }
@@ -307,11 +288,5 @@ public record TortureVerdict(
         .filter(entry -> entry.getValue() != 1)
         .map(entry -> entry.getKey() + " begins at event " + entry.getValue())
         .toList();
-  }
-
-  private static void failIf(List<String> failures, boolean failed, String why) {
-    if (failed) {
-      failures.add(why);
-    }
   }
 }
