@@ -1,21 +1,19 @@
 package io.leasefs.console;
 
+import com.google.common.collect.TreeMultimap;
 import io.leasefs.common.model.ServerId;
 import java.util.ArrayDeque;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.TreeSet;
 
 /** The most recent heartbeats that were observed, of all servers. Thread-safe. */
 final class Renewals {
   static final int CAPACITY = 20_000;
 
   private final long toleranceMillis;
-  private final Map<ServerId, NavigableSet<Long>> byServer = new HashMap<>();
+  private final TreeMultimap<ServerId, Long> byServer = TreeMultimap.create();
   private final ArrayDeque<Map.Entry<ServerId, Long>> order = new ArrayDeque<>();
 
   /** Observations closer than {@code toleranceMillis} count as one heartbeat. */
@@ -24,7 +22,7 @@ final class Renewals {
   }
 
   synchronized void add(ServerId server, long millis) {
-    NavigableSet<Long> times = byServer.computeIfAbsent(server, _ -> new TreeSet<>());
+    NavigableSet<Long> times = byServer.get(server);
     if (!times.subSet(millis - toleranceMillis, millis + toleranceMillis).isEmpty()) {
       return;
     }
@@ -32,25 +30,16 @@ final class Renewals {
     order.add(Map.entry(server, millis));
     if (order.size() > CAPACITY) {
       Map.Entry<ServerId, Long> oldest = order.remove();
-      byServer.computeIfPresent(
-          oldest.getKey(),
-          (_, rest) -> {
-            rest.remove(oldest.getValue());
-            return rest.isEmpty() ? null : rest;
-          });
+      byServer.remove(oldest.getKey(), oldest.getValue());
     }
   }
 
   synchronized List<Long> since(ServerId server, long millis) {
-    return List.copyOf(of(server).tailSet(millis));
+    return List.copyOf(byServer.get(server).tailSet(millis));
   }
 
   /** The server's last heartbeat up to the given time. */
   synchronized Optional<Long> last(ServerId server, long millis) {
-    return Optional.ofNullable(of(server).floor(millis + toleranceMillis));
-  }
-
-  private NavigableSet<Long> of(ServerId server) {
-    return byServer.getOrDefault(server, Collections.emptyNavigableSet());
+    return Optional.ofNullable(byServer.get(server).floor(millis + toleranceMillis));
   }
 }

@@ -141,7 +141,7 @@ final class ContextCommand extends CommandGroup {
               false)
           .using(current)
           .write();
-      out().answer(Json.object("added", name, "masters", addresses, "current", current), "");
+      out().jsonAnswer("added", name, "masters", addresses, "current", current);
       note("added context '" + name + "'; the current context is '" + current + "'");
       return ExitCode.DONE;
     }
@@ -164,7 +164,7 @@ final class ContextCommand extends CommandGroup {
     @Override
     protected int run() throws Exception {
       settings().contexts().using(name).write();
-      out().answer(Json.object("current", name), "");
+      out().jsonAnswer("current", name);
       return ExitCode.DONE;
     }
   }
@@ -193,7 +193,7 @@ final class ContextCommand extends CommandGroup {
             "see them with 'leasefs context ls'");
       }
       file.without(name).write();
-      out().answer(Json.object("removed", name), "");
+      out().jsonAnswer("removed", name);
       return ExitCode.DONE;
     }
   }

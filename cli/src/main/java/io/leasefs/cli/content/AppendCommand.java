@@ -4,7 +4,6 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.FencingToken;
 import io.leasefs.cli.content.Fates.Fate;
-import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.transfer.Contents;
 import io.leasefs.client.CreateOptions;
@@ -63,9 +62,7 @@ final class AppendCommand extends BaseCommand {
       long written = Contents.copy(flushing, writer, progress::add);
       writer.flush();
       progress.finish("");
-      if (out().isJson()) {
-        out().answer(Json.object("path", target, "appendedBytes", written), "");
-      }
+      out().jsonAnswer("path", target, "appendedBytes", written);
     }
     return ExitCode.DONE;
   }

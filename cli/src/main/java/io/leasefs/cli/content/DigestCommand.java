@@ -3,7 +3,6 @@ package io.leasefs.cli.content;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.ReadOnlyCommand;
-import io.leasefs.cli.output.Json;
 import io.leasefs.cli.transfer.Contents;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -44,7 +43,7 @@ abstract class DigestCommand extends BaseCommand implements ReadOnlyCommand {
 
   private void print(String path, String digest) {
     if (out().isJson()) {
-      out().answer(Json.object("path", path, "algorithm", algorithm, "digest", digest), "");
+      out().jsonAnswer("path", path, "algorithm", algorithm, "digest", digest);
       return;
     }
     String escaped = path.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r");

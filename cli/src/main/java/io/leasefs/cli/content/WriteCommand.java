@@ -6,7 +6,6 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.FencingToken;
 import io.leasefs.cli.command.LocalFailure;
-import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFsChannel;
@@ -69,9 +68,7 @@ final class WriteCommand extends BaseCommand {
     } catch (IOException e) {
       throw e.getCause() instanceof LeaseFsException failure ? failure : LocalFailure.of(e);
     }
-    if (out().isJson()) {
-      out().answer(Json.object("path", target, "offset", start, "writtenBytes", written), "");
-    }
+    out().jsonAnswer("path", target, "offset", start, "writtenBytes", written);
     return ExitCode.DONE;
   }
 

@@ -140,7 +140,7 @@ final class LockCommand extends CommandGroup {
             "your lock has already ended; nothing was released");
       }
       client().locks().revoke(name, lock.token());
-      out().answer(Json.object("name", name, "token", lock.token(), "released", true), "");
+      out().jsonAnswer("name", name, "token", lock.token(), "released", true);
       return ExitCode.DONE;
     }
   }

@@ -3,7 +3,6 @@ package io.leasefs.cli.namespace;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.command.GlobOption;
-import io.leasefs.cli.output.FileRows;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -97,9 +96,7 @@ final class ChmodCommand extends WalkingCommand {
   }
 
   private void change(FileStatus entry) {
-    doOrSkip(
-        () ->
-            out().answer(FileRows.json(client().setMode(entry.path().text(), newMode(entry))), ""));
+    doOrSkip(() -> out().changed(client().setMode(entry.path().text(), newMode(entry))));
   }
 
   /** Keeps a mode such as {@code -x} from being read as an option. */

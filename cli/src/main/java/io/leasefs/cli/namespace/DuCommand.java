@@ -1,5 +1,7 @@
 package io.leasefs.cli.namespace;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
@@ -15,7 +17,6 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -92,10 +93,7 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
   @Override
   int walk() throws Exception {
     if (maxDepth != null && maxDepth < 0) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--max-depth: " + maxDepth + " is below 0",
-          "give a number of levels");
+      throw invalid("--max-depth: " + maxDepth + " is below 0", "give a number of levels");
     }
     Listing listing = out().listing(">BYTES", ">STORED", ">FILES", "PATH");
     List<FilePath> shown = new ArrayList<>();
@@ -203,15 +201,21 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
       warnOfIncompleteLength(path);
     }
     Map<String, Object> object =
-        new LinkedHashMap<>(
-            Json.object(
-                "path", path.text(),
-                "lengthBytes", usage.lengthBytes(),
-                "lengthIncomplete", usage.lengthIncomplete(),
-                "storedBytes", usage.storedBytes(),
-                "files", usage.files(),
-                "folders", usage.folders(),
-                "chunks", usage.chunks()));
+        Json.object(
+            "path",
+            path.text(),
+            "lengthBytes",
+            usage.lengthBytes(),
+            "lengthIncomplete",
+            usage.lengthIncomplete(),
+            "storedBytes",
+            usage.storedBytes(),
+            "files",
+            usage.files(),
+            "folders",
+            usage.folders(),
+            "chunks",
+            usage.chunks());
     Held snapshots = held.get(path);
     if (snapshots != null) {
       object.put("snapshots", snapshots.count());

@@ -3,7 +3,6 @@ package io.leasefs.cli.namespace;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.ExitCode;
-import io.leasefs.cli.output.FileRows;
 import io.leasefs.common.model.FileStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -46,7 +45,7 @@ final class LnCommand extends BaseCommand {
     String link = new Destination(path, directory, 1).of(name, false);
     FileStatus created =
         symbolic ? client().createSymlink(link, target) : client().createLink(link, target);
-    out().answer(FileRows.json(created), "");
+    out().changed(created);
     return ExitCode.DONE;
   }
 }

@@ -1,7 +1,6 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.output.FileRows;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,10 +49,7 @@ final class MkdirCommand extends BaseCommand {
         paths,
         path -> {
           FileStatus created = client().mkdir(path.text(), parents, bits);
-          out()
-              .answer(
-                  FileRows.json(newOwner == null ? created : newOwner.applyTo(client(), created)),
-                  "");
+          out().changed(newOwner == null ? created : newOwner.applyTo(client(), created));
         });
   }
 }

@@ -4,7 +4,6 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.TargetOptions;
-import io.leasefs.cli.output.FileRows;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -57,11 +56,7 @@ final class MvCommand extends BaseCommand {
           boolean mayEndInSlash = typed.endsWith("/") && client().stat(source.text()).folder();
           FilePath to = FilePath.parse(destination.of(source.name(), mayEndInSlash));
           try {
-            out()
-                .answer(
-                    FileRows.json(
-                        client().rename(source.text(), to.text(), force && !keepExisting)),
-                    "");
+            out().changed(client().rename(source.text(), to.text(), force && !keepExisting));
           } catch (LeaseFsException e) {
             if (keepExisting && e.code() == ErrorCode.ALREADY_EXISTS) {
               return;

@@ -1,7 +1,6 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.GlobOption;
-import io.leasefs.cli.output.FileRows;
 import java.util.List;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -21,8 +20,6 @@ abstract class OwnershipCommand extends WalkingCommand {
                 client().stat(path.text()),
                 recursive ? Integer.MAX_VALUE : 0,
                 this::listOrSkip,
-                (entry, _, _) ->
-                    doOrSkip(
-                        () -> out().answer(FileRows.json(newOwner.applyTo(client(), entry)), ""))));
+                (entry, _, _) -> doOrSkip(() -> out().changed(newOwner.applyTo(client(), entry)))));
   }
 }

@@ -1,7 +1,6 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -29,7 +28,7 @@ class RestoreCommand extends BaseCommand {
         paths,
         path -> {
           try {
-            out().answer(FileRows.json(client().restore(path.text())), "");
+            out().changed(client().restore(path.text()));
           } catch (LeaseFsException e) {
             if (e.code() == ErrorCode.NOT_FOUND
                 && e.hint() == null

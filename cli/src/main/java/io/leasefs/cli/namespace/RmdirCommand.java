@@ -1,7 +1,6 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.output.Json;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.ArrayList;
@@ -34,7 +33,7 @@ final class RmdirCommand extends BaseCommand {
                 "remove a file with 'leasefs rm " + path + "'");
           }
           client().delete(path.text(), false, true);
-          out().answer(Json.object("removed", path.text()), "");
+          out().jsonAnswer("removed", path.text());
         });
   }
 }

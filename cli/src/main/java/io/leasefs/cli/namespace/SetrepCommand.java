@@ -95,7 +95,7 @@ final class SetrepCommand extends WalkingCommand {
                 new MasterApi.Attributes(
                     Optional.of(replicas), Optional.empty(), Optional.empty()));
 
-    out().answer(FileRows.json(now), "");
+    out().changed(now);
   }
 
   private void awaitCopies(FileStatus file) {

@@ -14,7 +14,6 @@ import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -136,8 +135,7 @@ final class SnapshotCommand extends CommandGroup {
     }
 
     private void add(Listing listing, SnapshotStatus snapshot) {
-      Map<String, Object> object =
-          new LinkedHashMap<>(json(snapshot.path(), snapshot.createdMillis()));
+      Map<String, Object> object = json(snapshot.path(), snapshot.createdMillis());
       object.put("files", snapshot.files());
       object.put("directories", snapshot.directories());
       object.put("lengthBytes", snapshot.lengthBytes());
@@ -226,10 +224,7 @@ final class SnapshotCommand extends CommandGroup {
     @Override
     protected int run() {
       FileStatus restored = client().snapshots().restore(directory, name);
-      out()
-          .answer(
-              Json.object("restored", restored.path().text(), "snapshot", snapshotPath().text()),
-              "");
+      out().jsonAnswer("restored", restored.path().text(), "snapshot", snapshotPath().text());
       return ExitCode.DONE;
     }
   }
@@ -269,7 +264,7 @@ final class SnapshotCommand extends CommandGroup {
     @Override
     protected int run() {
       client().snapshots().delete(directory, name);
-      out().answer(Json.object("removed", snapshotPath().text()), "");
+      out().jsonAnswer("removed", snapshotPath().text());
       return ExitCode.DONE;
     }
   }

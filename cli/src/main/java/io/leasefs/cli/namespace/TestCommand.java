@@ -3,7 +3,6 @@ package io.leasefs.cli.namespace;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.ReadOnlyCommand;
-import io.leasefs.cli.output.Json;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileStatus;
@@ -53,9 +52,7 @@ final class TestCommand extends BaseCommand implements ReadOnlyCommand {
   @Override
   protected int run() {
     boolean yes = check();
-    if (out().isJson()) {
-      out().answer(Json.object("path", path, "answer", yes), "");
-    }
+    out().jsonAnswer("path", path, "answer", yes);
     return yes ? ExitCode.DONE : ExitCode.CHECK_FAILED;
   }
 

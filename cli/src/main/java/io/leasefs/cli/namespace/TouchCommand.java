@@ -1,7 +1,6 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.output.FileRows;
 import io.leasefs.client.CreateOptions;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +35,7 @@ final class TouchCommand extends BaseCommand {
                   CreateOptions.DEFAULT.withParents(parents),
                   System.currentTimeMillis());
           if (out().isJson()) {
-            out().answer(FileRows.json(client().stat(path.text())), "");
+            out().changed(client().stat(path.text()));
           }
         });
   }

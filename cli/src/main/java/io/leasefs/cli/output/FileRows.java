@@ -2,7 +2,6 @@ package io.leasefs.cli.output;
 
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -12,7 +11,8 @@ public final class FileRows {
   private FileRows() {}
 
   public static Map<String, Object> json(FileStatus status) {
-    Map<String, Object> object = new LinkedHashMap<>(common(status));
+    Map<String, Object> object = common(status);
+    object.put(status.folder() ? "entries" : "chunks", status.chunkCount());
     object.put("links", status.details().links());
     status.details().linkTarget().ifPresent(target -> object.put("linkTarget", target));
     if (!status.details().xattrs().isEmpty()) {
@@ -50,9 +50,7 @@ public final class FileRows {
         "created",
         Quantities.instant(status.createdMillis()),
         "openWriters",
-        status.folder() ? null : status.openWriters(),
-        status.folder() ? "entries" : "chunks",
-        status.chunkCount());
+        status.folder() ? null : status.openWriters());
   }
 
   /** {@code -rw-r--r--}. */

@@ -14,7 +14,7 @@ public final class Json {
 
   private Json() {}
 
-  /** Builds an object from alternating keys and values, omitting null values. */
+  /** Builds a mutable object from alternating keys and values, omitting null values. */
   public static Map<String, Object> object(@Nullable Object... keysAndValues) {
     Map<String, Object> object = new LinkedHashMap<>();
     for (int i = 0; i < keysAndValues.length; i += 2) {

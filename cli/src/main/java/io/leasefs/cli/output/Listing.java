@@ -92,9 +92,7 @@ public final class Listing {
     }
     if (withHeader && !continued) {
       String[] titles = new String[columns];
-      for (int c = 0; c < columns; c++) {
-        titles[c] = title(c);
-      }
+      Arrays.setAll(titles, this::title);
       output.line(format(titles, widths, wide));
     }
     for (String[] row : rows) {

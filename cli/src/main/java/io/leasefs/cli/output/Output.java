@@ -1,11 +1,13 @@
 package io.leasefs.cli.output;
 
+import io.leasefs.common.model.FileStatus;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Standard output in the format that the user asked for. */
 public final class Output {
@@ -77,6 +79,16 @@ public final class Output {
         }
       }
     }
+  }
+
+  /** Prints a result that has only a JSON form; see {@link Json#object} for the arguments. */
+  public void jsonAnswer(@Nullable Object... keysAndValues) {
+    answer(Json.object(keysAndValues), "");
+  }
+
+  /** Prints the status of a file that a command has changed, if the format is JSON. */
+  public void changed(FileStatus file) {
+    answer(FileRows.json(file), "");
   }
 
   /** Starts a listing; see {@link Listing} for the header prefixes. */

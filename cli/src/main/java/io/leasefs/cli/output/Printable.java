@@ -13,21 +13,15 @@ public final class Printable {
       return text;
     }
     StringBuilder shown = new StringBuilder();
-    text.codePoints()
-        .forEach(
-            c -> {
-              if (!needsEscape(c)) {
-                shown.appendCodePoint(c);
-              } else if (c == '\n') {
-                shown.append("\\n");
-              } else if (c == '\t') {
-                shown.append("\\t");
-              } else if (c == '\r') {
-                shown.append("\\r");
-              } else {
-                shown.append(String.format("\\u%04x", c));
-              }
-            });
+    for (int c : text.codePoints().toArray()) {
+      shown.append(
+          switch (c) {
+            case '\n' -> "\\n";
+            case '\t' -> "\\t";
+            case '\r' -> "\\r";
+            default -> needsEscape(c) ? String.format("\\u%04x", c) : Character.toString(c);
+          });
+    }
     return shown.toString();
   }
 

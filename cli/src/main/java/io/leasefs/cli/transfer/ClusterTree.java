@@ -101,16 +101,14 @@ final class ClusterTree implements FileTree<FilePath> {
           status.modifiedMillis(),
           status.details().linkTarget().orElseThrow());
     }
-    return new TreeEntry<>(
+    return TreeEntry.of(
         status.path(),
         status.path().name(),
-        status.folder() ? TreeEntry.Kind.DIRECTORY : TreeEntry.Kind.FILE,
+        status.folder(),
         status.lengthBytes(),
         status.modifiedMillis(),
         new CreateOptions(
-            false, status.replication(), status.chunkBytes(), status.durability(), status.mode()),
-        "",
-        null);
+            false, status.replication(), status.chunkBytes(), status.durability(), status.mode()));
   }
 
   @Override
@@ -263,7 +261,12 @@ final class ClusterTree implements FileTree<FilePath> {
       LongConsumer progress)
       throws IOException {
     if (writeMode == WriteMode.IN_PLACE) {
-      return putInPlace(path, options, modifiedMillis, in, progress);
+      long length;
+      try (FileWriter writer = client.create(path.text(), settings.apply(options))) {
+        length = Contents.copy(in, writer, writer::writeHole, progress);
+      }
+      setTime(path, modifiedMillis);
+      return length;
     }
     return putAtomically(path, settings.apply(options), modifiedMillis, in, progress);
   }
@@ -290,21 +293,6 @@ final class ClusterTree implements FileTree<FilePath> {
       Uninterruptibles.joinUninterruptibly(
           Thread.ofPlatform().daemon().name("close put").start(put::close), CLEANUP_LIMIT);
     }
-  }
-
-  private long putInPlace(
-      FilePath path,
-      CreateOptions options,
-      Optional<Long> modifiedMillis,
-      InputStream in,
-      LongConsumer progress)
-      throws IOException {
-    long length;
-    try (FileWriter writer = client.create(path.text(), settings.apply(options))) {
-      length = Contents.copy(in, writer, writer::writeHole, progress);
-    }
-    setTime(path, modifiedMillis);
-    return length;
   }
 
   @Override

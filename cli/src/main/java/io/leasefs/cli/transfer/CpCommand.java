@@ -5,8 +5,6 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.TargetOptions;
-import io.leasefs.cli.output.FileRows;
-import io.leasefs.cli.output.Json;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.model.FilePath;
@@ -134,7 +132,7 @@ final class CpCommand extends TransferCommand {
     } else if (!keepExisting || !client().exists(target.text())) {
       long _ = copyFile(cluster, source, cluster, target);
       if (out().isJson()) {
-        out().answer(FileRows.json(client().stat(target.text())), "");
+        out().changed(client().stat(target.text()));
       }
     }
   }
@@ -151,7 +149,7 @@ final class CpCommand extends TransferCommand {
   }
 
   private void printTree(FilePath target, long files, long bytes) {
-    out().answer(Json.object("path", target.text(), "files", files, "lengthBytes", bytes), "");
+    out().jsonAnswer("path", target.text(), "files", files, "lengthBytes", bytes);
   }
 
   @Override

@@ -4,7 +4,6 @@ import com.google.common.io.ByteStreams;
 import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.ReadOnlyCommand;
-import io.leasefs.cli.output.Json;
 import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -106,18 +105,9 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
     }
     if (!source.isDirectory()) {
       long length = getFile(cluster, source, local, target);
-      if (out().isJson()) {
-        out()
-            .answer(
-                Json.object(
-                    "path",
-                    source.path().text(),
-                    "target",
-                    target.toString(),
-                    "lengthBytes",
-                    length),
-                "");
-      }
+      out()
+          .jsonAnswer(
+              "path", source.path().text(), "target", target.toString(), "lengthBytes", length);
       return;
     }
     if (!recursive) {
@@ -125,17 +115,15 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
     }
     CopyReport report = copyTree(cluster, source, local, target);
     out()
-        .answer(
-            Json.object(
-                "path",
-                source.path().text(),
-                "target",
-                target.toString(),
-                "files",
-                report.files(),
-                "lengthBytes",
-                report.bytes()),
-            "");
+        .jsonAnswer(
+            "path",
+            source.path().text(),
+            "target",
+            target.toString(),
+            "files",
+            report.files(),
+            "lengthBytes",
+            report.bytes());
     report.throwIfIncomplete();
   }
 

@@ -7,7 +7,6 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import com.google.common.base.Utf8;
 import com.google.common.collect.Iterators;
 import io.leasefs.cli.command.LocalFailure;
-import io.leasefs.cli.transfer.TreeEntry.Kind;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.nio.Modes;
 import io.leasefs.common.error.ErrorCode;
@@ -173,15 +172,13 @@ final class LocalTree implements FileTree<Path> {
     if (attributes.isOther()) {
       return TreeEntry.unsupported(path, name, special(path));
     }
-    return new TreeEntry<>(
+    return TreeEntry.of(
         path,
         name,
-        attributes.isDirectory() ? Kind.DIRECTORY : Kind.FILE,
+        attributes.isDirectory(),
         attributes.size(),
         attributes.lastModifiedTime().toMillis(),
-        CreateOptions.DEFAULT.withMode(Modes.with(0, attributes.permissions())),
-        "",
-        null);
+        CreateOptions.DEFAULT.withMode(Modes.with(0, attributes.permissions())));
   }
 
   boolean standsForLink(String name) {

@@ -4,7 +4,6 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.FencingToken;
-import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.CreateOptions;
@@ -200,18 +199,12 @@ final class PutCommand extends TransferCommand {
           "-f replaces files in it and keeps the others; 'leasefs sync' copies only what differs");
     }
     CopyReport report = copyTree(local, source, cluster, target);
-    out()
-        .answer(
-            Json.object(
-                "path", target.text(), "files", report.files(), "lengthBytes", report.bytes()),
-            "");
+    out().jsonAnswer("path", target.text(), "files", report.files(), "lengthBytes", report.bytes());
     report.throwIfIncomplete();
   }
 
   private void printResult(FilePath target, long length) {
-    if (out().isJson()) {
-      out().answer(Json.object("path", target.text(), "lengthBytes", length), "");
-    }
+    out().jsonAnswer("path", target.text(), "lengthBytes", length);
   }
 
   @Override

@@ -37,25 +37,20 @@ record TreeEntry<P>(
     }
   }
 
-  TreeEntry(
-      P path,
-      String name,
-      Kind kind,
-      long lengthBytes,
-      long modifiedMillis,
-      CreateOptions options,
-      String linkTarget,
-      @Nullable LeaseFsException problem) {
-    this(path, name, kind, lengthBytes, modifiedMillis, options, linkTarget, problem, null);
+  static <P> TreeEntry<P> of(
+      P path, String name, boolean directory, long length, long modified, CreateOptions options) {
+    Kind kind = directory ? Kind.DIRECTORY : Kind.FILE;
+    return new TreeEntry<>(path, name, kind, length, modified, options, "", null, null);
   }
 
   static <P> TreeEntry<P> link(P path, String name, long modifiedMillis, String target) {
     return new TreeEntry<>(
-        path, name, Kind.LINK, 0, modifiedMillis, CreateOptions.DEFAULT, target, null);
+        path, name, Kind.LINK, 0, modifiedMillis, CreateOptions.DEFAULT, target, null, null);
   }
 
   static <P> TreeEntry<P> unsupported(P path, String name, LeaseFsException problem) {
-    return new TreeEntry<>(path, name, Kind.UNSUPPORTED, 0, 0, CreateOptions.DEFAULT, "", problem);
+    return new TreeEntry<>(
+        path, name, Kind.UNSUPPORTED, 0, 0, CreateOptions.DEFAULT, "", problem, null);
   }
 
   TreeEntry<P> withFileKey(@Nullable Object key) {
