@@ -108,17 +108,11 @@ public final class S3Command extends BaseCommand {
       out()
           .event(
               Json.object(
-                  "ready",
-                  true,
-                  "endpoint",
-                  gateway.endpoint().toString(),
-                  "admin",
-                  gateway.adminAddress().toString()),
-              "S3 endpoint: "
-                  + gateway.endpoint()
-                  + "\nhealth and metrics: http://"
-                  + gateway.adminAddress()
-                  + "/");
+                  "ready", true,
+                  "endpoint", gateway.endpoint().toString(),
+                  "admin", gateway.adminAddress().toString()),
+              "S3 endpoint: %s\nhealth and metrics: http://%s/"
+                  .formatted(gateway.endpoint(), gateway.adminAddress()));
       try {
         new CountDownLatch(1).await();
       } catch (InterruptedException signalled) {

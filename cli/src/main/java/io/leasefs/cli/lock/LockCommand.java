@@ -38,22 +38,14 @@ import picocli.CommandLine.Parameters;
 final class LockCommand extends CommandGroup {
   static Map<String, Object> json(LockStatus lock) {
     return Json.object(
-        "name",
-        lock.name(),
-        "token",
-        lock.token(),
-        "owner",
-        lock.owner(),
-        "value",
-        lock.value(),
-        "acquired",
-        Quantities.instant(lock.acquiredMillis()),
-        "ttlMillis",
-        lock.ttlNanos() / 1_000_000,
-        "remainingMillis",
-        lock.remainingNanos() / 1_000_000,
-        "waiters",
-        lock.waiters());
+        "name", lock.name(),
+        "token", lock.token(),
+        "owner", lock.owner(),
+        "value", lock.value(),
+        "acquired", Quantities.instant(lock.acquiredMillis()),
+        "ttlMillis", lock.ttlNanos() / 1_000_000,
+        "remainingMillis", lock.remainingNanos() / 1_000_000,
+        "waiters", lock.waiters());
   }
 
   static LockStatus require(Locks locks, String name) {

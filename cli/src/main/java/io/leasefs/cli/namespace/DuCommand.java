@@ -202,20 +202,13 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
     }
     Map<String, Object> object =
         Json.object(
-            "path",
-            path.text(),
-            "lengthBytes",
-            usage.lengthBytes(),
-            "lengthIncomplete",
-            usage.lengthIncomplete(),
-            "storedBytes",
-            usage.storedBytes(),
-            "files",
-            usage.files(),
-            "folders",
-            usage.folders(),
-            "chunks",
-            usage.chunks());
+            "path", path.text(),
+            "lengthBytes", usage.lengthBytes(),
+            "lengthIncomplete", usage.lengthIncomplete(),
+            "storedBytes", usage.storedBytes(),
+            "files", usage.files(),
+            "folders", usage.folders(),
+            "chunks", usage.chunks());
     Held snapshots = held.get(path);
     if (snapshots != null) {
       object.put("snapshots", snapshots.count());

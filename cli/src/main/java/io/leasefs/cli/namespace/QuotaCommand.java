@@ -249,25 +249,16 @@ final class QuotaCommand extends CommandGroup {
   private static Map<String, Object> json(FilePath path, QuotaUsage usage) {
     Quota quota = usage.quota();
     return Json.object(
-        "path",
-        path.text(),
-        "usedBytes",
-        usage.usedBytes(),
-        "maxBytes",
-        quota.maxBytes() == Quota.UNLIMITED ? null : quota.maxBytes(),
-        "usedFiles",
-        usage.usedFiles(),
-        "maxFiles",
-        quota.maxFiles() == Quota.UNLIMITED ? null : quota.maxFiles(),
-        "retainedBytes",
-        usage.retained().map(RetainedBytes::totalBytes).orElse(null),
-        "trashBytes",
-        usage.retained().map(RetainedBytes::trashBytes).orElse(null),
-        "snapshotBytes",
-        usage.retained().map(RetainedBytes::snapshotBytes).orElse(null),
-        "openBytes",
-        usage.retained().map(RetainedBytes::openBytes).orElse(null),
+        "path", path.text(),
+        "usedBytes", usage.usedBytes(),
+        "maxBytes", quota.maxBytes() == Quota.UNLIMITED ? null : quota.maxBytes(),
+        "usedFiles", usage.usedFiles(),
+        "maxFiles", quota.maxFiles() == Quota.UNLIMITED ? null : quota.maxFiles(),
+        "retainedBytes", usage.retained().map(RetainedBytes::totalBytes).orElse(null),
+        "trashBytes", usage.retained().map(RetainedBytes::trashBytes).orElse(null),
+        "snapshotBytes", usage.retained().map(RetainedBytes::snapshotBytes).orElse(null),
+        "openBytes", usage.retained().map(RetainedBytes::openBytes).orElse(null),
         "maxRetainedBytes",
-        quota.maxRetainedBytes() == Quota.UNLIMITED ? null : quota.maxRetainedBytes());
+            quota.maxRetainedBytes() == Quota.UNLIMITED ? null : quota.maxRetainedBytes());
   }
 }

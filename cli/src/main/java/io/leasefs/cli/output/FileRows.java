@@ -23,34 +23,20 @@ public final class FileRows {
 
   private static Map<String, Object> common(FileStatus status) {
     return Json.object(
-        "path",
-        status.path().text(),
-        "id",
-        status.id().toString(),
-        "folder",
-        status.folder(),
-        "lengthBytes",
-        status.folder() ? null : status.lengthBytes(),
-        "lengthIncomplete",
-        status.folder() ? null : status.lengthIncomplete(),
-        "replication",
-        status.folder() ? null : status.replication(),
-        "chunkBytes",
-        status.folder() ? null : status.chunkBytes(),
-        "durability",
-        status.folder() ? null : status.durability().name().toLowerCase(Locale.ROOT),
-        "mode",
-        String.format("%04o", status.mode()),
-        "owner",
-        FileStatus.displayName(status.owner()),
-        "group",
-        FileStatus.displayName(status.group()),
-        "modified",
-        Quantities.instant(status.modifiedMillis()),
-        "created",
-        Quantities.instant(status.createdMillis()),
-        "openWriters",
-        status.folder() ? null : status.openWriters());
+        "path", status.path().text(),
+        "id", status.id().toString(),
+        "folder", status.folder(),
+        "lengthBytes", status.folder() ? null : status.lengthBytes(),
+        "lengthIncomplete", status.folder() ? null : status.lengthIncomplete(),
+        "replication", status.folder() ? null : status.replication(),
+        "chunkBytes", status.folder() ? null : status.chunkBytes(),
+        "durability", status.folder() ? null : status.durability().name().toLowerCase(Locale.ROOT),
+        "mode", String.format("%04o", status.mode()),
+        "owner", FileStatus.displayName(status.owner()),
+        "group", FileStatus.displayName(status.group()),
+        "modified", Quantities.instant(status.modifiedMillis()),
+        "created", Quantities.instant(status.createdMillis()),
+        "openWriters", status.folder() ? null : status.openWriters());
   }
 
   /** {@code -rw-r--r--}. */

@@ -116,14 +116,10 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
     CopyReport report = copyTree(cluster, source, local, target);
     out()
         .jsonAnswer(
-            "path",
-            source.path().text(),
-            "target",
-            target.toString(),
-            "files",
-            report.files(),
-            "lengthBytes",
-            report.bytes());
+            "path", source.path().text(),
+            "target", target.toString(),
+            "files", report.files(),
+            "lengthBytes", report.bytes());
     report.throwIfIncomplete();
   }
 

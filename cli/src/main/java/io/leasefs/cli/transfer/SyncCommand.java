@@ -110,20 +110,13 @@ final class SyncCommand extends TransferCommand {
       out()
           .event(
               Json.object(
-                  "source",
-                  source,
-                  "target",
-                  target,
-                  "dryRun",
-                  dryRun,
-                  "files",
-                  report.files(),
-                  "lengthBytes",
-                  report.bytes(),
-                  "unchanged",
-                  report.unchangedFiles(),
-                  "deleted",
-                  report.deletedEntries()),
+                  "source", source,
+                  "target", target,
+                  "dryRun", dryRun,
+                  "files", report.files(),
+                  "lengthBytes", report.bytes(),
+                  "unchanged", report.unchangedFiles(),
+                  "deleted", report.deletedEntries()),
               "");
     }
     out().flush();

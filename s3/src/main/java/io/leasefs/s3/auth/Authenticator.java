@@ -144,11 +144,8 @@ public final class Authenticator {
     if (fields.time().isAfter(now.plus(MAX_SKEW))
         || (fields.lifetime().isEmpty() && fields.time().isBefore(now.minus(MAX_SKEW)))) {
       throw S3Error.REQUEST_TIME_TOO_SKEWED.exception(
-          "The request was signed at "
-              + fields.time()
-              + ", but the gateway's time is "
-              + now
-              + ".");
+          "The request was signed at %s, but the gateway's time is %s."
+              .formatted(fields.time(), now));
     }
   }
 

@@ -43,11 +43,8 @@ public record ObjectKey(Bucket bucket, String text) {
       }
       if (name.startsWith(FilePath.HIDDEN_PREFIX) || name.startsWith(StagingName.PREFIX)) {
         return Optional.of(
-            "names that begin with "
-                + FilePath.HIDDEN_PREFIX
-                + " or "
-                + StagingName.PREFIX
-                + " are reserved");
+            "names that begin with %s or %s are reserved"
+                .formatted(FilePath.HIDDEN_PREFIX, StagingName.PREFIX));
       }
     }
     return Optional.empty();

@@ -187,12 +187,8 @@ public final class OpenFileWorkload extends SteppedWorkload {
                 String lengths = content.remaining() + " bytes of " + expected.length;
                 client.violated(
                     NAME,
-                    file.path()
-                        + " has "
-                        + lengths
-                        + ", and differs at "
-                        + at
-                        + " from what was written without an error");
+                    "%s has %s, and differs at %s from what was written without an error"
+                        .formatted(file.path(), lengths, at));
               }
             });
   }

@@ -248,13 +248,8 @@ public final class RecordLedger {
     if (record.token < record.fence) {
       loop.violated(
           "I16",
-          record
-              + " "
-              + how
-              + ", with token "
-              + record.token
-              + ", and was submitted when the file had been opened with "
-              + record.fence);
+          "%s %s, with token %s, and was submitted when the file had been opened with %s"
+              .formatted(record, how, record.token, record.fence));
     }
   }
 

@@ -669,12 +669,8 @@ public final class SimulatedClient {
           if (all.limit() < minLength) {
             loop.violated(
                 "I8",
-                reader.path()
-                    + " ends at "
-                    + all.limit()
-                    + " for a reader, "
-                    + minLength
-                    + " bytes were acknowledged before");
+                "%s ends at %s for a reader, %s bytes were acknowledged before"
+                    .formatted(reader.path(), all.limit(), minLength));
           }
           records.check(reader.path(), number, all, whole);
           done.run();

@@ -46,16 +46,11 @@ public final class CacheBench {
                   paths, (long) operations * CACHED_FACTOR, path -> call.accept(caching, path));
           results.accept(
               Json.object(
-                  "workload",
-                  "cache",
-                  "what",
-                  what,
-                  "uncachedPerSecond",
-                  uncached,
-                  "perSecond",
-                  cached,
-                  "speedup",
-                  cached / uncached),
+                  "workload", "cache",
+                  "what", what,
+                  "uncachedPerSecond", uncached,
+                  "perSecond", cached,
+                  "speedup", cached / uncached),
               String.format(
                   Locale.ROOT,
                   "cache  %s  uncached %,.0f/s  cached %,.0f/s  %.0fx",

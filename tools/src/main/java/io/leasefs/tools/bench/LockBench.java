@@ -73,14 +73,10 @@ public final class LockBench {
             long median = rounds.stream().sorted().toList().get(ROUNDS / 2);
             report.accept(
                 Json.object(
-                    "system",
-                    system,
-                    "clients",
-                    clients,
-                    "handOversPerSecond",
-                    median,
-                    "rounds",
-                    rounds),
+                    "system", system,
+                    "clients", clients,
+                    "handOversPerSecond", median,
+                    "rounds", rounds),
                 String.format(
                     Locale.ROOT,
                     "%-8s %6d hand-overs/s among %d clients (median of %s)",

@@ -51,18 +51,12 @@ public final class TlsBench {
     double ratio = secure.mebibytesPerSecond() / plain.mebibytesPerSecond();
     report.accept(
         Json.object(
-            "workload",
-            "tls",
-            "what",
-            plain.what(),
-            "provider",
-            Tls.provider(),
-            "ratio",
-            ratio,
-            "plaintext",
-            plain.json(workload),
-            "secure",
-            secure.json(workload)),
+            "workload", "tls",
+            "what", plain.what(),
+            "provider", Tls.provider(),
+            "ratio", ratio,
+            "plaintext", plain.json(workload),
+            "secure", secure.json(workload)),
         String.format(
             Locale.ROOT,
             "%-5s  plaintext %5.0f MiB/s  TLS (%s) %5.0f MiB/s  ratio %.2f",

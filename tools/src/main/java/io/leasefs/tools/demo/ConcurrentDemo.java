@@ -63,14 +63,8 @@ public final class ConcurrentDemo {
       out.write(expected);
     }
     stage.say(
-        CLIENTS
-            + " clients overwrite the same "
-            + REGION_BYTES
-            + " bytes of "
-            + PATH
-            + ", "
-            + WRITES_EACH
-            + " times each.");
+        "%s clients overwrite the same %s bytes of %s, %s times each."
+            .formatted(CLIENTS, REGION_BYTES, PATH, WRITES_EACH));
     String killed = writeThroughFailover(fs);
     stage.say("All " + writes.size() + " writes are acknowledged.");
 
@@ -92,16 +86,11 @@ public final class ConcurrentDemo {
       order.add(
           new TreeMap<>(
               Map.of(
-                  "serial",
-                  place.serial(),
-                  "version",
-                  place.version(),
-                  "client",
-                  write.client,
-                  "offset",
-                  offset,
-                  "letter",
-                  String.valueOf(write.letter))));
+                  "serial", place.serial(),
+                  "version", place.version(),
+                  "client", write.client,
+                  "offset", offset,
+                  "letter", String.valueOf(write.letter))));
     }
     checkOrder();
     byte[] found;
@@ -119,14 +108,10 @@ public final class ConcurrentDemo {
         table.toString(),
         new TreeMap<>(
             Map.of(
-                "killed",
-                killed,
-                "order",
-                order,
-                "content",
-                content,
-                "matchingReplicas",
-                replicas)),
+                "killed", killed,
+                "order", order,
+                "content", content,
+                "matchingReplicas", replicas)),
         checks.failures());
   }
 
@@ -193,11 +178,8 @@ public final class ConcurrentDemo {
             "two writes have serial " + write.place.serial());
         checks.safety(
             later.doneNanos - write.sentNanos > 0,
-            "write "
-                + later.letter
-                + " finished before "
-                + write.letter
-                + " began, but is ordered after it");
+            "write %s finished before %s began, but is ordered after it"
+                .formatted(later.letter, write.letter));
       }
     }
     checks.safety(

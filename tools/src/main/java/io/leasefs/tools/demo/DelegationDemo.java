@@ -47,13 +47,8 @@ public final class DelegationDemo {
     List<String> seen = names(RECALLED);
     long waitedNanos = System.nanoTime() - startNanos;
     stage.say(
-        "Bob lists "
-            + RECALLED
-            + ", and sees "
-            + seen.size()
-            + " entries after "
-            + Quantities.duration(waitedNanos)
-            + ".");
+        "Bob lists %s, and sees %s entries after %s."
+            .formatted(RECALLED, seen.size(), Quantities.duration(waitedNanos)));
     narrate();
     checks.safety(seen.equals(created), "Bob did not see all of Alice's changes.");
     return waitedNanos;
@@ -94,11 +89,8 @@ public final class DelegationDemo {
         "Alice was not told that her change is lost.");
     checks.safety(names(FROZEN).equals(seen), "Alice's late change was not fenced.");
     return new DemoResult(
-        "Bob waited "
-            + Quantities.duration(recallNanos)
-            + " for a recall, and "
-            + Quantities.duration(waitedNanos)
-            + " for the frozen holder.",
+        "Bob waited %s for a recall, and %s for the frozen holder."
+            .formatted(Quantities.duration(recallNanos), Quantities.duration(waitedNanos)),
         Json.object(
             "recallMillis",
             recallNanos / 1_000_000,
@@ -121,13 +113,8 @@ public final class DelegationDemo {
     }
     narrate();
     stage.say(
-        "Alice creates "
-            + ENTRIES
-            + " entries in "
-            + directory
-            + ", "
-            + delegated
-            + " of them without waiting for the master.");
+        "Alice creates %s entries in %s, %s of them without waiting for the master."
+            .formatted(ENTRIES, directory, delegated));
     checks.speed(delegated > 0, "Alice did not get the delegation of " + directory + ".");
     return names;
   }

@@ -51,13 +51,8 @@ public final class ErasureDemo {
     long length = (long) FILES * FILE_BYTES;
     long replicated = client.usage(DIRECTORY).storedBytes();
     stage.say(
-        "Wrote "
-            + Quantities.human(length)
-            + " to "
-            + DIRECTORY
-            + ". Its replicas take "
-            + Quantities.human(replicated)
-            + ".");
+        "Wrote %s to %s. Its replicas take %s."
+            .formatted(Quantities.human(length), DIRECTORY, Quantities.human(replicated)));
 
     LeaseFs.join(
         client
@@ -86,21 +81,14 @@ public final class ErasureDemo {
     readAll();
     stage.say("Read every file again after the rebuild.");
     return new DemoResult(
-        Quantities.human(length)
-            + " took "
-            + Quantities.human(replicated)
-            + " replicated and "
-            + Quantities.human(coded)
-            + " coded.",
+        "%s took %s replicated and %s coded."
+            .formatted(
+                Quantities.human(length), Quantities.human(replicated), Quantities.human(coded)),
         Json.object(
-            "lengthBytes",
-            length,
-            "replicatedBytes",
-            replicated,
-            "codedBytes",
-            coded,
-            "killed",
-            killed),
+            "lengthBytes", length,
+            "replicatedBytes", replicated,
+            "codedBytes", coded,
+            "killed", killed),
         checks.failures());
   }
 

@@ -89,16 +89,11 @@ public final class LockDemo {
             + String.join(", ", lines)
             + ".",
         Json.object(
-            "firstToken",
-            firstToken,
-            "secondToken",
-            secondToken,
-            "waitedMillis",
-            waitedNanos / 1_000_000,
-            "lateWrite",
-            lateWrite,
-            "lines",
-            lines),
+            "firstToken", firstToken,
+            "secondToken", secondToken,
+            "waitedMillis", waitedNanos / 1_000_000,
+            "lateWrite", lateWrite,
+            "lines", lines),
         checks.failures());
   }
 
