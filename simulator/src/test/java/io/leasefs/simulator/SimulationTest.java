@@ -71,7 +71,7 @@ class SimulationTest {
     Outcome other = Simulation.run(3, second::add);
     assertThat(second).isEqualTo(first);
     assertThat(other.digest()).isEqualTo(one.digest());
-    assertThat(Simulation.run(7).digest()).isNotEqualTo(one.digest());
+    assertThat(outcomeOf(7).digest()).isNotEqualTo(one.digest());
   }
 
   @Test
@@ -108,7 +108,7 @@ class SimulationTest {
   void sameSeedIsTheSameOverloadRun() {
     long seed = overloadSeeds().findFirst().orElseThrow();
 
-    assertThat(Simulation.run(seed)).isEqualTo(Simulation.run(seed));
+    assertThat(Simulation.run(seed)).isEqualTo(outcomeOf(seed));
   }
 
   @Test
@@ -203,7 +203,7 @@ class SimulationTest {
         continue;
       }
       withThree++;
-      Outcome outcome = Simulation.run(seed);
+      Outcome outcome = outcomeOf(seed);
       assertThat(outcome.violation()).as("seed %d: %s", seed, outcome.drawn()).isEmpty();
       assertThat(outcome.masters()).isEqualTo(3);
       assertThat(outcome.acknowledged()).isPositive();
@@ -247,7 +247,7 @@ class SimulationTest {
     for (long seed = 1; seeds.size() < 2 || points.size() < 3; seed++) {
       assertThat(seed).as("tasks were stopped at %s", points).isLessThan(MAX_SEED);
       if (faultsOf(seed).contains(PAUSE_INSIDE) && faultsOf(seed).size() < 10) {
-        Outcome outcome = Simulation.run(seed);
+        Outcome outcome = outcomeOf(seed);
         assertPassed(outcome);
         if (!outcome.stops().isEmpty()) {
           seeds.add(seed);
@@ -274,7 +274,7 @@ class SimulationTest {
     for (long seed = 1; !missing.isEmpty(); seed++) {
       assertThat(seed).as("%s never occurred", missing).isLessThan(MAX_SEED);
       if (faultsOf(seed).containsAll(missing)) {
-        Outcome outcome = Simulation.run(seed);
+        Outcome outcome = outcomeOf(seed);
         outcomes.add(outcome);
         missing.removeIf(fault -> outcome.faultsByKind().containsKey(fault.name()));
       }
@@ -295,7 +295,7 @@ class SimulationTest {
     long grants = 0;
     long tenures = 0;
     for (long seed = 41; seed <= 43; seed++) {
-      Outcome outcome = Simulation.run(seed);
+      Outcome outcome = outcomeOf(seed);
       grants += outcome.grants();
       tenures += outcome.tenures();
     }
