@@ -2,6 +2,7 @@ package io.leasefs.client;
 
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.change.ReleasedRpcs;
 import io.leasefs.client.write.StreamWriter;
 import io.leasefs.client.write.WriterFactory;
 import io.leasefs.common.api.MasterApi.Publication;
@@ -68,7 +69,7 @@ public final class AtomicPut implements AutoCloseable {
   /** Like {@link #commit(Optional)}, with a condition and extended attributes. */
   public synchronized FileStatus commit(Optional<Long> modifiedMillis, PublishOptions options) {
     try {
-      masters.checkSupported(options);
+      ReleasedRpcs.requireSupport(options, masters::greeting);
       FileStatus status = writer.publish(new Publication(target, replace, modifiedMillis, options));
       ended = true;
       return status;

@@ -6,6 +6,7 @@ import io.leasefs.client.blocking.Callbacks;
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.AppendPermits;
+import io.leasefs.client.change.ReleasedRpcs;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.client.write.UnclosedWriters;
@@ -121,7 +122,7 @@ public final class BulkWriter implements AutoCloseable {
       boolean replace,
       Optional<Long> modifiedMillis,
       PublishOptions publish) {
-    masters.checkSupported(publish);
+    ReleasedRpcs.requireSupport(publish, masters::greeting);
     if (closed) {
       throw invalid(path + ": the bulk writer is closed");
     }

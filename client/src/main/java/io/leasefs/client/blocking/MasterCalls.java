@@ -1,6 +1,5 @@
 package io.leasefs.client.blocking;
 
-import io.leasefs.client.change.ReleasedRpcs;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.MasterApi;
@@ -8,7 +7,6 @@ import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import java.util.Optional;
@@ -95,11 +93,5 @@ public final class MasterCalls {
   public <T> T change(String what, String path, PathRequest<T> request) {
     FilePath parsed = FilePath.parse(path);
     return change(what + " " + path, (master, id) -> request.send(master, id, parsed));
-  }
-
-  public void checkSupported(PublishOptions options) {
-    if (!options.isNone()) {
-      ReleasedRpcs.requireFileDetails(greeting());
-    }
   }
 }

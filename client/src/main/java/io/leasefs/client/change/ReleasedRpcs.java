@@ -11,6 +11,7 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import java.time.Instant;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * Sends changes one by one, each with an RPC of its own. This is all that older masters know, so
@@ -52,8 +54,14 @@ public final class ReleasedRpcs {
     this.session = session;
   }
 
-  /** Fails for a master without file details, which would ignore {@code PublishOptions}. */
-  public static void requireFileDetails(MasterApi.Greeting master) {
+  /** Fails for a master that would ignore the options. */
+  public static void requireSupport(PublishOptions options, Supplier<MasterApi.Greeting> master) {
+    if (!options.isNone()) {
+      requireFileDetails(master.get());
+    }
+  }
+
+  private static void requireFileDetails(MasterApi.Greeting master) {
     if (!master.fileDetails()) {
       throw unsupported("extended attributes, symbolic links, holds or conditions");
     }
