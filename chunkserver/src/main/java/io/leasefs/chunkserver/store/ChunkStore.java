@@ -355,7 +355,7 @@ public final class ChunkStore {
         spec.handle(),
         () ->
             new ChunkInstall(
-                this, new JournalHeader(spec, member(replica)), files.createData(spec.handle())));
+                this, new JournalHeader(spec, member(replica)), files.beginCopy(spec.handle())));
   }
 
   /**
@@ -412,12 +412,14 @@ public final class ChunkStore {
             snapshot,
             snapshot.serial(),
             List.of());
+    files.endCopy(header.spec().handle());
     return register(files.attachJournal(image, table));
   }
 
   void dropInstall(ChunkHandle handle) throws IOException {
     try {
       deleteFiles(handle, true);
+      files.endCopy(handle);
     } finally {
       release(List.of(handle));
     }

@@ -87,8 +87,18 @@ final class ReplicaFiles {
     }
   }
 
-  /** Creates an empty data file for a replica that is being copied. */
-  DiskFile createData(ChunkHandle handle) throws IOException {
+  /** Creates the empty data file of a copy, with a marker that lets start-up delete it. */
+  DiskFile beginCopy(ChunkHandle handle) throws IOException {
+    disk.open(new ChunkNames(handle).copying(), true).close();
+    return createData(handle);
+  }
+
+  /** Removes the marker, which is durable once the replica has its journal. */
+  void endCopy(ChunkHandle handle) throws IOException {
+    disk.delete(new ChunkNames(handle).copying());
+  }
+
+  private DiskFile createData(ChunkHandle handle) throws IOException {
     String name = new ChunkNames(handle).data();
     disk.delete(name);
     return openFiles.create(name);
@@ -157,8 +167,8 @@ final class ReplicaFiles {
   }
 
   /**
-   * Deletes a replica's files. The journal goes first, because start-up removes a data file that
-   * has no journal.
+   * Deletes a replica's files. The journal goes first, because without its data file it would be a
+   * damaged replica.
    */
   void delete(ChunkHandle handle, boolean withData) throws IOException {
     ChunkNames names = new ChunkNames(handle);

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Recovers the replicas that have a journal and removes what interrupted operations left behind.
  * Replicas in the pack store have no journal and are not opened.
+ *
+ * <p>A data file that nothing describes is quarantined, because its pack may only be missing. It
+ * returns at the first start that finds its record.
  *
  * <p>A replica whose recovery meets a transient error is unavailable until that can be retried. Any
  * other error marks it as failed, because a second fsync could succeed without writing anything.
@@ -44,6 +48,8 @@ final class StartupScan {
 
   final Map<ChunkHandle, StoredChunk> recovered = new ConcurrentSkipListMap<>();
   final Map<ChunkHandle, String> unreadable = new ConcurrentSkipListMap<>();
+
+  final AtomicLong orphans = new AtomicLong();
 
   private final Disk disk;
   private final DescriptorCache openFiles;
@@ -88,6 +94,13 @@ final class StartupScan {
       throw (RuntimeException) failures.getFirst();
     }
     findMissingDataFiles();
+    if (orphans.get() > 0) {
+      LOG.warn(
+          "data files without a journal or pack record are quarantined disk={} files={}"
+              + " hint=\"if packs are missing, put them back and restart this server\"",
+          record.state().id(),
+          orphans);
+    }
     record.dropMarks(handle -> !recovered.containsKey(handle) && !unreadable.containsKey(handle));
   }
 
@@ -111,9 +124,11 @@ final class StartupScan {
       if (name.endsWith(ChunkNames.NEW)) {
         remove(directory, name);
       } else if (name.endsWith(ChunkNames.DATA) && !hasJournal) {
-        if (handle.map(packs::find).filter(entry -> !entry.summary().packed()).isEmpty()) {
-          remove(directory, name);
+        if (handle.isPresent()) {
+          checkDataFile(new ChunkNames(handle.get()), names.contains(stem + ChunkNames.COPYING));
         }
+      } else if (name.endsWith(ChunkNames.ORPHAN)) {
+        orphans.incrementAndGet();
       } else if (name.endsWith(ChunkNames.FAILED) && !hasJournal) {
         // Remove the leftover failure marker, so that it does not apply to the next replica of this
         // chunk.
@@ -128,6 +143,43 @@ final class StartupScan {
         recover(handle.get());
       }
     }
+  }
+
+  /** Keeps, deletes or quarantines a data file that has no journal. */
+  private void checkDataFile(ChunkNames names, boolean copying) {
+    PackEntry entry = packs.find(names.handle());
+    if (entry != null && !entry.summary().packed()) {
+      return;
+    }
+    try {
+      if (entry != null || copying || size(names.data()) == 0) {
+        disk.delete(names.data());
+      } else if (!disk.exists(names.orphan())) {
+        disk.rename(names.data(), names.orphan());
+        orphans.incrementAndGet();
+      } else {
+        // Either may be the one that a missing pack describes, so both stay.
+        orphans.incrementAndGet();
+      }
+    } catch (IOException e) {
+      LOG.warn("data file is left in place file={} error={}", names.data(), e.getMessage());
+    }
+  }
+
+  private long size(String name) throws IOException {
+    try (DiskFile file = disk.open(name, false)) {
+      return file.size();
+    }
+  }
+
+  /** Takes a data file out of quarantine. Reads verify it against the checksums in its record. */
+  private boolean restore(ChunkNames names) throws IOException {
+    if (!disk.exists(names.orphan())) {
+      return false;
+    }
+    disk.rename(names.orphan(), names.data());
+    orphans.decrementAndGet();
+    return true;
   }
 
   /**
@@ -168,7 +220,8 @@ final class StartupScan {
         !page.isEmpty();
         page = packs.after(page.getLast().handle().value(), PAGE)) {
       for (PackEntry entry : page) {
-        if (!entry.summary().packed() && !disk.exists(new ChunkNames(entry.handle()).data())) {
+        ChunkNames names = new ChunkNames(entry.handle());
+        if (!entry.summary().packed() && !disk.exists(names.data()) && !restore(names)) {
           unreadable.put(entry.handle(), "its data file is missing");
         }
       }

@@ -14,6 +14,7 @@ import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
 import io.leasefs.common.edge.DiskFullException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ReplicaId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -361,5 +362,32 @@ class SealedStoreTest {
 
     store.delete(FIRST);
     assertThat(store.count()).isZero();
+  }
+
+  @Test
+  void dataFilesAreQuarantinedUntilTheirPacksReturn() throws IOException {
+    for (List<String> lost : List.of(List.of(PACK, INDEX), List.of(PACK))) {
+      fixture = new StoreFixture(1);
+      store = fixture.open();
+      retire(Samples.install(store, chunk(1, 300_000), 1));
+      maintain();
+      for (String name : lost) {
+        fixture.disk.rename(name, name + ".away");
+      }
+      restart(false);
+      restart(false);
+      assertThat(store.contains(FIRST)).isFalse();
+      assertThat(fixture.disk.names()).contains("chunks/01/1.orphan");
+      // A copy that fails must not take the quarantined file with it.
+      store.install(chunk(1, 300_000).spec(), new ReplicaId(9)).abandon();
+
+      for (String name : lost) {
+        fixture.disk.rename(name + ".away", name);
+      }
+      restart(false);
+
+      assertHolds(store, List.of(chunk(1, 300_000)));
+      assertThat(fixture.disk.names()).doesNotContain("chunks/01/1.orphan");
+    }
   }
 }

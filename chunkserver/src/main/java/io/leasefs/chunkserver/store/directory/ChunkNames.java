@@ -21,6 +21,12 @@ public record ChunkNames(ChunkHandle handle) {
   /** Suffix of the marker that a failed write or fsync leaves. The replica must not be trusted. */
   public static final String FAILED = ".failed";
 
+  /** Suffix of a quarantined data file: one that no journal or pack record describes. */
+  public static final String ORPHAN = ".orphan";
+
+  /** Suffix of the marker beside a data file that is still being copied. */
+  public static final String COPYING = ".copy" + NEW;
+
   public static String folder(int index) {
     return ROOT + "/" + HexFormat.of().toHexDigits((byte) index);
   }
@@ -35,6 +41,14 @@ public record ChunkNames(ChunkHandle handle) {
 
   public String journal() {
     return base() + JOURNAL;
+  }
+
+  public String orphan() {
+    return base() + ORPHAN;
+  }
+
+  public String copying() {
+    return base() + COPYING;
   }
 
   public String failed() {
