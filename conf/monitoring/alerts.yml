@@ -71,6 +71,22 @@ groups:
           summary: "{{ $labels.server }} has less than 10% free space."
           description: "Empty the trash or add capacity."
 
+      - alert: LeaseFsDiskFailed
+        expr: max by (job, server) (leasefs_cluster_server_disks_failed) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.server }} has a failed disk."
+          description: "Find it with 'leasefs disk ls', and replace it."
+
+      - alert: LeaseFsScrubOverdue
+        expr: max by (job, server) (leasefs_cluster_server_scrub_age_seconds) > 28 * 86400
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.server }} has a disk that was not scrubbed for 28 days."
+          description: "Check scrub.period and scrub.rate."
+
       - alert: LeaseFsDiskStalled
         expr: leasefs_disk_stalled_nanos > 1e9
         for: 1m

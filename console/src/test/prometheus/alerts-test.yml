@@ -129,6 +129,34 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: leasefs_cluster_server_disks_failed{job="leasefs",server="cs1"}
+        values: 0+0x10 1+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsDiskFailed, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsDiskFailed
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning, server: cs1 }
+            exp_annotations:
+              summary: "cs1 has a failed disk."
+              description: "Find it with 'leasefs disk ls', and replace it."
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_server_scrub_age_seconds{job="leasefs",server="cs1"}
+        values: 0+0x10 2500000+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsScrubOverdue, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsScrubOverdue
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning, server: cs1 }
+            exp_annotations:
+              summary: "cs1 has a disk that was not scrubbed for 28 days."
+              description: "Check scrub.period and scrub.rate."
+
+  - interval: 1m
+    input_series:
       - series: leasefs_disk_stalled_nanos{job="leasefs",instance="cs1"}
         values: 5000000+0x10 3000000000+0x30
     alert_rule_test:

@@ -15,7 +15,7 @@ import io.leasefs.chunkserver.pipeline.FlightBudget;
 import io.leasefs.chunkserver.pipeline.PayloadReferences;
 import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.chunkserver.pipeline.Peers;
-import io.leasefs.chunkserver.read.BoundedExecutor;
+import io.leasefs.chunkserver.read.DiskReaders;
 import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.session.ClusterConnector;
 import io.leasefs.chunkserver.session.HeartbeatUpdate;
@@ -36,6 +36,7 @@ import io.leasefs.common.api.ChunkApi.ReplicaStatus;
 import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.DirectReads;
+import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.ProbeAnswer;
@@ -75,8 +76,9 @@ import java.util.function.Consumer;
  * <h2>Threads</h2>
  *
  * Each replica's state machine ({@link ReplicaCore}) runs on the chunk's serial executor, and its
- * disk actions run on the chunk's queue. Reads use a bounded number of pool threads. The session
- * has its own serial executor. Network and timer callbacks only hand their work to these executors.
+ * disk actions run on the chunk's queue. Reads use a bounded number of their disk's threads. The
+ * session has its own serial executor. Network and timer callbacks only hand their work to these
+ * executors.
  *
  * <h2>Memory</h2>
  *
@@ -97,7 +99,7 @@ public final class ChunkServer implements ChunkApi {
    * @param scheduler runs the timers of replicas and of the session
    * @param detectorTicks runs the failure detector
    * @param pool runs the replicas' state machines, never on the caller's stack
-   * @param disk runs long disk operations: reads, verification and flushes
+   * @param disk runs long tasks that belong to no single disk
    * @param heartbeats runs only the session
    * @param random generates registration nonces
    * @param peers connects to other chunkservers
@@ -135,7 +137,7 @@ public final class ChunkServer implements ChunkApi {
   /** The maximum number of concurrent disk reads. */
   private static final int READ_THREADS = 32;
 
-  /** The maximum number of reads in progress. */
+  /** The maximum number of reads in progress on one disk. */
   private static final int OPEN_READS = 1_024;
 
   private final ChunkServerConfig config;
@@ -280,7 +282,7 @@ public final class ChunkServer implements ChunkApi {
             throttle::setRate,
             events);
     commands.reportTo(session);
-    BoundedExecutor readers = new BoundedExecutor(edges.disk, READ_THREADS);
+    DiskReaders readers = new DiskReaders(volumes.all(), READ_THREADS);
     BufferPool buffers = new BufferPool(ReadService.BUFFER_BYTES, READ_THREADS);
     reads = new ReadService(table, volumes, readers, buffers, OPEN_READS);
     degraded =
@@ -288,15 +290,15 @@ public final class ChunkServer implements ChunkApi {
     queries =
         new ReplicaQueries(
             table,
-            new CopySource(readers, buffers, ReadService.PART_BYTES),
-            edges.disk,
+            new CopySource(buffers, ReadService.PART_BYTES),
+            readers,
             edges.clock,
             session::leaseEndNanos);
     smallChunks = new SmallChunkReceiver(table, volumes, frames, edges.clock, this::reportToMaster);
-    retirer = new ReplicaRetirer(table, edges.disk, this::reportToMaster);
+    retirer = new ReplicaRetirer(table, this::reportToMaster);
     monitors =
         volumes.all().stream()
-            .map(volume -> new VolumeMonitor(context, volume, table, repair, edges.disk))
+            .map(volume -> new VolumeMonitor(context, volume, table, repair, config.disks()))
             .toList();
   }
 
@@ -332,17 +334,30 @@ public final class ChunkServer implements ChunkApi {
   }
 
   private List<Heartbeat.DiskReport> diskReports() {
-    return monitors.stream().map(VolumeMonitor::report).toList();
+    List<Heartbeat.DiskReport> reports = new ArrayList<>();
+    monitors.forEach(monitor -> reports.add(monitor.report()));
+    List<DiskId> opened = volumes.diskIds();
+    config
+        .disks()
+        .paths()
+        .forEach(
+            (disk, path) -> {
+              if (!opened.contains(disk)) {
+                DiskDetails details =
+                    new DiskDetails(
+                        path, "missing or broken at start", false, 0, 0, false, 0, false);
+                reports.add(new Heartbeat.DiskReport(disk, 0, 0, true, false, details));
+              }
+            });
+    return reports;
   }
 
   /** Called on the session's executor after each registration. */
   private void joined(SessionId id, LeaseTerms terms) {
     boolean first = !table.isServing();
     table.registered(id, terms);
-    if (first && config.scrubBytesPerSecond() > 0) {
-      monitors.forEach(
-          monitor ->
-              monitor.startScrubbing(config.scrubBytesPerSecond(), config.scrubRoundNanos()));
+    if (first && !stopping && config.disks().scrubsContinuously()) {
+      monitors.forEach(monitor -> monitor.scrubs().resume());
     }
   }
 
@@ -489,6 +504,23 @@ public final class ChunkServer implements ChunkApi {
     } catch (LeaseFsException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  @Override
+  public CompletableFuture<Void> scrub(DiskId disk) {
+    if (!acceptsWrites()) {
+      return CompletableFuture.failedFuture(
+          new LeaseFsException(ErrorCode.UNREACHABLE, config.name() + " is starting or stopping"));
+    }
+    for (VolumeMonitor monitor : monitors) {
+      Heartbeat.DiskReport report = monitor.report();
+      if (report.disk().equals(disk) && !report.failed()) {
+        monitor.scrubs().startOver();
+        return CompletableFuture.completedFuture(null);
+      }
+    }
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.NOT_FOUND, config.name() + " has no working disk " + disk));
   }
 
   /** Completes with an error for the operator if the masters permanently reject this server. */

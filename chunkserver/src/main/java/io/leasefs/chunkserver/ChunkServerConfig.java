@@ -3,6 +3,7 @@ package io.leasefs.chunkserver;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A chunkserver's identity and settings.
@@ -11,8 +12,6 @@ import java.util.List;
  * @param rack the rack that it is in
  * @param bootId the kernel's boot id
  * @param masters the addresses of the masters; never empty
- * @param scrubBytesPerSecond the rate of background verification; 0 disables it
- * @param scrubRoundNanos the minimum time between the starts of two scrubber rounds
  * @param forgetNanos how long the results of an ended client session are kept
  * @param acceptsOldImage whether to start from a disk restored from an old image, without its open
  *     replicas
@@ -22,8 +21,7 @@ public record ChunkServerConfig(
     String rack,
     String bootId,
     List<ServerAddress> masters,
-    long scrubBytesPerSecond,
-    long scrubRoundNanos,
+    DiskSettings disks,
     long forgetNanos,
     boolean acceptsOldImage) {
   /**
@@ -40,24 +38,32 @@ public record ChunkServerConfig(
   public static ChunkServerConfig of(
       ServerId name, String rack, String bootId, List<ServerAddress> masters) {
     return new ChunkServerConfig(
-        name, rack, bootId, masters, 4L << 20, 3_600_000_000_000L, FORGET_NANOS, false);
+        name, rack, bootId, masters, DiskSettings.DEFAULT, FORGET_NANOS, false);
   }
 
   /** Returns a copy with different scrubber settings. */
   public ChunkServerConfig withScrubbing(long bytesPerSecond, long roundNanos) {
+    return withDisks(
+        new DiskSettings(
+            Optional.of(bytesPerSecond),
+            disks.scrubPeriodNanos(),
+            roundNanos,
+            disks.timeoutSeconds(),
+            disks.paths()));
+  }
+
+  public ChunkServerConfig withDisks(DiskSettings settings) {
     return new ChunkServerConfig(
-        name, rack, bootId, masters, bytesPerSecond, roundNanos, forgetNanos, acceptsOldImage);
+        name, rack, bootId, masters, settings, forgetNanos, acceptsOldImage);
   }
 
   /** Returns a copy that keeps the results of ended sessions for this long. */
   public ChunkServerConfig withResultRetention(long nanos) {
-    return new ChunkServerConfig(
-        name, rack, bootId, masters, scrubBytesPerSecond, scrubRoundNanos, nanos, acceptsOldImage);
+    return new ChunkServerConfig(name, rack, bootId, masters, disks, nanos, acceptsOldImage);
   }
 
   /** Returns a copy that does or does not start from a disk that was restored from an old image. */
   public ChunkServerConfig acceptingOldImage(boolean accepts) {
-    return new ChunkServerConfig(
-        name, rack, bootId, masters, scrubBytesPerSecond, scrubRoundNanos, forgetNanos, accepts);
+    return new ChunkServerConfig(name, rack, bootId, masters, disks, forgetNanos, accepts);
   }
 }

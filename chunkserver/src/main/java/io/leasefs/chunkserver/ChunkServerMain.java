@@ -1,6 +1,7 @@
 package io.leasefs.chunkserver;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
+import static java.util.Objects.requireNonNull;
 
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyDisk;
@@ -13,9 +14,11 @@ import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.directory.WholeFile;
 import io.leasefs.chunkserver.volume.DataDirectories;
+import io.leasefs.chunkserver.volume.DetachedWriter;
 import io.leasefs.chunkserver.volume.KnownDisks;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.config.DataSize;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.config.LocalPaths;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
@@ -101,8 +104,22 @@ public final class ChunkServerMain {
               text -> split(text).map(DiskId::new).toList())
           .optional();
   private static final ConfigKey<DataSize> SCRUB_RATE =
-      ConfigKey.size("scrub.rate", "bytes verified per second and directory; 0 disables")
-          .withDefault("4MiB");
+      ConfigKey.size(
+              "scrub.rate",
+              "bytes verified per second and disk, in place of scrub.period; 0 disables")
+          .optional();
+  private static final ConfigKey<Duration> SCRUB_PERIOD =
+      ConfigKey.of(
+              "scrub.period",
+              "time within which each disk is verified",
+              ChunkServerMain::scrubPeriod)
+          .withDefault("14d");
+  private static final ConfigKey<Duration> DISK_TIMEOUT =
+      ConfigKey.of(
+              "disk.timeout",
+              "how long a disk may hang before it is taken out of service; 0 disables",
+              ChunkServerMain::diskTimeout)
+          .withDefault("2m");
   private static final ConfigKey<Duration> SCRUB_EVERY =
       ConfigKey.duration("scrub.every", "minimum interval between scrubs of all replicas")
           .withDefault("1h");
@@ -133,6 +150,7 @@ public final class ChunkServerMain {
   // These threads wait for disks, so even a small machine needs several.
   private static final int CORE_THREADS = Math.max(8, CORES);
   private static final int DISK_THREADS = Math.max(48, 4 * CORES);
+  private static final int MIN_THREADS_PER_DISK = 32;
   private static final int PARALLEL_FORCES = 8;
   private static final int MAX_DATA_CONNECTIONS = 1_024;
   private static final long PEER_TIMEOUT_NANOS = 5_000_000_000L;
@@ -171,6 +189,8 @@ public final class ChunkServerMain {
         LISTEN,
         DIRECT_READ_PORT,
         DIRECT_READ_CONNECTIONS,
+        DISK_TIMEOUT,
+        SCRUB_PERIOD,
         SCRUB_RATE,
         SCRUB_EVERY,
         ACCEPT_OLD_IMAGE,
@@ -187,7 +207,8 @@ public final class ChunkServerMain {
   /** The thread pools and event loops. */
   private record Threads(
       TimerThread timer,
-      ThreadPool disk,
+      Map<Directory, ThreadPool> disks,
+      ThreadPool background,
       ThreadPool chunk,
       ThreadPool heartbeat,
       EventLoops network,
@@ -227,7 +248,7 @@ public final class ChunkServerMain {
             Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip(),
             ServerKeys.clock(config, SystemClock.holder()),
             new SecureRandomSource(),
-            startThreads(process));
+            startThreads(process, directories));
     Storage storage = openStorage(process, host, directories, known);
     EventLog events = openEvents(process, host, storage.directories().getFirst());
     process.startAudit(storage.directories().getFirst().lock().path());
@@ -237,7 +258,7 @@ public final class ChunkServerMain {
         new ChunkServer(
             ChunkServerConfig.of(name, config.get(RACK), host.bootId(), config.get(MASTER))
                 .acceptingOldImage(config.get(ACCEPT_OLD_IMAGE))
-                .withScrubbing(config.get(SCRUB_RATE).bytes(), config.get(SCRUB_EVERY).toNanos()),
+                .withDisks(diskSettings(config, known)),
             edges(process, host, storage.record(), tokens),
             storage.volumes(),
             storage.record(),
@@ -247,10 +268,44 @@ public final class ChunkServerMain {
     serve(process, host, server, listen(process, host, server, storage, tokens));
   }
 
-  private static Threads startThreads(ServerProcess process) {
+  private static DiskSettings diskSettings(Config config, KnownDisks known) {
+    return new DiskSettings(
+        config.find(SCRUB_RATE).map(DataSize::bytes),
+        config.get(SCRUB_PERIOD).toNanos(),
+        config.get(SCRUB_EVERY).toNanos(),
+        config.get(DISK_TIMEOUT).toSeconds(),
+        known.paths());
+  }
+
+  private static Duration scrubPeriod(String text) {
+    Duration period = DurationText.parse(text);
+    if (period.toSeconds() < 1) {
+      throw new IllegalArgumentException("must be at least 1s");
+    }
+    return period;
+  }
+
+  private static Duration diskTimeout(String text) {
+    Duration timeout = DurationText.parse(text);
+    if (!timeout.isZero() && timeout.toSeconds() < 30) {
+      throw new IllegalArgumentException("must be 0 or at least 30s");
+    }
+    return timeout;
+  }
+
+  private static Threads startThreads(ServerProcess process, Collection<Directory> directories) {
+    TimerThread timer = untilStop(process, "timer", new TimerThread("timer"));
+    int each = Math.max(MIN_THREADS_PER_DISK, DISK_THREADS / directories.size());
+    Map<Directory, ThreadPool> disks = new LinkedHashMap<>();
+    for (Directory directory : directories) {
+      disks.put(
+          directory,
+          untilStop(process, "disk threads", new ThreadPool("disk-" + disks.size(), each)));
+    }
     return new Threads(
-        untilStop(process, "timer", new TimerThread("timer")),
-        untilStop(process, "disk threads", new ThreadPool("disk", DISK_THREADS)),
+        timer,
+        disks,
+        untilStop(process, "background threads", new ThreadPool("background", DISK_THREADS)),
         untilStop(process, "chunk threads", new ThreadPool("chunk", CORE_THREADS)),
         untilStop(process, "heartbeat thread", new ThreadPool("heartbeat", 1)),
         untilStop(process, "event loops", new EventLoops("network", EVENT_LOOPS)),
@@ -276,12 +331,19 @@ public final class ChunkServerMain {
             names(stores.keySet()),
             _ -> new VolumeSet(List.copyOf(stores.values()), host.random()));
     writeKnownDisks(known, stores);
+    if (stores.size() > 1) {
+      record.writeThrough(
+          stores.values().stream()
+              .<ServerRecord.FileReplacer>map(
+                  store -> new DetachedWriter(store.progress(), store.threads())::replace)
+              .toList());
+    }
     return new Storage(record, volumes, List.copyOf(stores.keySet()));
   }
 
   private static ChunkStore.Dependencies surroundings(
       Host host, Directory directory, int openFiles) {
-    ThreadPool threads = host.threads().disk();
+    ThreadPool threads = requireNonNull(host.threads().disks().get(directory));
     return new ChunkStore.Dependencies(
         directory.disk(),
         host.name(),
@@ -329,7 +391,7 @@ public final class ChunkServerMain {
         threads.timer(),
         new LagAwareScheduler(threads.timer(), host.clock(), peers::threads),
         DataLoop.stayOnLoop(threads.chunk()),
-        threads.disk(),
+        threads.background(),
         threads.heartbeat(),
         host.random(),
         PeerConnector.withDirectReads(

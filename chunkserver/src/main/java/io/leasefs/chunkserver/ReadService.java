@@ -2,12 +2,13 @@ package io.leasefs.chunkserver;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import io.leasefs.chunkserver.read.BoundedExecutor;
 import io.leasefs.chunkserver.read.DataFinder;
+import io.leasefs.chunkserver.read.DiskReaders;
 import io.leasefs.chunkserver.read.Pump;
 import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaAction;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
+import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.SealedFiles;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
@@ -24,8 +25,10 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,21 +53,19 @@ final class ReadService {
 
   private final ReplicaTable table;
   private final VolumeSet volumes;
-  private final BoundedExecutor executor;
+  private final DiskReaders readers;
   private final BufferPool buffers;
   private final int maxOpen;
   private final SealedFiles sealedFiles = new SealedFiles();
-  private final AtomicInteger open = new AtomicInteger();
+
+  /** The reads in progress on each disk; under the empty key, those of unknown chunks. */
+  private final Map<Optional<ChunkStore>, AtomicInteger> openReads = new ConcurrentHashMap<>();
 
   ReadService(
-      ReplicaTable table,
-      VolumeSet volumes,
-      BoundedExecutor executor,
-      BufferPool buffers,
-      int maxOpen) {
+      ReplicaTable table, VolumeSet volumes, DiskReaders readers, BufferPool buffers, int maxOpen) {
     this.table = table;
     this.volumes = volumes;
-    this.executor = executor;
+    this.readers = readers;
     this.buffers = buffers;
     this.maxOpen = maxOpen;
   }
@@ -74,6 +75,12 @@ final class ReadService {
       return CompletableFuture.failedFuture(
           invalid("read of " + request.lengthBytes() + " bytes at " + request.offset()));
     }
+    ChunkStore volume = volumes.holding(request.chunk());
+    if (volume != null && volume.progress().isUnresponsive()) {
+      return CompletableFuture.failedFuture(DiskReaders.unresponsive(volume));
+    }
+    AtomicInteger open =
+        openReads.computeIfAbsent(Optional.ofNullable(volume), _ -> new AtomicInteger());
     if (open.incrementAndGet() > maxOpen) {
       open.decrementAndGet();
       return CompletableFuture.failedFuture(
@@ -86,6 +93,7 @@ final class ReadService {
     ReplicaReport report = sealed == null ? null : sealed.report();
     if (sealed != null && report != null && report.seal().equals(request.seal())) {
       serve(
+          volumes.get(report.disk()),
           volumes.get(report.disk()).follow(sealed),
           request,
           new ReadEnd(report.lengthBytes(), report.accepted(), true),
@@ -105,6 +113,7 @@ final class ReadService {
       throws IOException {
     ReplicaReport report = sealedReport(range);
     return report != null
+        && !volumes.get(report.disk()).progress().isUnresponsive()
         && sealedFiles.send(
             volumes.get(report.disk()), range, () -> report.equals(sealedReport(range)), reply);
   }
@@ -135,6 +144,7 @@ final class ReadService {
                         serve,
                         () ->
                             serve(
+                                loop.volume(),
                                 loop.content(),
                                 request,
                                 new ReadEnd(serve.lengthBytes(), serve.version(), serve.sealed()),
@@ -165,6 +175,7 @@ final class ReadService {
   }
 
   private void serve(
+      ChunkStore volume,
       ReplicaContent content,
       ReadRequest request,
       ReadEnd extent,
@@ -172,7 +183,7 @@ final class ReadService {
       CompletableFuture<ReadEnd> future) {
     long wanted = Math.min(request.lengthBytes(), extent.committedLength() - request.offset());
     new Pump<>(
-            executor,
+            readers.of(volume),
             new Source(
                 content,
                 extent,

@@ -1,6 +1,7 @@
 package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.copy.CopySource;
+import io.leasefs.chunkserver.read.DiskReaders;
 import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
@@ -24,7 +25,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
@@ -32,19 +32,19 @@ import java.util.function.LongSupplier;
 final class ReplicaQueries {
   private final ReplicaTable table;
   private final CopySource copies;
-  private final Executor disk;
+  private final DiskReaders readers;
   private final Clock clock;
   private final LongSupplier leaseEndNanos;
 
   ReplicaQueries(
       ReplicaTable table,
       CopySource copies,
-      Executor disk,
+      DiskReaders readers,
       Clock clock,
       LongSupplier leaseEndNanos) {
     this.table = table;
     this.copies = copies;
-    this.disk = disk;
+    this.readers = readers;
     this.clock = clock;
     this.leaseEndNanos = leaseEndNanos;
   }
@@ -64,7 +64,7 @@ final class ReplicaQueries {
             loop.markActive();
             loop.afterDisk(() -> stored.queue().sync(answer));
           } else if (current && sealed != null) {
-            disk.execute(() -> force(sealed, answer));
+            loop.volume().threads().execute(() -> force(sealed, answer));
           } else {
             answer.completeExceptionally(
                 new LeaseFsException(
@@ -101,21 +101,23 @@ final class ReplicaQueries {
           ReplicaContent content = loop.content();
           loop.afterDisk(
               () ->
-                  disk.execute(
-                      () -> {
-                        try {
-                          List<Long> bad = verify ? verify(content) : List.of();
-                          answer.complete(
-                              new ReplicaStatus(
-                                  report,
-                                  primary,
-                                  leaseLeft,
-                                  verify ? content.checksum() : 0,
-                                  bad));
-                        } catch (IOException e) {
-                          answer.completeExceptionally(ReadFailure.of(chunk, e));
-                        }
-                      }));
+                  loop.volume()
+                      .threads()
+                      .execute(
+                          () -> {
+                            try {
+                              List<Long> bad = verify ? verify(content) : List.of();
+                              answer.complete(
+                                  new ReplicaStatus(
+                                      report,
+                                      primary,
+                                      leaseLeft,
+                                      verify ? content.checksum() : 0,
+                                      bad));
+                            } catch (IOException e) {
+                              answer.completeExceptionally(ReadFailure.of(chunk, e));
+                            }
+                          }));
         });
   }
 
@@ -137,6 +139,8 @@ final class ReplicaQueries {
               ReplicaLoop loop = table.find(chunk);
               if (loop == null) {
                 answer.completeExceptionally(table.notFound(chunk));
+              } else if (loop.volume().progress().isUnresponsive()) {
+                answer.completeExceptionally(DiskReaders.unresponsive(loop.volume()));
               } else {
                 task.accept(loop, answer);
               }
@@ -175,6 +179,7 @@ final class ReplicaQueries {
     loop.afterDisk(
         () ->
             copies.copy(
+                readers.of(loop.volume()),
                 request,
                 content,
                 snapshot,

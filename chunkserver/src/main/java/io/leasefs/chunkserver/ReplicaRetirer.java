@@ -13,7 +13,6 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,16 +31,16 @@ final class ReplicaRetirer {
   private static final int MAX_RUNNING = 32;
 
   private final ReplicaTable table;
-  private final Executor disk;
+
   private final Consumer<HeartbeatUpdate> updates;
 
   // Guarded by this.
   private final Set<ReplicaLoop> waiting = new LinkedHashSet<>();
   private final Set<ReplicaLoop> running = new HashSet<>();
 
-  ReplicaRetirer(ReplicaTable table, Executor disk, Consumer<HeartbeatUpdate> updates) {
+  ReplicaRetirer(ReplicaTable table, Consumer<HeartbeatUpdate> updates) {
     this.table = table;
-    this.disk = disk;
+
     this.updates = updates;
   }
 
@@ -78,12 +77,18 @@ final class ReplicaRetirer {
   }
 
   private synchronized void startWaiting() {
-    while (running.size() < MAX_RUNNING && !waiting.isEmpty()) {
+    // Replicas on a hanging disk do not hold up those on the others.
+    long hanging = running.stream().filter(ReplicaRetirer::hangs).count();
+    while (running.size() - hanging < MAX_RUNNING && !waiting.isEmpty()) {
       ReplicaLoop loop = waiting.iterator().next();
       waiting.remove(loop);
       running.add(loop);
       loop.between(() -> begin(loop));
     }
+  }
+
+  private static boolean hangs(ReplicaLoop loop) {
+    return loop.volume().progress().isUnresponsive();
   }
 
   private synchronized void done(ReplicaLoop loop) {
@@ -94,9 +99,9 @@ final class ReplicaRetirer {
   private void begin(ReplicaLoop loop) {
     StoredChunk stored = loop.stored();
     boolean atRest = loop.isAtRest(idleNanos());
-    if (atRest && stored != null && !loop.volume().health().isNearlyFull()) {
+    if (atRest && stored != null && !hangs(loop) && !loop.volume().health().isNearlyFull()) {
       ReplicaImage image = loop.committedImage();
-      disk.execute(() -> write(loop, stored, image));
+      loop.volume().threads().execute(() -> write(loop, stored, image));
       return;
     }
     if (atRest && stored == null) {

@@ -4,12 +4,12 @@ import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.Scrubber;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.EventKind;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,33 +21,33 @@ import org.slf4j.LoggerFactory;
 final class VolumeMonitor {
   private static final Logger logger = LoggerFactory.getLogger(VolumeMonitor.class);
 
-  private static final long SCRUB_RETRY_NANOS = 60_000_000_000L;
-
   private final ReplicaLoop.Context context;
   private final ChunkStore volume;
   private final ReplicaTable table;
   private final ReplicaRepair repair;
-  private final Executor disk;
+  private final DiskSettings settings;
+  private final ScrubLoop scrubs;
   private final AtomicBoolean checking = new AtomicBoolean();
-  private volatile DiskReport report;
+  private final AtomicBoolean knownFailed = new AtomicBoolean();
+  private volatile boolean stalled;
   private volatile boolean stopped;
 
-  // The conditions that the replicas have been told about. Used by one check at a time.
+  // What the replicas have been told. Used by one check at a time.
   private boolean knownFull;
-  private boolean knownFailed;
 
   VolumeMonitor(
       ReplicaLoop.Context context,
       ChunkStore volume,
       ReplicaTable table,
       ReplicaRepair repair,
-      Executor disk) {
+      DiskSettings settings) {
     this.context = context;
     this.volume = volume;
     this.table = table;
     this.repair = repair;
-    this.disk = disk;
-    this.report = volume.report(table.terms().stallNanos());
+    this.settings = settings;
+    this.scrubs = new ScrubLoop(context, volume, settings, this::corruptionFound);
+    this.stalled = volume.report(table.terms().stallNanos()).stalled();
     for (ChunkStore.Unreadable lost : volume.unreadable()) {
       logger.error("chunk cannot be read chunk={} reason=\"{}\"", lost.handle(), lost.why());
       record(EventKind.REPLICA_DAMAGED, Optional.of(lost.handle()), Map.of("why", lost.why()));
@@ -56,23 +56,38 @@ final class VolumeMonitor {
 
   /** The result of the last check. */
   DiskReport report() {
-    return report;
+    Optional<String> failure = volume.health().failure();
+    return volume
+        .health()
+        .lastReport(
+            stalled,
+            new DiskDetails(
+                settings.paths().getOrDefault(volume.diskId(), ""),
+                failure.orElse(""),
+                volume.progress().isUnresponsive(),
+                failure.isPresent() ? 0 : volume.count(),
+                volume.quarantinedFiles(),
+                scrubs.scrubber().hasCompleted(),
+                scrubs.scrubber().ageSeconds(),
+                scrubs.isInRound()));
+  }
+
+  ScrubLoop scrubs() {
+    return scrubs;
   }
 
   /**
    * Starts a check and runs {@code reported} after it. If the previous check is still running, only
-   * updates whether the disk is stalled.
+   * updates whether the disk is stalled or has failed.
    */
   void tick(Runnable reported) {
-    if (checking.getAndSet(true)) {
-      DiskReport last = report;
-      report =
-          new DiskReport(
-              last.disk(),
-              last.freeBytes(),
-              last.totalBytes(),
-              last.full(),
-              volume.stalledNanos() > table.terms().stallNanos());
+    long hungSeconds = volume.progress().checkForHang();
+    if (settings.timeoutSeconds() > 0 && hungSeconds >= settings.timeoutSeconds()) {
+      volume.health().fail("it has not responded for " + hungSeconds + " s");
+    }
+    if (volume.progress().isUnresponsive() || checking.getAndSet(true)) {
+      stalled = volume.stalledNanos() > table.terms().stallNanos();
+      volume.health().failure().ifPresent(this::failed);
       reported.run();
       return;
     }
@@ -89,19 +104,21 @@ final class VolumeMonitor {
 
   void stop() {
     stopped = true;
+    scrubs.stop();
   }
 
   private void check() {
-    if (!knownFailed) {
+    if (!knownFailed.get()) {
       volume.maintain();
-      report = volume.report(table.terms().stallNanos());
+      stalled = volume.report(table.terms().stallNanos()).stalled();
       volume.health().failure().ifPresentOrElse(this::failed, this::checkSpace);
     }
   }
 
   private void failed(String reason) {
-    knownFailed = true;
-    report = volume.report(0);
+    if (knownFailed.getAndSet(true)) {
+      return;
+    }
     logger.error(
         "disk has failed disk={} reason=\"{}\" hint=\"its chunks are copied elsewhere; repair the"
             + " disk and restart this server\"",
@@ -127,25 +144,6 @@ final class VolumeMonitor {
       if (loop.volume() == volume) {
         loop.post(event);
       }
-    }
-  }
-
-  void startScrubbing(long bytesPerSecond, long roundNanos) {
-    scrub(new Scrubber(volume, bytesPerSecond, roundNanos, this::corruptionFound));
-  }
-
-  private void scrub(Scrubber scrubber) {
-    if (!stopped && volume.health().failure().isEmpty()) {
-      disk.execute(() -> context.scheduler().after(scrubStep(scrubber), () -> scrub(scrubber)));
-    }
-  }
-
-  private long scrubStep(Scrubber scrubber) {
-    try {
-      return scrubber.step(context.clock().nanos());
-    } catch (RuntimeException e) {
-      logger.error("scrubbing failed", e);
-      return SCRUB_RETRY_NANOS;
     }
   }
 

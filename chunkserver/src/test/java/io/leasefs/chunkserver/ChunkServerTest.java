@@ -12,6 +12,7 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.DiskTotals;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.Heartbeat;
@@ -340,6 +341,65 @@ class ChunkServerTest {
     assertThat(storeWhole("first")).isCompletedExceptionally();
     assertThat(diskOf(CS1).names()).noneMatch(name -> name.startsWith("packs/"));
     assertThat(server(CS1).flightBytes()).isZero();
+  }
+
+  /** Starts a read that stays in its first disk call while the task runs. */
+  private void whileAReadHangs(Runnable task) {
+    assertThat(storeWhole("first")).isCompleted();
+    time.pass(5_000);
+    CompletableFuture<Void> ran = new CompletableFuture<>();
+    diskOf(CS1)
+        .setHook(
+            (operation, _) -> {
+              if (operation == SimulatedDisk.Operation.READ && ran.complete(null)) {
+                task.run();
+              }
+            });
+    var _ = startRead();
+    time.settle();
+    assertThat(ran).isCompleted();
+    time.pass(2_000);
+  }
+
+  private CompletableFuture<ReadEnd> startRead() {
+    return server(CS1)
+        .read(
+            new ChunkApi.ReadRequest(CHUNK, 1, Optional.empty(), 0, 5, ReadMode.STALE_OK), _ -> {});
+  }
+
+  @Test
+  void aHangingDiskRefusesReadsUntilItRespondsAgain() {
+    whileAReadHangs(
+        () -> {
+          time.pass(30_000);
+          assertThat(DiskTotals.of(master.disks(CS1)).unresponsive()).isEqualTo(1);
+          CompletableFuture<ReadEnd> refused = startRead();
+          time.pass(10);
+          assertThat(refused).isCompletedExceptionally();
+        });
+    assertThat(DiskTotals.of(master.disks(CS1)).unresponsive()).isZero();
+    assertThat(read(CS1, 1, ReadMode.STALE_OK)).isEqualTo("first");
+  }
+
+  @Test
+  void aDiskThatKeepsHangingIsReportedAsFailed() {
+    whileAReadHangs(
+        () -> {
+          time.pass(125_000);
+          assertThat(master.disks(CS1).getFirst().details().failure()).contains("not responded");
+        });
+    assertThat(DiskTotals.of(master.disks(CS1))).isEqualTo(new DiskTotals(1, 1, 0, 0, 0));
+    assertThat(events).filteredOn(event -> event.kind() == EventKind.DISK_FAILED).hasSize(1);
+  }
+
+  @Test
+  void aScrubCanBeStartedBetweenRounds() {
+    time.pass(20_000);
+    assertThat(DiskTotals.of(master.disks(CS1)).oldestScrubSeconds()).isGreaterThan(15);
+    assertThat(server(CS1).scrub(member(CS2).disk())).isCompletedExceptionally();
+    assertThat(server(CS1).scrub(member(CS1).disk())).isCompleted();
+    time.pass(2_000);
+    assertThat(DiskTotals.of(master.disks(CS1)).oldestScrubSeconds()).isLessThan(3);
   }
 
   private CompletableFuture<Void> storeWhole(String text) {

@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver;
 
+import static java.util.Objects.requireNonNull;
+
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.PageRequest;
@@ -59,6 +61,10 @@ final class FakeMaster implements ClusterApi {
   FakeMaster(Executor executor, LeaseTerms terms) {
     this.executor = executor;
     this.terms = terms;
+  }
+
+  synchronized List<Heartbeat.DiskReport> disks(ServerId server) {
+    return requireNonNull(requireNonNull(links.get(server)).newest).disks();
   }
 
   @Override

@@ -76,6 +76,7 @@ public final class CommandCatalogue {
             "admin.Console",
             "admin.Events",
             "admin.Node",
+            "admin.Disk",
             "admin.Rebalance",
             "admin.Throttle",
             "admin.Ec",

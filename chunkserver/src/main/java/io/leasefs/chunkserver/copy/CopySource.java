@@ -40,7 +40,6 @@ public final class CopySource {
   /** The number of receivers remembered. Beyond it, the oldest must restart its copy. */
   private static final int MAX_COPIERS = 64;
 
-  private final Executor executor;
   private final BufferPool buffers;
   private final int partBytes;
 
@@ -55,11 +54,10 @@ public final class CopySource {
   /**
    * Creates a source.
    *
-   * @param executor runs the transfers, which may block on the disk
    * @param partBytes the maximum size of a part; buffers must hold 128 KiB more
    */
-  public CopySource(Executor executor, BufferPool buffers, int partBytes) {
-    this.executor = executor;
+  public CopySource(BufferPool buffers, int partBytes) {
+
     this.buffers = buffers;
     this.partBytes = partBytes;
   }
@@ -67,12 +65,14 @@ public final class CopySource {
   /**
    * Starts a copy.
    *
+   * @param executor runs the transfer, which may block on the disk
    * @param snapshot the committed state, which the store must have applied completely
    * @param epoch the store's overwrite epoch, read before the store applied the snapshot
    * @param onCorruption called if a block does not match its checksum, so that the replica is
    *     marked
    */
   public void copy(
+      Executor executor,
       CopyRequest request,
       ReplicaContent stored,
       Snapshot snapshot,

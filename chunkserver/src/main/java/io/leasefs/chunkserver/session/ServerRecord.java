@@ -48,7 +48,12 @@ public final class ServerRecord {
     void raise(FeatureLevel level) throws IOException;
   }
 
-  private final List<Disk> disks;
+  /** Durably replaces a file in one data directory. */
+  public interface FileReplacer {
+    void replace(String name, ByteBuffer content) throws IOException;
+  }
+
+  private List<FileReplacer> disks;
   private final List<DirectoryFormat> formats;
   private volatile FeatureLevel featureLevel = FeatureLevel.INITIAL;
   private long term;
@@ -57,7 +62,10 @@ public final class ServerRecord {
   private boolean onAllDisks;
 
   private ServerRecord(List<Disk> disks, List<DirectoryFormat> formats) {
-    this.disks = List.copyOf(disks);
+    this.disks =
+        disks.stream()
+            .<FileReplacer>map(disk -> (name, content) -> WholeFile.replace(disk, name, content))
+            .toList();
     this.formats = List.copyOf(formats);
   }
 
@@ -138,6 +146,11 @@ public final class ServerRecord {
     return matcher.group(3);
   }
 
+  /** Writes the copies through these from now on, one for each directory in service. */
+  public void writeThrough(List<FileReplacer> replacers) {
+    disks = List.copyOf(replacers);
+  }
+
   public long term() {
     return term;
   }
@@ -202,9 +215,9 @@ public final class ServerRecord {
         "term: " + newTerm + "\ncluster: " + newCluster + "\nordinal: " + newOrdinal + "\n";
     String text = body + "crc32c: " + crc(body) + "\n";
     List<IOException> failures = new ArrayList<>();
-    for (Disk disk : disks) {
+    for (FileReplacer disk : disks) {
       try {
-        WholeFile.replace(disk, NAME, StandardCharsets.UTF_8.encode(text));
+        disk.replace(NAME, StandardCharsets.UTF_8.encode(text));
       } catch (IOException e) {
         failures.add(e);
       }

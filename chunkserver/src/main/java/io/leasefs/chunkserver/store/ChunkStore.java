@@ -120,6 +120,8 @@ public final class ChunkStore {
   private final ReplicaFiles files;
   private final PackStore packs;
   private final Flusher flusher;
+  private final Executor threads;
+  private volatile long quarantinedFiles;
 
   // Guarded by this.
   private final TreeMap<ChunkHandle, StoredChunk> chunks = new TreeMap<>();
@@ -128,6 +130,7 @@ public final class ChunkStore {
 
   private ChunkStore(Dependencies given) throws IOException {
     this.progress = new DiskProgress(given.disk(), given.clock());
+    this.threads = given.executor();
     this.with = given.watchedBy(progress);
     this.openFiles = new DescriptorCache(with.disk(), with.openFiles());
     this.record = new DiskRecord(with.disk(), with.bootId(), with.random());
@@ -152,6 +155,7 @@ public final class ChunkStore {
     StartupScan scan =
         new StartupScan(with.disk(), store.openFiles, store.files, store.record, store.packs);
     scan.run(with.scan());
+    store.quarantinedFiles = scan.orphans.get();
     store.chunks.putAll(scan.recovered);
     store.unreadable.putAll(scan.unreadable);
     store.record.write(false);
@@ -174,6 +178,24 @@ public final class ChunkStore {
 
   public DiskHealth health() {
     return health;
+  }
+
+  public DiskProgress progress() {
+    return progress;
+  }
+
+  /** This disk's threads. Unlike with {@link #execute}, only a task's calls count as work. */
+  public Executor threads() {
+    return threads;
+  }
+
+  /** The number of data files that had no journal or pack record at start. */
+  public long quarantinedFiles() {
+    return quarantinedFiles;
+  }
+
+  ScrubRecord scrubRecord() {
+    return new ScrubRecord(with.disk(), with.clock());
   }
 
   public Incarnation incarnation() {
@@ -219,6 +241,9 @@ public final class ChunkStore {
 
   /** Flushes everything and records a clean stop. All queues must be idle. */
   public void stopClean() throws IOException {
+    if (progress.isUnresponsive()) {
+      return;
+    }
     packs.close();
     if (health.failure().isPresent()) {
       chunks().forEach(StoredChunk::close);

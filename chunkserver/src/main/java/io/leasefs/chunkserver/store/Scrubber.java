@@ -11,11 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies the idle replicas of a data directory at a limited rate, round after round, and reports
- * corruption. One thread at a time; {@link #step} blocks on the disk.
+ * corruption. A round continues after a restart. One thread at a time; {@link #step} blocks on the
+ * disk.
  */
 public final class Scrubber {
   private static final int STEP_BLOCKS = 16;
@@ -24,6 +26,7 @@ public final class Scrubber {
   /** A replica counts as at least this many bytes, which limits the seeks for small ones. */
   private static final int MIN_COST_BYTES = 16 << 10;
 
+  private static final long MIN_BYTES_PER_SECOND = 4L << 20;
   private static final long MAX_QUIET_NANOS = 10_000_000_000L;
   private static final long SECOND = 1_000_000_000L;
 
@@ -39,14 +42,16 @@ public final class Scrubber {
   }
 
   private final ChunkStore store;
-  private final long bytesPerSecond;
+  private final ScrubRecord record;
+  private final LongSupplier bytesPerSecond;
   private final long roundNanos;
   private final long quietNanos;
   private final BiConsumer<ReplicaContent, Finding> findings;
 
   private long roundBeganAt = Long.MIN_VALUE;
   private long rounds;
-  private ChunkHandle cursor = new ChunkHandle(0);
+  private long saveAt = Long.MIN_VALUE;
+  private ChunkHandle cursor;
   private @Nullable ReplicaContent current;
   private long nextBlock;
   private final List<Long> bad = new ArrayList<>();
@@ -60,12 +65,11 @@ public final class Scrubber {
    */
   public Scrubber(
       ChunkStore store,
-      long bytesPerSecond,
+      LongSupplier bytesPerSecond,
       long roundNanos,
       BiConsumer<ReplicaContent, Finding> findings) {
-    if (bytesPerSecond < 1) {
-      throw new IllegalArgumentException("bytesPerSecond: " + bytesPerSecond);
-    }
+    this.record = store.scrubRecord();
+    this.cursor = record.load();
     this.store = store;
     this.bytesPerSecond = bytesPerSecond;
     this.roundNanos = roundNanos;
@@ -78,18 +82,52 @@ public final class Scrubber {
     if (roundBeganAt == Long.MIN_VALUE) {
       roundBeganAt = now;
     }
+    if (store.progress().isUnresponsive()) {
+      return SECOND;
+    }
     long bytes = 0;
     while (bytes < STEP_BYTES && (current != null || advance())) {
       bytes += Math.max(MIN_COST_BYTES, verifySome(requireNonNull(current)));
     }
     if (bytes > 0) {
-      return bytes * SECOND / bytesPerSecond;
+      if (now >= saveAt) {
+        saveAt = now + SECOND;
+        record.save(current == null ? cursor : new ChunkHandle(cursor.value() - 1));
+      }
+      return bytes * SECOND / bytesPerSecond.getAsLong();
     }
     rounds++;
+    // A disk that has failed lists no replicas.
+    if (store.health().failure().isEmpty()) {
+      record.roundEnded();
+    }
     cursor = new ChunkHandle(0);
     long wait = Math.max(SECOND, roundBeganAt + roundNanos - now);
     roundBeganAt = now + wait;
     return wait;
+  }
+
+  /** The bytes per second that verify this much within the period, but at least 4 MiB. */
+  public static long rateFor(long usedBytes, long replicas, long periodNanos) {
+    long cost = usedBytes + replicas * MIN_COST_BYTES;
+    return Math.max(MIN_BYTES_PER_SECOND, Math.ceilDiv(cost, Math.max(1, periodNanos / SECOND)));
+  }
+
+  /** Makes the next step begin a new round. */
+  public void startOver() {
+    cursor = new ChunkHandle(0);
+    current = null;
+    roundBeganAt = Long.MIN_VALUE;
+  }
+
+  /** Whether a round has ever ended on this disk. Any thread. */
+  public boolean hasCompleted() {
+    return record.hasCompleted();
+  }
+
+  /** The time since the last round ended, or else since the first began. Any thread. */
+  public long ageSeconds() {
+    return record.ageSeconds();
   }
 
   /** Moves to the next idle replica; returns false at the end of the round. */

@@ -8,6 +8,7 @@ import io.leasefs.common.edge.Disk;
 import io.leasefs.common.model.DiskId;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -78,6 +79,13 @@ public final class KnownDisks {
 
   public void opened(String directory, DiskId disk) {
     disks.put(directory, disk);
+  }
+
+  /** The directory of each disk, whether or not it could be opened. */
+  public Map<DiskId, String> paths() {
+    Map<DiskId, String> paths = new LinkedHashMap<>();
+    disks.forEach((directory, id) -> paths.put(id, directory));
+    return paths;
   }
 
   /** Replaces the copy on a disk. */

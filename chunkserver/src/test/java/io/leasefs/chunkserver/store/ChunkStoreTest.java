@@ -261,7 +261,7 @@ class ChunkStoreTest {
     fixture.pass(20_000_000_000L);
     fixture.disk.delete("chunks/1c/51c.journal");
 
-    var _ = new Scrubber(store, 1 << 20, 1_000_000_000L, (_, _) -> {}).step(0);
+    var _ = new Scrubber(store, () -> 1 << 20, 1_000_000_000L, (_, _) -> {}).step(0);
     fixture.runAll();
 
     assertThat(fixture.events).last().isInstanceOf(ReplicaEvent.DiskFailed.class);
@@ -580,7 +580,7 @@ class ChunkStoreTest {
     assertThat(good).isEqualTo(ByteBuffer.wrap(model.contentAt(model.committed), 140_000, 100));
     List<Scrubber.Finding> findings = new ArrayList<>();
     Scrubber scrubber =
-        new Scrubber(store, 1 << 20, 3_600_000_000_000L, (_, found) -> findings.add(found));
+        new Scrubber(store, () -> 1 << 20, 3_600_000_000_000L, (_, found) -> findings.add(found));
     assertThat(scrubber.step(0)).isEqualTo(3_600_000_000_000L); // nobody is quiet yet
     assertThat(findings).isEmpty();
     fixture.pass(11_000_000_000L);

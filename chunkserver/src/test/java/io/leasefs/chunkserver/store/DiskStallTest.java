@@ -1,8 +1,13 @@
 package io.leasefs.chunkserver.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.leasefs.chunkserver.read.DiskReaders;
+import io.leasefs.chunkserver.volume.DetachedWriter;
+import io.leasefs.common.edge.TransientDiskException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -72,5 +77,60 @@ class DiskStallTest {
     fixture.pass(120 * SECOND);
     fixture.disk.requestCompleted();
     assertThat(store.stalledNanos()).isEqualTo(120 * SECOND);
+  }
+
+  @Test
+  void neitherQueuedTasksNorAPauseNorABusyDeviceAreAHang() throws IOException {
+    store.execute(() -> {});
+    List<Long> seen = new ArrayList<>();
+    for (int i = 0; i < 200; i++) {
+      seen.add(store.progress().checkForHang());
+    }
+    fixture.disk.setHook(
+        (_, _) -> {
+          for (int i = 0; i < 200; i++) {
+            fixture.disk.requestCompleted();
+            seen.add(store.progress().checkForHang());
+          }
+          fixture.pass(3600 * SECOND);
+          seen.add(store.progress().checkForHang());
+        });
+    store.storeIncarnation(store.incarnation());
+    assertThat(seen).containsOnly(0L, 1L);
+  }
+
+  @Test
+  void aDetachedWriteIsGivenUpWhenTheDiskHangs() {
+    List<Throwable> failures = new ArrayList<>();
+    DetachedWriter writer =
+        new DetachedWriter(
+            store.progress(),
+            _ -> {
+              for (int i = 0; i < 20; i++) {
+                var _ = store.progress().checkForHang();
+              }
+            });
+    fixture.disk.setHook(
+        (_, _) -> {
+          if (failures.isEmpty()) {
+            failures.add(catchThrowable(() -> writer.replace("server", ByteBuffer.allocate(1))));
+          }
+        });
+    store.scrubRecord().roundEnded();
+    assertThat(failures).singleElement().isInstanceOf(TransientDiskException.class);
+  }
+
+  @Test
+  void readsThatWaitForOneDiskLeaveThreadsForAnother() throws IOException {
+    StoreFixture other = new StoreFixture(2);
+    ChunkStore working = other.open();
+    DiskReaders readers = new DiskReaders(List.of(store, working), 32);
+    List<String> done = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      readers.of(store).execute(() -> done.add("hanging"));
+    }
+    readers.of(working).execute(() -> done.add("working"));
+    other.runAll();
+    assertThat(done).containsExactly("working");
   }
 }

@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -344,7 +345,8 @@ class SealedStoreTest {
     fixture.disk.flipBit("chunks/04/4.data", 140_000, 0);
     List<String> found = new ArrayList<>();
     Scrubber scrubber =
-        new Scrubber(store, 1 << 20, 1, (_, one) -> found.add(one.chunk() + " " + one.blocks()));
+        new Scrubber(
+            store, () -> 1 << 20, 1, (_, one) -> found.add(one.chunk() + " " + one.blocks()));
 
     while (scrubber.rounds() == 0) {
       var _ = scrubber.step(0);
@@ -389,5 +391,25 @@ class SealedStoreTest {
       assertHolds(store, List.of(chunk(1, 300_000)));
       assertThat(fixture.disk.names()).doesNotContain("chunks/01/1.orphan");
     }
+  }
+
+  @Test
+  void scrubbingContinuesAfterARestart() throws IOException {
+    put(chunks(1, 200, 100), true);
+    List<Boolean> completed = new ArrayList<>();
+    for (int start = 0; start < 6; start++) {
+      restart(false);
+      Scrubber scrubber = new Scrubber(store, () -> 1 << 20, 1, (_, _) -> {});
+      var _ = scrubber.step(0); // 64 replicas
+      completed.add(scrubber.hasCompleted());
+    }
+    assertThat(completed).containsExactly(false, false, false, false, true, true);
+  }
+
+  @Test
+  void theScrubRateFollowsFromThePeriod() {
+    long period = TimeUnit.DAYS.toNanos(14);
+    assertThat(Scrubber.rateFor(20_000_000_000_000L, 0, period)).isEqualTo(16_534_392);
+    assertThat(Scrubber.rateFor(1 << 30, 16, period)).isEqualTo(4 << 20);
   }
 }

@@ -7,6 +7,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
+import io.leasefs.common.api.DiskTotals;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.error.Tolerated;
@@ -28,7 +29,8 @@ import picocli.CommandLine.Option;
         The health is 'healthy', 'starting' (chunkservers are still reporting their replicas),
         'degraded' (a server is down or chunks are under-replicated) or 'damaged' (replicas
         are corrupt or chunks are unavailable). Files in the trash count. A chunk with a replica
-        on every node is not under-replicated, whatever its goal.
+        on every node is not under-replicated, whatever its goal. An unresponsive disk counts as
+        'degraded'; a failed one does only until its replicas are replaced.
 
         Examples:
           leasefs status
@@ -76,7 +78,10 @@ final class StatusCommand extends BaseCommand {
       return "starting";
     }
     boolean whole =
-        status.underReplicated() == 0 && status.nodesDead() == 0 && status.nodesSilent() == 0;
+        status.underReplicated() == 0
+            && status.nodesDead() == 0
+            && status.nodesSilent() == 0
+            && status.disks().unresponsive() == 0;
     return whole && masters.stream().allMatch(MasterStatus::isUp) ? "healthy" : "degraded";
   }
 
@@ -136,6 +141,8 @@ final class StatusCommand extends BaseCommand {
         status.trashEntries(),
         "quarantined",
         status.quarantined(),
+        "disks",
+        json(status.disks()),
         "erasure",
         json(status.erasure()),
         "lastReassignment",
@@ -150,6 +157,37 @@ final class StatusCommand extends BaseCommand {
         "dataBytes", coded.dataBytes(),
         "storedBytes", coded.storedBytes(),
         "waitingBytes", coded.waitingBytes());
+  }
+
+  private static Map<String, Object> json(DiskTotals disks) {
+    return Json.object(
+        "total",
+        disks.total(),
+        "failed",
+        disks.failed(),
+        "unresponsive",
+        disks.unresponsive(),
+        "neverScrubbed",
+        disks.neverScrubbed(),
+        "oldestScrubSeconds",
+        disks.oldestScrubSeconds());
+  }
+
+  private static String text(DiskTotals disks) {
+    int broken = disks.failed() + disks.unresponsive();
+    StringJoiner line =
+        new StringJoiner(", ", "disks    ", broken > 0 ? ": see 'leasefs disk ls'" : "");
+    line.add((disks.total() - broken) + " working");
+    if (broken > 0) {
+      line.add(disks.unresponsive() + " unresponsive").add(disks.failed() + " failed");
+    }
+    if (disks.neverScrubbed() > 0) {
+      line.add(disks.neverScrubbed() + " never scrubbed");
+    }
+    if (disks.oldestScrubSeconds() > 0) {
+      line.add("oldest scrub " + DiskCommand.ago(disks.oldestScrubSeconds()));
+    }
+    return line.toString();
   }
 
   private static List<String> text(Erasure.Totals coded) {
@@ -190,6 +228,9 @@ final class StatusCommand extends BaseCommand {
         String.format(
             "nodes    %d live, %d unresponsive, %d draining, %d dead",
             s.nodesLive(), s.nodesSilent(), s.nodesDraining(), s.nodesDead()));
+    if (s.disks().total() > 0) {
+      lines.add(text(s.disks()));
+    }
     lines.add(
         String.format(
             "space    %s free, summed over nodes (a shared disk counts for each)",
@@ -248,6 +289,9 @@ final class StatusCommand extends BaseCommand {
     }
     if (s.nodesDead() + s.nodesSilent() > 0) {
       causes.add("nodes down");
+    }
+    if (s.disks().unresponsive() > 0) {
+      causes.add("unresponsive disks");
     }
     if (s.underReplicated() > 0) {
       causes.add("under-replicated chunks");

@@ -88,6 +88,11 @@ record TokenChunkServer(ChunkApi server, TokenCache tokens, ClientEdges edges) i
     return server.fault(command, arguments);
   }
 
+  @Override
+  public CompletableFuture<Void> scrub(DiskId disk) {
+    return server.scrub(disk);
+  }
+
   private <T> CompletableFuture<T> call(
       Request needed, Function<ChunkApi, CompletableFuture<T>> call) {
     CompletableFuture<T> result = new CompletableFuture<>();

@@ -555,6 +555,8 @@ class CommandLineTest {
     keys.of("chunk verify", ok("chunk", "verify", "--json", "/json/json.txt"), 1);
     keys.of("node ls", ok("node", "ls", "--json"), 1);
     keys.of("node get", ok("node", "get", "--json", "cs1"), 1);
+    keys.of("disk ls", ok("disk", "ls", "--json"), 1);
+    keys.of("disk scrub", ok("disk", "scrub", "--json", "cs1"), 1);
     keys.of("status", ok("status", "--json"), 1);
     keys.of("wait", ok("wait", "--json", "--for", "leader"), 1);
     keys.of("events", ok("events", "--json", "--kind", "LEASE_GRANTED"), -1);

@@ -111,6 +111,8 @@ class CommandTreeTest {
             "node drain",
             "node undrain",
             "node rm",
+            "disk ls",
+            "disk scrub",
             "trash ls",
             "trash empty",
             "fsck",

@@ -88,6 +88,7 @@ class OwnershipTest {
       AcceptMixedFiles ClientLeases SetErasurePolicy ErasurePolicies Reconstruction
       DeleteQuarantined CacheHolders Rebalance MoveLease AddMaster RemoveMaster TransferLeader
       CreateBackup ReadBackup ListRevoked SetRevoked Register Heartbeat Peer Copy ServerEvents Fault
+      Scrub
       GetStatistics GetCopyRate SetCopyRate FinalizeUpgrade
       """;
 

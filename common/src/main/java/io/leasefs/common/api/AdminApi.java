@@ -70,7 +70,8 @@ public interface AdminApi {
       int nodesSilent,
       long limitedByServers,
       Erasure.Totals erasure,
-      Optional<FeatureLevel> featureLevel) {
+      Optional<FeatureLevel> featureLevel,
+      DiskTotals disks) {
     /** The status from a master that reports no feature level. */
     public ClusterStatus(
         String clusterId,
@@ -128,7 +129,8 @@ public interface AdminApi {
           nodesSilent,
           limitedByServers,
           erasure,
-          Optional.empty());
+          Optional.empty(),
+          DiskTotals.NONE);
     }
 
     /** A status without erasure coding. */
@@ -269,7 +271,8 @@ public interface AdminApi {
       long freeBytes,
       long totalBytes,
       List<DiskId> disks,
-      Release release) {
+      Release release,
+      List<Heartbeat.DiskReport> diskReports) {
     /** A chunkserver of an unknown release. */
     public NodeStatus(
         ServerId server,
@@ -301,7 +304,8 @@ public interface AdminApi {
           freeBytes,
           totalBytes,
           disks,
-          Release.UNKNOWN);
+          Release.UNKNOWN,
+          List.of());
     }
   }
 

@@ -266,6 +266,11 @@ public interface ChunkApi {
    */
   CompletableFuture<List<String>> fault(String command, List<String> arguments);
 
+  /** Starts verifying all replicas of a disk, from the first. Does not wait for the result. */
+  default CompletableFuture<Void> scrub(DiskId disk) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("scrub"));
+  }
+
   /**
    * Stores sealed replicas under reserved handles, each as durably as its spec demands. Never
    * overwrites a replica. After a failure, any of them may have been stored.

@@ -245,7 +245,22 @@ public final class Heartbeat {
 
   /** The space and health of one disk. */
   public record DiskReport(
-      DiskId disk, long freeBytes, long totalBytes, boolean full, boolean stalled) {}
+      DiskId disk,
+      long freeBytes,
+      long totalBytes,
+      boolean full,
+      boolean stalled,
+      DiskDetails details) {
+    /** A report without details. */
+    public DiskReport(DiskId disk, long freeBytes, long totalBytes, boolean full, boolean stalled) {
+      this(disk, freeBytes, totalBytes, full, stalled, DiskDetails.UNKNOWN);
+    }
+
+    /** Whether the disk is out of service, which is reported as a capacity of zero. */
+    public boolean failed() {
+      return totalBytes == 0;
+    }
+  }
 
   /** The master's result for a heartbeat. */
   public enum Status {

@@ -94,6 +94,11 @@ record MonitoredChunkServer(FailureDetector detector, ServerAddress address, Chu
   }
 
   @Override
+  public CompletableFuture<Void> scrub(DiskId disk) {
+    return server.scrub(disk);
+  }
+
+  @Override
   public ChunkApi withAccessToken(String token) {
     return new MonitoredChunkServer(detector, address, server.withAccessToken(token));
   }

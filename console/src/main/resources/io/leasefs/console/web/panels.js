@@ -45,9 +45,12 @@ function health({ status }) {
   if (status.damaged) return ["bad", "Damaged", count(status.damaged, "corrupt replica")];
   if (!status.reportsIn) return ["info", "Starting", "waiting for replica reports"];
   if (down) return ["warn", "Degraded", `${count(down, "chunkserver")} down`];
+  const { unresponsive, failed } = status.disks;
+  if (unresponsive) return ["warn", "Degraded", count(unresponsive, "unresponsive disk")];
   const masters = state.masters.filter((master) => !["LEADER", "FOLLOWER"].includes(master.state));
   if (masters.length) return ["warn", "Degraded", `${count(masters.length, "master")} not voting`];
   if (status.underReplicated) return ["warn", "Degraded", "replicas are missing"];
+  if (failed) return ["warn", "Healthy", count(failed, "failed disk")];
   return ["good", "Healthy", `${count(status.nodesLive, "chunkserver")} live`];
 }
 
@@ -121,6 +124,17 @@ export function tiles(overview) {
   );
 }
 
+/** @param {Server["diskReports"]} disks */
+function diskCell(disks) {
+  const failed = disks.filter((disk) => !disk.totalBytes).length;
+  if (failed) return badge("bad", count(failed, "failed disk"));
+  const known = disks.map((disk) => disk.details).filter((disk) => disk.path);
+  if (known.some((disk) => disk.unresponsive)) return badge("warn", "hanging disk");
+  if (!known.length) return span("muted", "–");
+  if (known.some((disk) => !disk.scrubbed)) return "never";
+  return `${duration(1000 * Math.max(...known.map((disk) => disk.scrubAgeSeconds)))} ago`;
+}
+
 /** @param {Server} server */
 function serverCells(server) {
   const [tone, word] = SERVER_STATES[server.state];
@@ -143,6 +157,7 @@ function serverCells(server) {
           meter("Used space", totalBytes - freeBytes, totalBytes),
           `${bytes(freeBytes)} free`,
         ),
+    diskCell(server.diskReports),
     span("muted", version ? `${printable(version)} (level ${maxLevel.number})` : "unknown"),
   ];
 }
@@ -167,6 +182,7 @@ export function serversCard(servers) {
     "Leases",
     "Replicas",
     "Disk",
+    "Scrubbed",
     "Version",
   ];
   return card(

@@ -110,6 +110,7 @@ export interface Status {
   nodesLive: number;
   nodesSilent: number;
   nodesDead: number;
+  disks: { failed: number; unresponsive: number };
   files: number;
   folders: number;
   chunks: number;
@@ -136,6 +137,10 @@ export interface Server {
   release: { version: string; maxLevel: { number: number } };
   silentNanos: number;
   leases: number;
+  diskReports: {
+    totalBytes: number;
+    details: { path: string; unresponsive: boolean; scrubbed: boolean; scrubAgeSeconds: number };
+  }[];
   replicas: number;
   freeBytes: number;
   totalBytes: number;

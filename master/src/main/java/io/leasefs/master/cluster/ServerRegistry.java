@@ -34,6 +34,12 @@ public final class ServerRegistry {
   private static final int FRESH_SECONDS = 3;
   private static final int FRESH_WEIGHT = 4;
 
+  /** A disk gets at most this many replicas for each one of another disk that takes turns. */
+  private static final int MAX_TURNS = 4;
+
+  /** Room for several chunks of any size. */
+  private static final long AMPLE_BYTES = 4L << 30;
+
   /** The maximum number of competing registrations tracked for one server name. */
   private static final int MAX_COMPETITORS = 16;
 
@@ -154,8 +160,12 @@ public final class ServerRegistry {
       return !disks.isEmpty() && totalBytes() == 0;
     }
 
-    /** The disk for the next replica. Disks within a tenth of the most free space take turns. */
-    public @Nullable DiskReport roomiestDisk() {
+    /**
+     * The disk for the next replica. Disks take turns in proportion to their free space, up to a
+     * limit, so that a new one does not get all writes. One that is almost full waits until the
+     * others are too.
+     */
+    public @Nullable DiskReport nextDisk() {
       List<DiskReport> usable = new ArrayList<>(disks.size());
       long maxFree = 0;
       for (DiskReport disk : disks) {
@@ -165,8 +175,21 @@ public final class ServerRegistry {
         }
       }
       long enough = maxFree - maxFree / 10;
-      usable.removeIf(disk -> disk.freeBytes() < enough);
-      return usable.isEmpty() ? null : usable.get(Math.floorMod(placements, usable.size()));
+      usable.removeIf(
+          disk -> disk.freeBytes() < Math.min(enough, disk.totalBytes() / 20 + AMPLE_BYTES));
+      if (usable.size() <= 1) {
+        return usable.isEmpty() ? null : usable.getFirst();
+      }
+      long minFree = usable.stream().mapToLong(DiskReport::freeBytes).min().orElseThrow();
+      List<DiskReport> turns = new ArrayList<>(usable);
+      for (int turn = 1; turn < MAX_TURNS; turn++) {
+        for (DiskReport disk : usable) {
+          if (disk.freeBytes() > minFree * turn + minFree / 2) {
+            turns.add(disk);
+          }
+        }
+      }
+      return turns.get(Math.floorMod(placements, turns.size()));
     }
 
     /** Whether the server registered with this disk. */
@@ -177,7 +200,7 @@ public final class ServerRegistry {
     /** False for a disk that the server no longer has or has reported as failed. */
     public boolean diskUsable(DiskId disk) {
       for (DiskReport report : disks) {
-        if (report.disk().equals(disk) && report.totalBytes() == 0) {
+        if (report.disk().equals(disk) && report.failed()) {
           return false;
         }
       }

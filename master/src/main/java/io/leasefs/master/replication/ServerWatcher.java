@@ -39,7 +39,7 @@ final class ServerWatcher {
       }
       Condition current =
           new Condition(
-              live, server.draining(), nanosUntilLost(id, now) == 0, server.roomiestDisk() != null);
+              live, server.draining(), nanosUntilLost(id, now) == 0, server.nextDisk() != null);
       Condition before = conditions.put(id, current);
       changed |= !current.equals(before);
       // Other changes reach healthy chunks as events of the replica map.

@@ -3,6 +3,7 @@ package io.leasefs.master.service;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.api.DiskTotals;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.Ordinal;
@@ -44,6 +45,7 @@ final class ClusterSummary {
     int dead = 0;
     long used = 0;
     long total = 0;
+    List<DiskReport> disks = new ArrayList<>();
     for (Server server : leader.context().servers.all()) {
       switch (state(leader.context(), server)) {
         case LIVE -> live++;
@@ -53,6 +55,9 @@ final class ClusterSummary {
       }
       used += server.totalBytes() - server.freeBytes();
       total += server.totalBytes();
+      if (server.session().isPresent()) {
+        disks.addAll(server.disks());
+      }
     }
     HealthCounts counts = leader.replication().counts();
     return new ClusterStatus(
@@ -83,7 +88,8 @@ final class ClusterSummary {
         silent,
         counts.chunksLimitedByServers(),
         leader.stripes().totals(leader.replication().counts().degradedStripes()),
-        Optional.of(view.featureLevel()));
+        Optional.of(view.featureLevel()),
+        DiskTotals.of(disks));
   }
 
   static List<NodeStatus> nodes(LeaderContext context, Layouts layouts) {
@@ -106,10 +112,9 @@ final class ClusterSummary {
               context.replicas.countAt(server.id()),
               server.freeBytes(),
               server.totalBytes(),
-              server.disks().isEmpty()
-                  ? server.logged().disks()
-                  : server.disks().stream().map(DiskReport::disk).toList(),
-              server.release().orElse(Release.UNKNOWN)));
+              server.logged().disks(),
+              server.release().orElse(Release.UNKNOWN),
+              server.disks()));
     }
     return nodes;
   }

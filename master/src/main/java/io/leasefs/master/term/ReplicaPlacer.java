@@ -156,7 +156,7 @@ public final class ReplicaPlacer {
   public List<Candidate> candidates(Set<ServerId> without) {
     List<Candidate> candidates = new ArrayList<>();
     for (Server server : context.servers.all()) {
-      var disk = server.roomiestDisk();
+      var disk = server.nextDisk();
       if (disk != null
           && !server.draining()
           && !context.suspect(server.id())

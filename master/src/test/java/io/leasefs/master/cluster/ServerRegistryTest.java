@@ -49,7 +49,7 @@ class ServerRegistryTest {
             new DiskReport(DISKS.get(3), 0, 0, true, true)));
     List<String> chosen = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
-      chosen.add(requireNonNull(server.roomiestDisk()).disk().text());
+      chosen.add(requireNonNull(server.nextDisk()).disk().text());
       registry.created(ID, 0);
     }
     assertThat(chosen).containsExactly("a", "b", "a", "b");
@@ -67,5 +67,24 @@ class ServerRegistryTest {
     registry.created(server.id(), 1000 * SECOND);
     assertThat(server.writeLoad(1002 * SECOND)).isEqualTo(4);
     assertThat(server.writeLoad(1003 * SECOND)).isEqualTo(1);
+  }
+
+  @Test
+  void aNewDiskSharesTheWritesWithThoseThatHaveRoom() {
+    long total = 1000L << 30;
+    registry.heard(
+        ID,
+        0,
+        List.of(
+            new DiskReport(DISKS.get(0), total, total, false, false),
+            new DiskReport(DISKS.get(1), total / 5, total, false, false),
+            new DiskReport(DISKS.get(2), total / 10, total, false, false),
+            new DiskReport(DISKS.get(3), total / 50, total, false, false)));
+    StringBuilder chosen = new StringBuilder();
+    for (int i = 0; i < 14; i++) {
+      chosen.append(requireNonNull(server.nextDisk()).disk().text());
+      registry.created(ID, 0);
+    }
+    assertThat(chosen.toString()).isEqualTo("abcabaa".repeat(2));
   }
 }

@@ -4,6 +4,7 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.api.DiskTotals;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.FeatureLevel;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -80,6 +81,19 @@ public final class ClusterMetrics {
         "drained",
         "1 if the server can be stopped",
         node -> node.state() == NodeState.DRAINED ? 1 : 0);
+    perServer(
+        "disks.failed",
+        "disks that are out of service",
+        node -> DiskTotals.of(node.diskReports()).failed());
+    perServer(
+        "scrub.age.seconds",
+        "longest time for which a disk has completed no scrub",
+        node ->
+            node.diskReports().stream()
+                .filter(disk -> !disk.failed())
+                .mapToLong(disk -> disk.details().scrubAgeSeconds())
+                .max()
+                .orElse(0));
     perServer("capacity.bytes", "size of the server's disks", NodeStatus::totalBytes);
     perServer("free.bytes", "free space on the server's disks", NodeStatus::freeBytes);
     perServer(

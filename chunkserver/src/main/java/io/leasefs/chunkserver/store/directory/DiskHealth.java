@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.store.directory;
 
+import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.TransientDiskException;
@@ -76,12 +77,21 @@ public final class DiskHealth {
           id,
           e.getMessage());
     }
-    DiskReport report =
-        failure == null
-            ? new DiskReport(id, freeBytes, totalBytes, freeBytes < RESERVE_BYTES, stalled)
-            : new DiskReport(id, 0, 0, true, true);
+    DiskReport report = lastReport(stalled, DiskDetails.UNKNOWN);
     nearlyFull = report.full();
     return report;
+  }
+
+  /** Reports the space as of the last check. Never blocks. */
+  public DiskReport lastReport(boolean stalled, DiskDetails details) {
+    return failure == null
+        ? new DiskReport(id, freeBytes, totalBytes, freeBytes < RESERVE_BYTES, stalled, details)
+        : new DiskReport(id, 0, 0, true, true, details);
+  }
+
+  /** The used space of the file system as of the last check. */
+  public long usedBytes() {
+    return Math.max(0, totalBytes - freeBytes);
   }
 
   /**

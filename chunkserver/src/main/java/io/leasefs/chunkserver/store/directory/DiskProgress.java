@@ -2,6 +2,7 @@ package io.leasefs.chunkserver.store.directory;
 
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
+import io.leasefs.common.edge.TransientDiskException;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 import java.util.concurrent.Executor;
@@ -11,7 +12,11 @@ import java.util.concurrent.Executor;
  *
  * <p>The page cache keeps answering while a device hangs, so ordinary reads and writes are no
  * progress. Fsyncs and uncached writes are, and so is a change of {@link Disk#completedRequests},
- * which also shows the progress within one long fsync. Thread-safe.
+ * which also shows the progress within one long fsync.
+ *
+ * <p>A hang needs more evidence than a stall, because it takes the disk out of service. Only calls
+ * count, not tasks that wait for a thread. It is measured in checks, not on the clock, so a pause
+ * of the process adds nothing. Thread-safe.
  */
 public final class DiskProgress {
   /** The device's statistics are read at most this often. */
@@ -25,11 +30,26 @@ public final class DiskProgress {
 
   private static final long UNKNOWN = Long.MIN_VALUE;
 
+  /** A disk that has hung for this many checks refuses new calls, so that no more threads block. */
+  private static final int UNRESPONSIVE_CHECKS = 15;
+
+  private enum Kind {
+    TASK,
+    CALL,
+    /** A read is a few requests, so a device that completes others does not explain its age. */
+    READ
+  }
+
   /** Outstanding until it is closed. */
   final class Work implements AutoCloseable {
     private long since;
 
-    private Work(long since) {
+    private final Kind kind;
+    private boolean checked;
+    private long hungChecks;
+
+    private Work(Kind kind, long since) {
+      this.kind = kind;
       this.since = since;
     }
 
@@ -37,6 +57,10 @@ public final class DiskProgress {
     public void close() {
       synchronized (DiskProgress.this) {
         outstanding.remove(this);
+        if (checked) {
+          answered = true;
+          hungForChecks = 0;
+        }
       }
     }
   }
@@ -49,6 +73,12 @@ public final class DiskProgress {
   private long progressAt = UNKNOWN;
   private long sampledAt = UNKNOWN;
   private long completedRequests;
+  private long requestsAtCheck;
+
+  /** Whether an fsync or a slow call has ended since the last check. */
+  private boolean answered;
+
+  private volatile long hungForChecks;
 
   public DiskProgress(Disk disk, Clock clock) {
     this.disk = disk;
@@ -63,7 +93,7 @@ public final class DiskProgress {
   /** Returns a view of the executor whose tasks count as work, also while they are queued. */
   public Executor watch(Executor executor) {
     return task -> {
-      Work work = add(new Work(clock.nanos()));
+      Work work = add(new Work(Kind.TASK, clock.nanos()));
       executor.execute(
           () -> {
             try (work) {
@@ -84,11 +114,40 @@ public final class DiskProgress {
       if (oldest.since == UNKNOWN) {
         oldest.since = now;
       }
-      if (now - oldest.since >= HUNG_NANOS) {
+      if (now - oldest.since >= HUNG_NANOS || isUnresponsive()) {
         return now - oldest.since;
       }
       sampleDevice(now);
       return Math.max(0, now - Math.max(oldest.since, progressAt));
+    }
+  }
+
+  /** Returns for how many checks in a row a call has hung. To be called about every second. */
+  public synchronized long checkForHang() {
+    long requests = outstanding.isEmpty() ? requestsAtCheck : disk.completedRequests();
+    long longest = 0;
+    for (Work work : outstanding) {
+      if (work.kind != Kind.TASK) {
+        boolean progress = answered || (work.kind == Kind.CALL && requests != requestsAtCheck);
+        work.hungChecks = progress || !work.checked ? 0 : work.hungChecks + 1;
+        work.checked = true;
+        longest = Math.max(longest, work.hungChecks);
+      }
+    }
+    requestsAtCheck = requests;
+    answered = false;
+    hungForChecks = longest;
+    return longest;
+  }
+
+  /** Whether a call hangs, so that new ones are refused until it returns. */
+  public boolean isUnresponsive() {
+    return hungForChecks >= UNRESPONSIVE_CHECKS;
+  }
+
+  public void requireResponsive() throws TransientDiskException {
+    if (isUnresponsive()) {
+      throw new TransientDiskException("the disk does not respond");
     }
   }
 
@@ -104,14 +163,26 @@ public final class DiskProgress {
   }
 
   /** Calls are frequent, so they read no clock. Their age counts from when they are first seen. */
-  Work beginCall() {
-    return add(new Work(UNKNOWN));
+  Work beginCall() throws TransientDiskException {
+    requireResponsive();
+    return add(new Work(Kind.CALL, UNKNOWN));
+  }
+
+  Work beginRead() throws TransientDiskException {
+    requireResponsive();
+    return add(new Work(Kind.READ, UNKNOWN));
+  }
+
+  /** An fsync is never refused, because its failure means that data is lost. */
+  Work beginForce() {
+    return add(new Work(Kind.CALL, UNKNOWN));
   }
 
   void deviceAnswered() {
     long now = clock.nanos();
     synchronized (this) {
       progressAt = Math.max(progressAt, now);
+      answered = true;
     }
   }
 

@@ -61,7 +61,7 @@ final class WatchedDisk implements Disk {
 
   @Override
   public void forceFolder(String folder) throws IOException {
-    try (var _ = progress.beginCall()) {
+    try (var _ = progress.beginForce()) {
       disk.forceFolder(folder);
     }
   }
@@ -102,7 +102,7 @@ final class WatchedDisk implements Disk {
 
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
-      try (var _ = progress.beginCall()) {
+      try (var _ = progress.beginRead()) {
         return file.read(target, position);
       }
     }
@@ -151,7 +151,7 @@ final class WatchedDisk implements Disk {
 
     @Override
     public void force() throws IOException {
-      try (var _ = progress.beginCall()) {
+      try (var _ = progress.beginForce()) {
         file.force();
         progress.deviceAnswered();
       }

@@ -3,6 +3,7 @@ package io.leasefs.common.rpc.codec;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
+import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.error.LeaseFsException;
@@ -17,6 +18,7 @@ import io.leasefs.proto.v1.CloseCommandProto;
 import io.leasefs.proto.v1.CommandProto;
 import io.leasefs.proto.v1.CopyCommandProto;
 import io.leasefs.proto.v1.DeleteCommandProto;
+import io.leasefs.proto.v1.DiskDetailsProto;
 import io.leasefs.proto.v1.DiskReportProto;
 import io.leasefs.proto.v1.FailedMemberProto;
 import io.leasefs.proto.v1.HeartbeatRequest;
@@ -338,6 +340,7 @@ public final class ClusterCodec {
         .setTotalBytes(value.totalBytes())
         .setFull(value.full())
         .setStalled(value.stalled())
+        .setDetails(toProto(value.details()))
         .build();
   }
 
@@ -347,7 +350,33 @@ public final class ClusterCodec {
         value.getFreeBytes(),
         value.getTotalBytes(),
         value.getFull(),
-        value.getStalled());
+        value.getStalled(),
+        toModel(value.getDetails()));
+  }
+
+  private static DiskDetailsProto toProto(DiskDetails value) {
+    return DiskDetailsProto.newBuilder()
+        .setPath(value.path())
+        .setFailure(value.failure())
+        .setUnresponsive(value.unresponsive())
+        .setReplicas(value.replicas())
+        .setQuarantinedFiles(value.quarantinedFiles())
+        .setScrubbed(value.scrubbed())
+        .setScrubAgeSeconds(value.scrubAgeSeconds())
+        .setScrubbing(value.scrubbing())
+        .build();
+  }
+
+  private static DiskDetails toModel(DiskDetailsProto value) {
+    return new DiskDetails(
+        value.getPath(),
+        value.getFailure(),
+        value.getUnresponsive(),
+        value.getReplicas(),
+        value.getQuarantinedFiles(),
+        value.getScrubbed(),
+        value.getScrubAgeSeconds(),
+        value.getScrubbing());
   }
 
   public static HeartbeatResponse toProto(Heartbeat.Response value) {

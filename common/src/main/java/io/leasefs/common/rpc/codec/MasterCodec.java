@@ -3,6 +3,7 @@ package io.leasefs.common.rpc.codec;
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.DiskTotals;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
@@ -18,6 +19,7 @@ import io.leasefs.proto.v1.AddedChunkProto;
 import io.leasefs.proto.v1.ChunkStatusProto;
 import io.leasefs.proto.v1.ClusterStatusProto;
 import io.leasefs.proto.v1.CreateRequest;
+import io.leasefs.proto.v1.DiskTotalsProto;
 import io.leasefs.proto.v1.FindingProto;
 import io.leasefs.proto.v1.GreetingProto;
 import io.leasefs.proto.v1.KnownReplicaProto;
@@ -272,6 +274,7 @@ public final class MasterCodec {
             .setQuarantined(value.quarantined())
             .setNodesSilent(value.nodesSilent())
             .setLimitedByServers(value.limitedByServers())
+            .setDisks(toProto(value.disks()))
             .setErasure(ErasureCodec.toProto(value.erasure()));
     value.featureLevel().ifPresent(level -> builder.setFeatureLevel(level.number()));
     value
@@ -313,7 +316,27 @@ public final class MasterCodec {
         ErasureCodec.toModel(value.getErasure()),
         value.hasFeatureLevel()
             ? Optional.of(new FeatureLevel(value.getFeatureLevel()))
-            : Optional.empty());
+            : Optional.empty(),
+        toModel(value.getDisks()));
+  }
+
+  private static DiskTotalsProto toProto(DiskTotals value) {
+    return DiskTotalsProto.newBuilder()
+        .setTotal(value.total())
+        .setFailed(value.failed())
+        .setUnresponsive(value.unresponsive())
+        .setNeverScrubbed(value.neverScrubbed())
+        .setOldestScrubSeconds(value.oldestScrubSeconds())
+        .build();
+  }
+
+  private static DiskTotals toModel(DiskTotalsProto value) {
+    return new DiskTotals(
+        value.getTotal(),
+        value.getFailed(),
+        value.getUnresponsive(),
+        value.getNeverScrubbed(),
+        value.getOldestScrubSeconds());
   }
 
   public static NodeStatusProto toProto(AdminApi.NodeStatus value) {
@@ -332,6 +355,7 @@ public final class MasterCodec {
         .setFreeBytes(value.freeBytes())
         .setTotalBytes(value.totalBytes())
         .addAllDisks(each(value.disks(), DiskId::text))
+        .addAllDiskReports(each(value.diskReports(), ClusterCodec::toProto))
         .setRelease(ProtoCodec.toProto(value.release()))
         .build();
   }
@@ -352,7 +376,8 @@ public final class MasterCodec {
         value.getFreeBytes(),
         value.getTotalBytes(),
         each(value.getDisksList(), DiskId::new),
-        ProtoCodec.toModel(value.getRelease()));
+        ProtoCodec.toModel(value.getRelease()),
+        each(value.getDiskReportsList(), ClusterCodec::toModel));
   }
 
   public static LeaseStatusProto toProto(AdminApi.LeaseStatus value) {

@@ -24,6 +24,7 @@ import io.leasefs.proto.v1.FaultResponse;
 import io.leasefs.proto.v1.InspectRequest;
 import io.leasefs.proto.v1.ProbeRequest;
 import io.leasefs.proto.v1.ProbeResponse;
+import io.leasefs.proto.v1.ScrubRequest;
 import io.leasefs.proto.v1.StoreChunksRequest;
 import io.leasefs.proto.v1.SyncRequest;
 import io.leasefs.proto.v1.SyncResponse;
@@ -139,6 +140,17 @@ public interface ChunkRpcs extends ChunkApi {
             .addAllChunks(each(chunks, SmallFilesCodec::toProto))
             .build(),
         FailureDetector.MAX_WAIT_NANOS);
+  }
+
+  Rpc<ScrubRequest, Void> SCRUB =
+      TABLE.addVoid(
+          ChunkServiceGrpc.getScrubMethod(),
+          Access.ADMINS.withAudit(),
+          (chunks, request) -> chunks.scrub(new DiskId(request.getDisk())));
+
+  @Override
+  default CompletableFuture<Void> scrub(DiskId disk) {
+    return SCRUB.call(calls(), ScrubRequest.newBuilder().setDisk(disk.text()).build());
   }
 
   Rpc<ProbeRequest, ProbeAnswer> PROBE =

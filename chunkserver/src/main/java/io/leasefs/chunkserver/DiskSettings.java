@@ -1,0 +1,30 @@
+package io.leasefs.chunkserver;
+
+import io.leasefs.common.model.DiskId;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * How a chunkserver watches its disks.
+ *
+ * @param scrubBytesPerSecond a fixed rate of background verification; 0 disables it
+ * @param scrubPeriodNanos the time that a round may take, which sets the rate unless that is fixed
+ * @param scrubRoundNanos the minimum time between the starts of two rounds
+ * @param timeoutSeconds how long a disk may hang before it is taken out of service; 0 for no limit
+ * @param paths the directory of each disk, including those that could not be opened
+ */
+public record DiskSettings(
+    Optional<Long> scrubBytesPerSecond,
+    long scrubPeriodNanos,
+    long scrubRoundNanos,
+    long timeoutSeconds,
+    Map<DiskId, String> paths) {
+  static final DiskSettings DEFAULT =
+      new DiskSettings(
+          Optional.empty(), TimeUnit.DAYS.toNanos(14), TimeUnit.HOURS.toNanos(1), 120, Map.of());
+
+  boolean scrubsContinuously() {
+    return scrubBytesPerSecond.map(rate -> rate > 0).orElse(true);
+  }
+}
