@@ -61,7 +61,7 @@ public final class ReleasedRpcs {
     }
   }
 
-  private static void requireFileDetails(MasterApi.Greeting master) {
+  public static void requireFileDetails(MasterApi.Greeting master) {
     if (!master.fileDetails()) {
       throw unsupported("extended attributes, symbolic links, holds or conditions");
     }
