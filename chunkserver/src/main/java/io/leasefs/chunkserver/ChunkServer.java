@@ -241,7 +241,7 @@ public final class ChunkServer implements ChunkApi {
                 table::stripe,
                 throttle,
                 edges.clock));
-    repairer = new BlockRepairer(toPeers, edges.disk, edges.clock);
+    repairer = new BlockRepairer(toPeers, decoding, edges.disk, edges.clock);
     ReplicaRepair repair = new ReplicaRepair(context, table, repairer);
     MasterCommands commands =
         new MasterCommands(

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Turns incoming copies into replicas. Runs on the chunk's executor. */
 final class CopyReceiver implements CopyTarget.Factory {
@@ -52,30 +53,57 @@ final class CopyReceiver implements CopyTarget.Factory {
       // Replica ids increase, so a command for an id that is not higher than the local one is
       // stale.
       boolean late = report.replica().value() >= replica.value();
+
+      boolean worse = command.partial() && report.seal().equals(command.seal());
       // A stripe may have no other server on which to rebuild a corrupt member.
-      if (late || (report.accepted() >= command.version() && command.rebuild().isEmpty())) {
+      boolean current = report.accepted() >= command.version() && command.rebuild().isEmpty();
+      if (late || current || worse) {
         updates.accept(new HeartbeatUpdate.Changed(report));
         throw new LeaseFsException(
             ErrorCode.ALREADY_EXISTS,
             "replica " + report.replica() + " of chunk " + chunk + " already exists");
       }
     }
-    table.delete(chunk, report == null ? ReplicaReport.UNKNOWN : report.replica());
+    ReplicaReport kept =
+        report != null && command.seal().isPresent() && report.seal().equals(command.seal())
+            ? report
+            : null;
+    if (kept == null) {
+      table.delete(chunk, report == null ? ReplicaReport.UNKNOWN : report.replica());
+      volumes.requireAbsent(chunk);
+    }
+    return CopyTarget.isPacked(command) && !command.partial()
+        ? new IntoPack(command, volume, kept)
+        : new IntoFiles(command, volume, kept);
+  }
+
+  /** Deletes the replica that a verified copy replaces, unless it has changed during the copy. */
+  private void deleteReplaced(ReplicaReport old) {
+    ChunkHandle chunk = old.spec().handle();
+    ReplicaReport now = table.report(chunk);
+    if (now != null && !now.equals(old)) {
+      throw new LeaseFsException(
+          ErrorCode.ALREADY_EXISTS, "the replica of chunk " + chunk + " changed during the copy");
+    }
+    table.delete(chunk, old.replica());
     volumes.requireAbsent(chunk);
-    return CopyTarget.isPacked(command)
-        ? new IntoPack(command, volume)
-        : new IntoFiles(command, volume);
   }
 
   private final class IntoFiles implements CopyTarget {
     private final CopyCommand command;
     private final ChunkStore volume;
+    private final @Nullable ReplicaReport replaced;
     private final ChunkInstall install;
 
-    IntoFiles(CopyCommand command, ChunkStore volume) throws IOException {
+    IntoFiles(CopyCommand command, ChunkStore volume, @Nullable ReplicaReport replaced)
+        throws IOException {
       this.command = command;
       this.volume = volume;
-      this.install = volume.install(command.spec(), command.learner().replica());
+      this.replaced = replaced;
+      this.install =
+          replaced == null
+              ? volume.install(command.spec(), command.learner().replica())
+              : volume.stage(command.spec(), command.learner().replica());
     }
 
     @Override
@@ -86,6 +114,18 @@ final class CopyReceiver implements CopyTarget.Factory {
     @Override
     public void writeZeros(long count) throws IOException {
       install.writeZeros(count);
+    }
+
+    @Override
+    public void writeOmitted(long offset, Checksums checksums) throws IOException {
+      if (command.partial()) {
+        long left = command.seal().orElseThrow().lengthBytes() - offset;
+        for (int i = 0; i < checksums.size(); i++, left -= Frame.PIECE) {
+          install.skipBlock(Math.clamp(left, 0, Frame.PIECE), checksums.at(i));
+        }
+      } else {
+        CopyTarget.super.writeOmitted(offset, checksums);
+      }
     }
 
     @Override
@@ -101,8 +141,32 @@ final class CopyReceiver implements CopyTarget.Factory {
     @Override
     public CompletableFuture<?> finish(Snapshot state) {
       // The fsyncs can take seconds, and other chunks share this chunk's executor.
-      return CompletableFuture.supplyAsync(() -> makeDurable(state), volume::execute)
+      ReplicaReport old = replaced;
+      CompletableFuture<Void> vacated =
+          old == null
+              ? CompletableFuture.allOf()
+              : CompletableFuture.runAsync(this::force, volume::execute)
+                  .thenRunAsync(() -> replace(old), table.stripe(command.chunk()));
+      return vacated
+          .thenApplyAsync(_ -> makeDurable(state), volume::execute)
           .thenAcceptAsync(this::adoptUnlessDeleted, table.stripe(command.chunk()));
+    }
+
+    private void force() {
+      try {
+        install.force();
+      } catch (IOException e) {
+        throw new CompletionException(e);
+      }
+    }
+
+    private void replace(ReplicaReport old) {
+      deleteReplaced(old);
+      try {
+        install.claim();
+      } catch (IOException e) {
+        throw new CompletionException(e);
+      }
     }
 
     private StoredChunk makeDurable(Snapshot state) {
@@ -128,11 +192,13 @@ final class CopyReceiver implements CopyTarget.Factory {
   private final class IntoPack implements CopyTarget {
     private final CopyCommand command;
     private final ChunkStore volume;
+    private final @Nullable ReplicaReport replaced;
     private final ByteBuffer content;
 
-    IntoPack(CopyCommand command, ChunkStore volume) {
+    IntoPack(CopyCommand command, ChunkStore volume, @Nullable ReplicaReport replaced) {
       this.command = command;
       this.volume = volume;
+      this.replaced = replaced;
       this.content = ByteBuffer.allocate((int) command.seal().orElseThrow().lengthBytes());
     }
 
@@ -165,6 +231,9 @@ final class CopyReceiver implements CopyTarget.Factory {
 
     @Override
     public CompletableFuture<?> finish(Snapshot state) throws IOException {
+      if (replaced != null) {
+        deleteReplaced(replaced);
+      }
       WholeChunk whole =
           new WholeChunk(
               command.spec(),

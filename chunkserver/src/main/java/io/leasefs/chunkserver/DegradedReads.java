@@ -27,6 +27,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -80,10 +81,26 @@ final class DegradedReads {
     if (request.storedOnly() || !mayBeCoded(request.seal())) {
       return stored.read(request, parts);
     }
-    Reading reading = new Reading(request, parts);
-    parts.onReady(() -> reading.listener.run());
+    AtomicReference<Runnable> listener = new AtomicReference<>(() -> {});
+    parts.onReady(() -> listener.get().run());
+    return read(new Reading(request, parts, listener), stored);
+  }
+
+  private CompletableFuture<ReadEnd> read(Reading reading, ReadService stored) {
+    ReadRequest request = reading.request;
     return orElse(
-        stored.read(request, reading), request.chunk(), request.seal(), reading::reconstruct);
+        stored.read(request, reading),
+        request.chunk(),
+        request.seal(),
+        request.insteadOf().orElse(self),
+        decoder -> {
+          long failedAt = reading.offset;
+          // The replica may have a later block that the other members do not determine.
+          return reading
+              .reconstruct(decoder)
+              .exceptionallyCompose(
+                  _ -> reading.offset > failedAt ? read(reading.rest(), stored) : reading.result);
+        });
   }
 
   /**
@@ -97,7 +114,7 @@ final class DegradedReads {
     }
     ByteBuffer bytes = replies.take();
     try {
-      StripeDecoder decoder = lookUp(range.chunk()).join().orElse(null);
+      StripeDecoder decoder = lookUp(range.chunk(), self).join().orElse(null);
       if (decoder == null || !decoder.seal().equals(range.seal()) || !decoder.hasSourceAt(self)) {
         return false;
       }
@@ -121,7 +138,9 @@ final class DegradedReads {
   /** A stripe was synced before it was logged, so a member that can be reconstructed is durable. */
   CompletableFuture<Void> sync(
       ChunkHandle chunk, Optional<ChunkSeal> seal, CompletableFuture<Void> stored) {
-    return mayBeCoded(seal) ? orElse(stored, chunk, seal, _ -> CompletableFuture.allOf()) : stored;
+    return mayBeCoded(seal)
+        ? orElse(stored, chunk, seal, self, _ -> CompletableFuture.allOf())
+        : stored;
   }
 
   private boolean mayBeCoded(Optional<ChunkSeal> seal) {
@@ -132,6 +151,7 @@ final class DegradedReads {
       CompletableFuture<T> stored,
       ChunkHandle chunk,
       Optional<ChunkSeal> seal,
+      ServerId holder,
       Function<StripeDecoder, CompletableFuture<T>> degraded) {
     return stored.exceptionallyCompose(
         failure -> {
@@ -139,7 +159,7 @@ final class DegradedReads {
               || StripeDecoder.hasCode(failure, ErrorCode.INVALID_ARGUMENT)) {
             return stored;
           }
-          return lookUp(chunk)
+          return lookUp(chunk, holder)
               .thenCompose(
                   found ->
                       found
@@ -152,7 +172,7 @@ final class DegradedReads {
   /**
    * Never fails. An empty answer is not kept, because the master may be about to notice a failure.
    */
-  private CompletableFuture<Optional<StripeDecoder>> lookUp(ChunkHandle chunk) {
+  private CompletableFuture<Optional<StripeDecoder>> lookUp(ChunkHandle chunk, ServerId holder) {
     ClusterApi leader = master.get().orElse(null);
     if (leader == null || lookups.size() >= MAX_LOOKUPS) {
       return lookups.getOrDefault(chunk, CompletableFuture.completedFuture(Optional.empty()));
@@ -175,7 +195,7 @@ final class DegradedReads {
         end);
     var _ =
         leader
-            .reconstruction(chunk, self)
+            .reconstruction(chunk, holder)
             .exceptionally(_ -> Optional.empty())
             .thenAccept(
                 found ->
@@ -207,22 +227,40 @@ final class DegradedReads {
     private final ReadRequest request;
     private final Sink<ReadPart> parts;
     private final CompletableFuture<ReadEnd> result = new CompletableFuture<>();
-    private volatile Runnable listener = () -> {};
+    private final AtomicReference<Runnable> listener;
     private volatile long offset;
 
     /** Confined to the mailbox. */
     private boolean decodes;
 
-    Reading(ReadRequest request, Sink<ReadPart> parts) {
+    Reading(ReadRequest request, Sink<ReadPart> parts, AtomicReference<Runnable> listener) {
+      this.listener = listener;
       this.request = request;
       this.parts = parts;
       this.offset = request.offset();
     }
 
+    Reading rest() {
+      long left = request.lengthBytes() - (offset - request.offset());
+      return new Reading(
+          new ReadRequest(
+              request.chunk(),
+              request.version(),
+              request.seal(),
+              offset,
+              left,
+              request.mode(),
+              request.findsData(),
+              request.storedOnly(),
+              request.insteadOf()),
+          parts,
+          listener);
+    }
+
     CompletableFuture<ReadEnd> reconstruct(StripeDecoder decoder) {
       Executor mailbox = new SerialExecutor(decoding.executor());
-      listener = () -> mailbox.execute(() -> next(decoder, mailbox));
-      listener.run();
+      listener.set(() -> mailbox.execute(() -> next(decoder, mailbox)));
+      listener.get().run();
       return result;
     }
 
@@ -265,7 +303,7 @@ final class DegradedReads {
       slices.release();
       decodes = false;
       if (failure == null) {
-        listener.run();
+        listener.get().run();
       } else {
         lookups.remove(request.chunk());
         result.completeExceptionally(failure);
@@ -290,7 +328,7 @@ final class DegradedReads {
 
     @Override
     public void onReady(Runnable task) {
-      listener = task;
+      listener.set(task);
     }
   }
 }

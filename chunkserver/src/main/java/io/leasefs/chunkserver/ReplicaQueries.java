@@ -154,7 +154,8 @@ final class ReplicaQueries {
       Sink<CopyPart> parts,
       CompletableFuture<CopyEnd> answer) {
     ChunkHandle chunk = request.chunk();
-    if (loop.report().state() == Heartbeat.ReplicaState.DAMAGED) {
+    if (loop.report().state() == Heartbeat.ReplicaState.DAMAGED
+        && !(request.partial() && loop.core().isRepairable())) {
       answer.completeExceptionally(
           new LeaseFsException(ErrorCode.CORRUPT, "chunk " + chunk + " is corrupt on this server"));
       return;

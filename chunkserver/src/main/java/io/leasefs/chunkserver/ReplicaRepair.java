@@ -72,9 +72,22 @@ final class ReplicaRepair {
                     Optional.of(stored.handle()),
                     0,
                     Map.of("blocks", repaired.toString()));
+            if (stored.isPartial()) {
+              table.stripe(stored.handle()).execute(() -> markComplete(loop));
+            }
             resume(stored, "blocks " + repaired + " are repaired");
           }
         });
+  }
+
+  private static void markComplete(ReplicaLoop loop) {
+    try {
+      if (!loop.isClosed()) {
+        loop.volume().markComplete(loop.handle());
+      }
+    } catch (IOException e) {
+      logger.warn("replica stays partial chunk={} reason=\"{}\"", loop.handle(), e.toString());
+    }
   }
 
   /** Restarts a stopped replica from its files. May be called from any thread. */

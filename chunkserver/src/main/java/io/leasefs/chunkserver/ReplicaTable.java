@@ -103,7 +103,7 @@ final class ReplicaTable {
         ReplicaCore core =
             stored.queue().waitsForSpace()
                 ? ReplicaCore.withoutRoom(stored.image(), newTerms)
-                : ReplicaCore.restarted(stored.image(), newTerms);
+                : restart(stored);
         ReplicaLoop loop = new ReplicaLoop(context, core, volume, stored, stripe(stored.handle()));
         put(loop);
         volume
@@ -356,8 +356,14 @@ final class ReplicaTable {
 
   /** Starts a replica that has just been copied or reopened, and reports it to the master. */
   void adopt(ChunkStore volume, StoredChunk stored) {
-    ReplicaLoop loop = start(volume, stored, ReplicaCore.restarted(stored.image(), terms));
+    ReplicaLoop loop = start(volume, stored, restart(stored));
     context.news().accept(new HeartbeatUpdate.Changed(loop.report()));
+  }
+
+  private ReplicaCore restart(StoredChunk stored) {
+    return stored.isPartial()
+        ? ReplicaCore.partial(stored.image(), terms)
+        : ReplicaCore.restarted(stored.image(), terms);
   }
 
   private ReplicaLoop start(ChunkStore volume, ReplicaContent content, ReplicaCore core) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.chunkserver.erasure.StripeDecoder;
+import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
@@ -16,6 +17,7 @@ import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Erasure;
+import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.ErasurePolicy;
@@ -28,11 +30,13 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.replicated.Checkpoint;
 import io.leasefs.master.state.MetadataState;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.Rates;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.world.ChunkNode;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Collections;
@@ -54,6 +58,7 @@ class ErasureScenariosTest {
 
   private final Map<FilePath, byte[]> files = new LinkedHashMap<>();
   private Script script;
+  private boolean badBlocks;
   private ClientEdges edges;
   private MasterRouter router;
 
@@ -218,24 +223,82 @@ class ErasureScenariosTest {
   }
 
   @Test
-  void aCorruptMemberIsReadAtOnceAndRebuiltOnItsOwnServer() throws Exception {
+  void aBadSectorIsReadAtOnceAndRepairedInPlace() throws Exception {
     convert(5);
     Member before = chunk(0).active().members().getFirst();
-    var disk = holder(0).disk();
-    String name =
-        disk.names().stream()
-            .filter(
-                one -> one.endsWith("/" + Long.toHexString(chunk(0).handle().value()) + ".data"))
-            .findFirst()
-            .orElseThrow();
-    disk.flipBit(name, 70_000, 3);
+    holder(0).disk().breakSector(dataFile(0), 70_000);
     readAll();
     script.pass(5 * SECOND);
-    assertThat(chunk(0).active().members())
-        .singleElement()
-        .isNotEqualTo(before)
-        .returns(before.server(), Member::server);
+    assertThat(chunk(0).active().members()).containsExactly(before);
     assertThat(fsck()).isEmpty();
+    kill(holder(1), holder(2));
+    readAll();
+  }
+
+  @Test
+  void aDrainPassesABadSector() throws Exception {
+    convert(6);
+    ChunkNode drained = holder(0);
+    drained.disk().breakSector(dataFile(0), 70_000);
+    script.world.masters().drain(drained, false);
+    script.pass(10 * SECOND);
+    assertThat(holder(0)).isNotSameAs(drained);
+    readAll();
+  }
+
+  @Test
+  void membersWithDifferentBadBlocksRepairEachOtherAfterALoss() throws Exception {
+    badBlocks = true;
+    convert(5);
+    kill(holder(2));
+    script.pass(10 * SECOND);
+    byte[] second = files.get(path(1));
+    corrupt(0, 5);
+    corrupt(1, 1);
+    assertThat(read(path(0))).isEqualTo(files.get(path(0)));
+    script.pass(10 * SECOND);
+    readAll();
+    script.pass(5 * SECOND);
+    assertThat(status().damaged()).isZero();
+    assertThat(holder(1).disk().bytes(dataFile(1))).isEqualTo(second);
+  }
+
+  @Test
+  void aReadCombinesBlocksThatCannotBeRepaired() throws Exception {
+    badBlocks = true;
+    convert(5);
+    kill(holder(2));
+    corrupt(0, 1);
+    corrupt(1, 3);
+    corrupt(0, 5);
+    refuseRepair(0);
+    refuseRepair(1);
+    readAll();
+  }
+
+  @Test
+  void aRebuildInPlaceKeepsTheOldMemberUntilItIsVerified() throws Exception {
+    badBlocks = true;
+    convert(5);
+    kill(holder(2));
+    Member before = chunk(0).active().members().getFirst();
+    corrupt(0, 5);
+    corrupt(1, 1);
+    refuseRepair(0);
+    assertThat(read(path(0))).isEqualTo(files.get(path(0)));
+    script.until(60 * SECOND, "a new member", () -> !chunk(0).active().members().contains(before));
+    assertThat(holder(0).id()).isEqualTo(before.server());
+    assertThat(holder(0).disk().bytes(dataFile(0))).isEqualTo(files.get(path(0)));
+    readAll();
+  }
+
+  @Test
+  void aReadPassesAHangingDiskAndABrokenLink() {
+    convert(5);
+    holder(0).host().process().stallDisk(60 * SECOND);
+    assertThat(read(path(0))).isEqualTo(files.get(path(0)));
+    script.cut(script.clientHost(2), holder(1).host());
+    assertThat(read(path(1))).isEqualTo(files.get(path(1)));
   }
 
   @Test
@@ -339,6 +402,26 @@ class ErasureScenariosTest {
     }
   }
 
+  private String dataFile(int file) {
+    return new ChunkNames(chunk(file).handle()).data();
+  }
+
+  private void corrupt(int file, long block) throws IOException {
+    holder(file).disk().flipBit(dataFile(file), block * Frame.PIECE, 0);
+  }
+
+  private void refuseRepair(int file) {
+    String data = dataFile(file);
+    holder(file)
+        .disk()
+        .setHook(
+            (operation, name) -> {
+              if (operation == SimulatedDisk.Operation.WRITE && name.equals(data)) {
+                throw new IOException("refused");
+              }
+            });
+  }
+
   private void convert(int servers) {
     write(servers);
     setPolicy(new ErasurePolicy(SCHEME, 0));
@@ -352,7 +435,7 @@ class ErasureScenariosTest {
   }
 
   private void start(int servers) {
-    script = new Script(1, servers);
+    script = badBlocks ? Script.withBadBlocks(1, servers) : new Script(1, servers);
     SimulatedProcess process = script.clientHost(2).begin(this);
     edges = new ClientEdges(process, process, process, script.world.clientNetwork(process));
     router =

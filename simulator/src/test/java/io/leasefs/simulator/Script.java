@@ -99,7 +99,8 @@ final class Script implements AutoCloseable {
       boolean writesOn,
       long writeTimeoutNanos,
       int masters,
-      long ttlNanos) {
+      long ttlNanos,
+      Swarm.Fault... faults) {
     this.writeTimeoutNanos = writeTimeoutNanos;
     LOGGER.setLevel(Level.OFF);
     swarm =
@@ -111,7 +112,7 @@ final class Script implements AutoCloseable {
             ttlNanos,
             15 * SECOND,
             0,
-            Set.of(),
+            Set.of(faults),
             SECOND,
             0,
             0,
@@ -137,6 +138,19 @@ final class Script implements AutoCloseable {
   /** A quiet world with another T. */
   static Script withTtl(long seed, int chunkServers, long ttlNanos) {
     return new Script(seed, chunkServers, Durability.REPLICATED, true, 20 * SECOND, 1, ttlNanos);
+  }
+
+  /** For a test that corrupts blocks itself, so that reads may find them. */
+  static Script withBadBlocks(long seed, int chunkServers) {
+    return new Script(
+        seed,
+        chunkServers,
+        Durability.REPLICATED,
+        true,
+        20 * SECOND,
+        1,
+        2 * SECOND,
+        Swarm.Fault.BIT_FLIP);
   }
 
   private void note(String line) {

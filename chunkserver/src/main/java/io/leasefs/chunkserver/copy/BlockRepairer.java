@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.copy;
 
+import io.leasefs.chunkserver.erasure.Decoding;
+import io.leasefs.chunkserver.erasure.StripeDecoder;
 import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.common.api.ChunkApi.ReadMode;
@@ -25,9 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Repairs the corrupt blocks of replicas. Each block is requested from the other replicas in turn
- * until one returns bytes that match its checksum. Replicas that are corrupt in different blocks
- * can therefore repair each other, and one flipped bit costs a 64 KiB transfer instead of a whole
- * chunk.
+ * until one returns bytes that match its checksum, or else is computed from the stripe. Replicas
+ * that are corrupt in different blocks can therefore repair each other, and one flipped bit costs a
+ * 64 KiB transfer instead of a whole chunk.
  *
  * <p>The local checksums decide which bytes are correct, so no source needs to be trusted and the
  * chunk need not be sealed. A few replicas are repaired at a time, in request order. A failed
@@ -56,6 +58,7 @@ public final class BlockRepairer {
   }
 
   private final PeerConnector peers;
+  private final Decoding decoding;
   private final Executor disk;
   private final Clock clock;
 
@@ -65,8 +68,9 @@ public final class BlockRepairer {
   private final Map<ChunkHandle, Repair> running = new LinkedHashMap<>();
 
   /** Creates a repairer whose blocking disk work runs on {@code disk}. */
-  public BlockRepairer(PeerConnector peers, Executor disk, Clock clock) {
+  public BlockRepairer(PeerConnector peers, Decoding decoding, Executor disk, Clock clock) {
     this.peers = peers;
+    this.decoding = decoding;
     this.disk = disk;
     this.clock = clock;
   }
@@ -146,6 +150,7 @@ public final class BlockRepairer {
     private final RepairCommand command;
     private final StoredChunk stored;
     private final Repaired callback;
+    private final @Nullable StripeDecoder decoder;
     private List<Long> bad = List.of();
 
     /** The index of the source to try first: the one that supplied the previous block. */
@@ -157,6 +162,11 @@ public final class BlockRepairer {
       this.command = command;
       this.stored = stored;
       this.callback = callback;
+      this.decoder =
+          command
+              .stripe()
+              .map(stripe -> new StripeDecoder(decoding, stripe, () -> true))
+              .orElse(null);
     }
 
     private void step(Step step) {
@@ -184,14 +194,18 @@ public final class BlockRepairer {
       if (still.isEmpty()) {
         callback.accept(stored, bad, done -> finished(this, done));
       } else {
-        giveUp("blocks " + still + " do not match");
+        giveUp("no reachable server can supply blocks " + still);
       }
     }
 
     private void fetch(int at, int tried) {
       long block = bad.get(at);
-      if (tried == command.sources().size()) {
-        giveUp("no reachable replica has an intact block " + block);
+      if (tried == command.sources().size() && decoder != null) {
+        decode(decoder, at, tried);
+        return;
+      }
+      if (tried >= command.sources().size()) {
+        step(() -> repairFrom(at + 1)); // A lost block must not keep the others from repair.
         return;
       }
       int asked = (first + tried) % command.sources().size();
@@ -211,6 +225,22 @@ public final class BlockRepairer {
                       ReadMode.STALE_OK),
                   bytes)
               .whenComplete((_, _) -> step(() -> putBack(at, tried, asked, bytes.whole())));
+    }
+
+    private void decode(StripeDecoder stripe, int at, int tried) {
+      long start = bad.get(at) * BLOCK;
+      var _ =
+          stripe
+              .read(start, start + stored.blockLength(bad.get(at)))
+              .whenComplete(
+                  (slice, _) ->
+                      step(() -> putBack(at, tried, first, slice == null ? null : copyOf(slice))));
+    }
+
+    private ByteBuffer copyOf(StripeDecoder.Slice slice) {
+      ByteBuffer bytes = ByteBuffer.allocate(slice.payload().remaining()).put(slice.payload());
+      decoding.recycle(slice);
+      return bytes.flip();
     }
 
     private void putBack(int at, int tried, int asked, @Nullable ByteBuffer whole) {

@@ -178,7 +178,7 @@ public final class CopySource {
         ReadPart part =
             stored.read(
                 offset,
-                (int) Math.min(partBytes, end - offset),
+                (int) Math.min(request.partial() ? Frame.PIECE : partBytes, end - offset),
                 snapshot.lengthBytes(),
                 n -> buffer);
         if (!part.payload().hasRemaining()) {
@@ -194,6 +194,15 @@ public final class CopySource {
                 part.checksums(),
                 omitted ? ByteBuffer.allocate(0) : part.payload()));
         offset += length;
+      } catch (LeaseFsException e) {
+        if (e.code() != ErrorCode.CORRUPT || !request.partial()) {
+          throw e;
+        }
+        onCorruption.accept(String.valueOf(e.getMessage()));
+        int[] checksum = {stored.blocks().crc((int) (offset / Frame.PIECE))};
+        sink.accept(
+            new CopyPart(false, offset, Checksums.owning(checksum), ByteBuffer.allocate(0)));
+        offset += Frame.PIECE;
       } finally {
         buffers.give(buffer);
       }

@@ -2,8 +2,10 @@ package io.leasefs.chunkserver.copy;
 
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.checksum.Zeros;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -13,7 +15,8 @@ public interface CopyTarget {
   /** Creates the target of a copy command. */
   interface Factory {
     /**
-     * Removes any outdated replica first; throws ALREADY_EXISTS if the existing one must be kept.
+     * Throws ALREADY_EXISTS if an existing replica must be kept. One that may have some of the
+     * content stays until the copy is verified.
      */
     CopyTarget begin(CopyCommand command) throws IOException;
   }
@@ -31,6 +34,12 @@ public interface CopyTarget {
 
   /** Makes this many zeros the whole content. */
   void writeZeros(long count) throws IOException;
+
+  /** Appends zeros for a part that came without payload, or a missing block in a partial copy. */
+  default void writeOmitted(long offset, Checksums checksums) throws IOException {
+    int zeros = Math.min(checksums.size(), Zeros.MAX_BYTES / Frame.PIECE) * Frame.PIECE;
+    write(offset, checksums, Zeros.of(zeros));
+  }
 
   long length();
 

@@ -8,6 +8,7 @@ import io.leasefs.chunkserver.store.chunk.WholeChunk;
 import io.leasefs.chunkserver.store.journal.SnapshotCodec;
 import io.leasefs.common.api.ChunkApi.CopyEnd;
 import io.leasefs.common.api.ChunkApi.CopyRequest;
+import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -171,7 +172,8 @@ final class CopyTask {
             serial,
             true,
             rangeBytes == 0 ? 0 : target.length(),
-            rangeBytes);
+            command.partial() ? Math.ceilDiv(rangeBytes, Frame.PIECE) * Frame.PIECE : rangeBytes,
+            command.partial());
     CompletableFuture<CopyEnd> pull =
         with.servers()
             .connect(command.source().server(), command.sourceAddress())

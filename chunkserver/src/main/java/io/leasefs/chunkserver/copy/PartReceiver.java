@@ -2,8 +2,6 @@ package io.leasefs.chunkserver.copy;
 
 import io.leasefs.common.api.ChunkApi.CopyPart;
 import io.leasefs.common.api.ChunkApi.Sink;
-import io.leasefs.common.api.Frame;
-import io.leasefs.common.checksum.Zeros;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -59,8 +57,7 @@ final class PartReceiver implements Sink<CopyPart> {
       payload.duplicate().get(piece);
       image.writeBytes(piece);
     } else if (!payload.hasRemaining()) {
-      int zeros = Math.min(part.checksums().size(), Zeros.MAX_BYTES / Frame.PIECE) * Frame.PIECE;
-      target.write(part.offset(), part.checksums(), Zeros.of(zeros));
+      target.writeOmitted(part.offset(), part.checksums());
     } else {
       target.write(part.offset(), part.checksums(), payload);
       bytes.addAndGet(payload.remaining());

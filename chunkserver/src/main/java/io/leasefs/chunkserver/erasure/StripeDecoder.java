@@ -64,14 +64,19 @@ public final class StripeDecoder {
   }
 
   /**
-   * Computes the first slice of a range. Fails with CORRUPT if too many sources are corrupt, or
-   * else with UNREACHABLE.
+   * Computes the first slice of a range, or only its first block if the sources are corrupt in
+   * different ones. Fails with CORRUPT if too many sources are corrupt, or else with UNREACHABLE.
    */
   public CompletableFuture<Slice> read(long offset, long end) {
     long limit = Math.min(end, offset - offset % Frame.PIECE + SLICE_BYTES);
     Gathering gathering = new Gathering(offset, (int) (limit - offset));
     mailbox.execute(gathering::begin);
-    return gathering.result;
+    long blockEnd = offset - offset % Frame.PIECE + Frame.PIECE;
+    return gathering.result.exceptionallyCompose(
+        _ ->
+            gathering.metCorruption && blockEnd < limit
+                ? read(offset, blockEnd)
+                : gathering.result);
   }
 
   /** Collects one range from enough sources. Confined to the mailbox. */
@@ -84,6 +89,7 @@ public final class StripeDecoder {
     private final SortedMap<Integer, byte[]> inputs = new TreeMap<>();
     private Scheduler.Cancellable timer = () -> {};
     private int hedges;
+    private boolean metCorruption;
     private ErrorCode failure = ErrorCode.CORRUPT;
 
     Gathering(long offset, int length) {
@@ -165,6 +171,7 @@ public final class StripeDecoder {
         context.hedges.earn(length);
       } else {
         sources.addLast(source);
+        metCorruption |= hasCode(thrown, ErrorCode.CORRUPT);
         failure = hasCode(thrown, ErrorCode.CORRUPT) ? failure : ErrorCode.UNREACHABLE;
       }
       advance();

@@ -180,6 +180,14 @@ final class Replica {
     }
   }
 
+  /** Starts the replica with corrupt blocks, before its first report. */
+  void startPartial() {
+    if (healthy()) {
+      certainty = Certainty.DAMAGED;
+      failure = "it was copied without some blocks";
+    }
+  }
+
   /** Marks the whole replica as unreadable and reports it. */
   private void markUnreadable(String reason) {
     boolean wasRepairable = isRepairable();

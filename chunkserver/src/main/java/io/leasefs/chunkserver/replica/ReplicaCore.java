@@ -122,6 +122,13 @@ public final class ReplicaCore {
     return core;
   }
 
+  /** Restores a replica that was copied without some of its blocks. */
+  public static ReplicaCore partial(ReplicaImage image, LeaseTerms terms) {
+    ReplicaCore core = restarted(image, terms);
+    core.replica.startPartial();
+    return core;
+  }
+
   /**
    * Processes one event.
    *

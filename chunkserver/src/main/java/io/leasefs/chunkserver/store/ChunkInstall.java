@@ -14,6 +14,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * A replica that is being copied to this disk: first the data, in order, then its snapshot. There
@@ -25,12 +26,27 @@ public final class ChunkInstall {
   private final JournalHeader header;
   private final DiskFile data;
   private final BlockTable table = new BlockTable();
+  private final ReplicaFiles files;
+  private final boolean staged;
+  private boolean claimed;
+  private boolean partial;
+  private boolean forced;
   private boolean closed;
 
-  ChunkInstall(ChunkStore store, JournalHeader header, DiskFile data) {
+  /**
+   * @param staged whether the data has a temporary name, and the chunk is not reserved yet
+   */
+  ChunkInstall(ChunkStore store, ReplicaFiles files, JournalHeader header, boolean staged)
+      throws IOException {
     this.store = store;
+    this.files = files;
     this.header = header;
-    this.data = data;
+    this.staged = staged;
+    this.claimed = !staged;
+    this.data =
+        staged
+            ? files.createStaged(header.spec().handle())
+            : files.beginCopy(header.spec().handle());
   }
 
   /** The number of bytes received. */
@@ -66,6 +82,27 @@ public final class ChunkInstall {
     }
   }
 
+  /** Appends a block of which only the checksum is known. It is corrupt until it is repaired. */
+  public void skipBlock(int length, int checksum) throws IOException {
+    data.writeZeros(table.length(), length);
+    table.append(length, new int[] {checksum});
+    partial |= checksum != Crc32c.ofZeros(length);
+  }
+
+  /** Makes the data durable. No more may be written. */
+  public void force() throws IOException {
+    if (!forced) {
+      data.force();
+      forced = true;
+    }
+  }
+
+  /** Reserves the chunk for a staged replica, once the old one is deleted. */
+  public void claim() throws IOException {
+    store.reserve(List.of(header.spec().handle()));
+    claimed = true;
+  }
+
   /** The CRC32C of the bytes received. */
   public int checksum() {
     return table.contentChecksum();
@@ -83,8 +120,14 @@ public final class ChunkInstall {
       throw new IllegalStateException(
           table.length() + " of " + snapshot.lengthBytes() + " bytes have arrived");
     }
-    data.force();
+    force();
     data.close();
+    if (staged) {
+      files.renameStaged(header.spec().handle());
+    }
+    if (partial) {
+      files.markPartial(header.spec().handle());
+    }
     StoredChunk chunk = store.installed(header, promised, snapshot, table, learner);
     closed = true; // set last, so that abandon() cleans up after a failure above
     return chunk;
@@ -95,7 +138,12 @@ public final class ChunkInstall {
     if (!closed) {
       closed = true;
       data.close();
-      store.dropInstall(header.spec().handle());
+      if (claimed) {
+        store.dropInstall(header.spec().handle());
+      }
+      if (staged) {
+        files.deleteStaged(header.spec().handle());
+      }
     }
   }
 }

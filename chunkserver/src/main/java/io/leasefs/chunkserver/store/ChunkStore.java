@@ -259,6 +259,8 @@ public final class ChunkStore {
     }
     for (StoredChunk chunk : chunks()) {
       if (!chunk.queue().isFailed()) {
+        // A late action or read must not take the closed files for damage.
+        chunk.queue().stop();
         chunk.file().close();
       }
     }
@@ -380,7 +382,21 @@ public final class ChunkStore {
         spec.handle(),
         () ->
             new ChunkInstall(
-                this, new JournalHeader(spec, member(replica)), files.beginCopy(spec.handle())));
+                this, files, new JournalHeader(spec, member(replica)), /* staged= */ false));
+  }
+
+  /** Begins receiving a replica beside an existing one; see {@link ChunkInstall#claim}. */
+  public ChunkInstall stage(ChunkSpec spec, ReplicaId replica) throws IOException {
+    health.throwIfFailed();
+    return new ChunkInstall(
+        this, files, new JournalHeader(spec, member(replica)), /* staged= */ true);
+  }
+
+  /**
+   * Records that a {@linkplain StoredChunk#isPartial partial} replica has been repaired durably.
+   */
+  public void markComplete(ChunkHandle handle) throws IOException {
+    files.unmarkPartial(handle);
   }
 
   /**
@@ -450,7 +466,7 @@ public final class ChunkStore {
     }
   }
 
-  private synchronized void reserve(List<ChunkHandle> handles) throws IOException {
+  synchronized void reserve(List<ChunkHandle> handles) throws IOException {
     health.throwIfFailed();
     for (ChunkHandle handle : handles) {
       if (contains(handle)) {

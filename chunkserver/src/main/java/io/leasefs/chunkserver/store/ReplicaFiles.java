@@ -10,12 +10,14 @@ import io.leasefs.chunkserver.store.directory.DescriptorCache;
 import io.leasefs.chunkserver.store.directory.DiskRecord;
 import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.chunkserver.store.journal.ChunkContent;
+import io.leasefs.chunkserver.store.journal.CorruptBlockException;
 import io.leasefs.chunkserver.store.journal.Journal;
 import io.leasefs.chunkserver.store.journal.JournalHeader;
 import io.leasefs.chunkserver.store.journal.JournalRecord.Checkpoint;
 import io.leasefs.chunkserver.store.journal.JournalRecord.Promised;
 import io.leasefs.chunkserver.store.journal.JournalRecord.Standing;
 import io.leasefs.common.api.Heartbeat.Certainty;
+import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
@@ -136,8 +138,7 @@ final class ReplicaFiles {
       if (sealed.isPacked()) {
         // A power cut must not pair the replica's previous journal with a half-written data file.
         disk.forceFolder(new ChunkNames(handle).folder());
-        ByteBuffer content = ByteBuffer.allocate((int) sealed.committedLength());
-        sealed.readUnverified(content, 0);
+        ByteBuffer content = readableContent(sealed);
         try (DiskFile data = createData(handle)) {
           data.write(content, 0);
           data.force();
@@ -177,7 +178,57 @@ final class ReplicaFiles {
       disk.delete(names.data());
     }
     disk.delete(names.failed());
+    unmarkPartial(handle);
     disk.delete(names.journal() + ChunkNames.NEW);
+  }
+
+  /** A block that the disk cannot read becomes zeros, which its checksum exposes. */
+  private static ByteBuffer readableContent(SealedReplica sealed) throws IOException {
+    ByteBuffer content = ByteBuffer.allocate((int) sealed.committedLength());
+    for (int at = 0; at < content.limit(); at += BlockTable.BLOCK) {
+      ByteBuffer block = content.slice(at, Math.min(BlockTable.BLOCK, content.limit() - at));
+      try {
+        sealed.readUnverified(block, at);
+      } catch (CorruptBlockException e) {
+        Zeros.fill(block);
+      }
+    }
+    return content;
+  }
+
+  /** Creates a data file under a temporary name, which start-up removes. */
+  DiskFile createStaged(ChunkHandle handle) throws IOException {
+    deleteStaged(handle);
+    return openFiles.create(staged(handle));
+  }
+
+  void renameStaged(ChunkHandle handle) throws IOException {
+    ChunkNames names = new ChunkNames(handle);
+    // A power cut must not pair the journal of one replica with the data of the other.
+    disk.forceFolder(names.folder());
+    disk.rename(staged(handle), names.data());
+    disk.forceFolder(names.folder());
+  }
+
+  void deleteStaged(ChunkHandle handle) throws IOException {
+    disk.delete(staged(handle));
+  }
+
+  private static String staged(ChunkHandle handle) {
+    return new ChunkNames(handle).data() + ChunkNames.NEW;
+  }
+
+  void markPartial(ChunkHandle handle) throws IOException {
+    ChunkNames names = new ChunkNames(handle);
+    disk.open(names.partial(), true).close();
+    disk.forceFolder(names.folder());
+  }
+
+  void unmarkPartial(ChunkHandle handle) throws IOException {
+    String marker = new ChunkNames(handle).partial();
+    if (disk.exists(marker)) {
+      disk.delete(marker);
+    }
   }
 
   private DiskFile openNewJournal(ChunkNames names) throws IOException {
@@ -199,7 +250,10 @@ final class ReplicaFiles {
         image.snapshot());
   }
 
-  private StoredChunk stored(ReplicaImage image, ChunkFile file, boolean damaged) {
+  private StoredChunk stored(ReplicaImage image, ChunkFile file, boolean damaged)
+      throws IOException {
+    boolean partial =
+        image.endsInSeal() && disk.exists(new ChunkNames(image.spec().handle()).partial());
     ActionQueue queue =
         new ActionQueue(
             file,
@@ -211,7 +265,7 @@ final class ReplicaFiles {
             scratchPool,
             damaged,
             () -> record.markFailedNow(image.spec().handle()));
-    return new StoredChunk(image, file, queue);
+    return new StoredChunk(image, file, queue, partial);
   }
 
   private static JournalHeader header(ReplicaImage image) {

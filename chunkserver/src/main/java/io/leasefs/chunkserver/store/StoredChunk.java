@@ -31,8 +31,10 @@ public final class StoredChunk implements ReplicaContent {
   private final ReplicaImage image;
   private final ChunkFile file;
   private final ActionQueue queue;
+  private final boolean partial;
 
-  StoredChunk(ReplicaImage image, ChunkFile file, ActionQueue queue) {
+  StoredChunk(ReplicaImage image, ChunkFile file, ActionQueue queue, boolean partial) {
+    this.partial = partial;
     this.image = image;
     this.file = file;
     this.queue = queue;
@@ -46,6 +48,11 @@ public final class StoredChunk implements ReplicaContent {
   /** The state at the time the replica was opened, from which its state machine is created. */
   public ReplicaImage image() {
     return image;
+  }
+
+  /** Whether it was copied without some blocks, which have not been repaired since. */
+  public boolean isPartial() {
+    return partial;
   }
 
   public ActionQueue queue() {

@@ -3,6 +3,7 @@ package io.leasefs.chunkserver.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaAction.Append;
 import io.leasefs.chunkserver.replica.ReplicaAction.Commit;
 import io.leasefs.chunkserver.replica.ReplicaAction.DiskAction;
@@ -265,6 +266,25 @@ class ChunkStoreTest {
     fixture.runAll();
 
     assertThat(fixture.events).last().isInstanceOf(ReplicaEvent.DiskFailed.class);
+  }
+
+  @Test
+  void filesThatAStopHasClosedAreNotCorrupt() throws IOException {
+    ChunkStore store = fixture.open();
+    StoredChunk chunk = create(store, 0x51c);
+    ChunkModel model = fill(chunk, 1000);
+    store.stopClean();
+    assertThatThrownBy(() -> chunk.badBlocks(0, 1))
+        .isInstanceOfSatisfying(
+            IOException.class,
+            e ->
+                assertThat(ReadFailure.of(chunk.handle(), e).code())
+                    .isEqualTo(ErrorCode.UNREACHABLE));
+    fixture.submit(chunk, new Append(9, model.add(MutationKind.APPEND, 1000, new byte[9]), false));
+    fixture.runAll();
+    assertThat(fixture.events).noneMatch(ReplicaEvent.DiskFailed.class::isInstance);
+    fixture.disk.killProcess();
+    assertThat(certainty(fixture.open(), chunk.handle())).isEqualTo(Certainty.CERTAIN);
   }
 
   @Test

@@ -315,6 +315,12 @@ final class NodeCommand extends CommandGroup {
       try {
         await(client().admin().removeNode(node.server()));
       } catch (LeaseFsException e) {
+        if (e.code() == ErrorCode.NOT_EMPTY && node.state() == NodeState.DEAD) {
+          throw e.hinting(
+              "see 'leasefs fsck'; 'leasefs node drain "
+                  + name
+                  + "' gives up the blocks that are corrupt everywhere else");
+        }
         throw e.hint() == null && node.state() != NodeState.DEAD
             ? e.hinting(
                 "drain it first: 'leasefs node drain " + name + " --wait', then stop its process")

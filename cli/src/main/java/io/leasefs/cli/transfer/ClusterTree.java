@@ -27,6 +27,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
@@ -59,6 +60,7 @@ final class ClusterTree implements FileTree<FilePath> {
   private final AttributeFailures attributeFailures;
   private @Nullable BulkWriter bulk;
   private long token;
+  private @Nullable Consumer<String> losses;
   private Reflink reflink = Reflink.NEVER;
 
   /** {@code settings} turns the options of a source into those of its copy. */
@@ -87,6 +89,11 @@ final class ClusterTree implements FileTree<FilePath> {
   /** Makes atomic writes carry a fencing token, which batched ones cannot. */
   void setToken(long fencingToken) {
     token = fencingToken;
+  }
+
+  /** Makes reads continue past lost blocks; see {@link SalvageInput}. */
+  void salvage(Consumer<String> onLoss) {
+    losses = onLoss;
   }
 
   void setReflink(Reflink when) {
@@ -137,7 +144,9 @@ final class ClusterTree implements FileTree<FilePath> {
 
   @Override
   public InputStream open(TreeEntry<FilePath> file) {
-    return SparseInput.of(client.open(file.path().text()));
+    return losses != null
+        ? new SalvageInput(client, file.path(), losses)
+        : SparseInput.of(client.open(file.path().text()));
   }
 
   @Override

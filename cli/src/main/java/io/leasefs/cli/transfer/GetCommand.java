@@ -2,6 +2,7 @@ package io.leasefs.cli.transfer;
 
 import com.google.common.io.ByteStreams;
 import io.leasefs.cli.command.Destination;
+import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.common.checksum.Zeros;
@@ -58,6 +59,14 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
       description = "Turn files named NAME.leasefs-link back into symbolic links.")
   private boolean links;
 
+  @Option(
+      names = "--salvage",
+      description =
+          "Write zeros for bytes that cannot be read, list them, and exit with 10 if there are any.")
+  private boolean salvage;
+
+  private volatile boolean incomplete;
+
   @Mixin private GlobOption glob = new GlobOption();
 
   @Parameters(
@@ -70,6 +79,19 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
 
   @Override
   protected int run() throws Exception {
+    if (salvage && verify) {
+      throw LeaseFsException.invalid("--salvage cannot be combined with --verify");
+    }
+    int exit = getAll();
+    return exit == ExitCode.DONE && incomplete ? ExitCode.CHECK_FAILED : exit;
+  }
+
+  private synchronized void lost(String what) {
+    incomplete = true;
+    warn(what);
+  }
+
+  private int getAll() throws Exception {
     String typed = paths.size() == 1 ? "." : paths.getLast();
     List<String> sources = glob.expand(this, paths.subList(0, Math.max(1, paths.size() - 1)));
     if (typed.equals("-")) {
@@ -94,6 +116,9 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
             ClusterTree.WriteMode.CREATE,
             UnaryOperator.identity(),
             this::attributesNotSet);
+    if (salvage) {
+      cluster.salvage(this::lost);
+    }
     LocalTree local =
         new LocalTree(
             LinkPolicy.of(links, false),
@@ -155,7 +180,10 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
   }
 
   private long stream(FilePath source, OutputStream out) throws IOException {
-    try (InputStream in = client().open(source.text()).stream()) {
+    try (InputStream in =
+        salvage
+            ? new SalvageInput(client(), source, this::lost)
+            : client().open(source.text()).stream()) {
       long length = Contents.copy(copying.throttle().limit(in), out, _ -> {});
       out.flush();
       return length;

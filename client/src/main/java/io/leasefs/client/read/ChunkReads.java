@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * Reads ranges of chunks into the caller's buffers, verifying every piece first. When a replica
  * fails, the read continues on another; when it is silent, another may be asked as well, and the
  * first to deliver wins. A corrupt replica is reported, and may serve the same read again past its
- * bad block.
+ * bad block. If no replica of a coded chunk answers, its fallbacks are asked.
  *
  * <p>Thread-safe; never blocks.
  */
@@ -134,6 +134,8 @@ public final class ChunkReads {
 
     private boolean finished;
     private int turn;
+    private final boolean bypassed;
+    private int fallbacksUsed;
     private Optional<LeaseFsException> worst = Optional.empty();
     private Optional<LeaseFsException> damage = Optional.empty();
     private boolean someSilent;
@@ -153,6 +155,19 @@ public final class ChunkReads {
       this.mode = mode;
       this.findsData = findsData;
       this.candidates = selector.candidates(chunk, mode);
+      this.bypassed = selector.isBypassed(chunk);
+      if (bypassed) {
+        candidates.add(0, chunk.fallbacks().get(fallbacksUsed++));
+      }
+    }
+
+    /** Makes the next fallback a candidate, if there is one. */
+    private boolean addFallback() {
+      boolean found = fallbacksUsed < chunk.fallbacks().size();
+      if (found) {
+        candidates.add(turn, chunk.fallbacks().get(fallbacksUsed++));
+      }
+      return found;
     }
 
     private long reached() {
@@ -169,6 +184,9 @@ public final class ChunkReads {
         }
         if (turn >= candidates.size()) {
           reuseReplicasPastCorruptBlocks();
+        }
+        if (turn >= candidates.size() && someSilent) {
+          addFallback();
         }
         boolean cancelled = cancellation.isCancelled();
         if (!cancelled && turn < candidates.size()) {
@@ -253,6 +271,8 @@ public final class ChunkReads {
       private final Location location;
       private final ReadRequest request;
       private final long begunAt = edges.clock().nanos();
+      private final boolean fallback;
+      private long heardAt = begunAt;
       private boolean left;
       private boolean heard;
       private long receivedBytes;
@@ -262,6 +282,7 @@ public final class ChunkReads {
 
       Attempt(Location location) {
         this.location = location;
+        this.fallback = chunk.fallbacks().contains(location);
         this.server = edges.network().chunkServer(location.address());
         this.request =
             new ReadRequest(
@@ -271,7 +292,11 @@ public final class ChunkReads {
                 reached(),
                 target.remaining(),
                 mode,
-                findsData);
+                findsData,
+                /* storedOnly= */ false,
+                fallback
+                    ? Optional.of(chunk.locations().get(0).member().server())
+                    : Optional.empty());
       }
 
       void begin() {
@@ -306,9 +331,10 @@ public final class ChunkReads {
           hedge =
               !left
                   && equals(running.get(running.size() - 1))
-                  && turn < candidates.size()
                   && server.receivedBytes() == receivedBytes
-                  && selector.hedges.trySpend(target.remaining());
+                  && ((turn < candidates.size() && selector.hedges.trySpend(target.remaining()))
+                      || (edges.clock().nanos() - heardAt >= ReplicaSelector.FALLBACK_NANOS
+                          && addFallback()));
         }
         watch();
         if (hedge) {
@@ -340,6 +366,10 @@ public final class ChunkReads {
           selector.recordLatency(edges.clock().nanos() - begunAt);
         }
         heard = true;
+        heardAt = edges.clock().nanos();
+        if (fallback && !bypassed) {
+          selector.bypass(chunk);
+        }
         boolean overtaken = true;
         for (Attempt other : List.copyOf(running)) {
           if (other.equals(this)) {
@@ -443,13 +473,16 @@ public final class ChunkReads {
             return;
           }
           leave();
-          note(failure);
+          if (!fallback) {
+            note(failure);
+          }
           at = reached();
           if (failure.code() == ErrorCode.CORRUPT) {
             bad.add(new BadAt(location, at));
           }
         }
-        if (failure.code() == ErrorCode.CORRUPT) {
+        if (failure.code() == ErrorCode.CORRUPT
+            && chunk.configuration().members().contains(location.member())) {
           Futures.ignore(
               router.ask(
                   "report of a corrupt replica",

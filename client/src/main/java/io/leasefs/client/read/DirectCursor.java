@@ -140,6 +140,7 @@ public final class DirectCursor implements AutoCloseable {
     return chunk == null
             || chunk.withoutPlaceholder().seal().isEmpty()
             || chunk.locations().isEmpty()
+            || selector.isBypassed(chunk)
             || chunk.handle().equals(declined)
         ? null
         : chunk;

@@ -21,11 +21,15 @@ final class ReplicaSelector {
   private static final long MIN_HEDGE_NANOS = 100_000_000L;
   private static final long MAX_HEDGE_NANOS = 1_000_000_000L;
 
+  /** A reconstruction costs several reads, so it waits for a longer silence than a hedge. */
+  static final long FALLBACK_NANOS = 2 * MAX_HEDGE_NANOS;
+
   final HedgeBudget hedges = new HedgeBudget();
 
   private final Clock clock;
   private final int salt;
   private final Map<ServerAddress, Long> avoidUntil = new ConcurrentHashMap<>();
+  private final Map<ServerAddress, Long> bypassUntil = new ConcurrentHashMap<>();
   private final AtomicLong averageLatencyNanos = new AtomicLong();
 
   ReplicaSelector(ClientEdges edges) {
@@ -60,6 +64,18 @@ final class ReplicaSelector {
     }
     good.addAll(late);
     return good;
+  }
+
+  /** Records that a fallback has served what the chunk's own server did not. */
+  void bypass(ChunkLayout chunk) {
+    bypassUntil.put(chunk.locations().get(0).address(), clock.nanos() + AVOID_NANOS);
+  }
+
+  /** Whether a read of this coded chunk should begin at a fallback. */
+  boolean isBypassed(ChunkLayout chunk) {
+    return !chunk.fallbacks().isEmpty()
+        && clock.nanos()
+            < bypassUntil.getOrDefault(chunk.locations().get(0).address(), Long.MIN_VALUE);
   }
 
   void avoid(ServerAddress server) {

@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Disks that are full or lie: what was acknowledged is served, and made whole again. */
 @Timeout(90)
@@ -124,6 +126,27 @@ class DamageTest {
     awaitGoodCopies("/file", 3);
     assertThat(shell.run("events", "--kind", "REPLICA_DAMAGED").mustBe(0).outLines()).isNotEmpty();
     assertThat(shell.run("cat", "/file").mustBe(0).outBytes()).isEqualTo(content);
+  }
+
+  @Test
+  void lostBlocksAreNamedAndTheRestIsSalvaged(@TempDir Path local) throws Exception {
+    byte[] content = noise(300_000);
+    shell.pipe(content, "put", "-", "/file").mustBe(0);
+    assertThat(shell.run("get", "--salvage", "/file", "-").mustBe(0).outBytes()).isEqualTo(content);
+    for (String holder : holders("/file")) {
+      flip(only(holder, ".data"), 70_000);
+      flip(only(holder, ".data"), 299_999);
+    }
+    String lost = "bytes 65536-131071, 262144-299999 cannot be read";
+    Arrays.fill(content, 65_536, 131_072, (byte) 0);
+    Arrays.fill(content, 262_144, 300_000, (byte) 0);
+
+    assertThat(shell.run("get", "--salvage", "/file", local.toString()).mustBe(10).err())
+        .contains(lost);
+    assertThat(local.resolve("file")).hasBinaryContent(content);
+    await("fsck names the ranges", () -> shell.run("fsck").out().contains(lost));
+    assertThat(shell.run("fsck", "--json").mustBe(10).out()).contains("lostRanges", "37856");
+    shell.run("get", "--salvage", "--verify", "/file", "-").mustFail(2, "cannot be combined");
   }
 
   @Test

@@ -101,6 +101,7 @@ public interface ChunkApi {
    * @param mode the required consistency
    * @param findsData asks for {@link ReadEnd#data} instead of bytes
    * @param storedOnly whether only the server's own replica may be used
+   * @param insteadOf the server of a coded chunk, if the reader asks one of its fallbacks
    */
   record ReadRequest(
       ChunkHandle chunk,
@@ -110,7 +111,22 @@ public interface ChunkApi {
       long lengthBytes,
       ReadMode mode,
       boolean findsData,
-      boolean storedOnly) {
+      boolean storedOnly,
+      Optional<ServerId> insteadOf) {
+    /** A read from one of the chunk's locations. */
+    public ReadRequest(
+        ChunkHandle chunk,
+        long version,
+        Optional<ChunkSeal> seal,
+        long offset,
+        long lengthBytes,
+        ReadMode mode,
+        boolean findsData,
+        boolean storedOnly) {
+      this(
+          chunk, version, seal, offset, lengthBytes, mode, findsData, storedOnly, Optional.empty());
+    }
+
     /** A read that the server may answer by reconstructing a coded chunk. */
     public ReadRequest(
         ChunkHandle chunk,
@@ -217,7 +233,20 @@ public interface ChunkApi {
       long fromSerial,
       boolean omitsZeros,
       long rangeOffset,
-      long rangeBytes) {
+      long rangeBytes,
+      boolean partial) {
+    /** A request that fails at a corrupt block. A partial one gets only that block's checksum. */
+    public CopyRequest(
+        ChunkHandle chunk,
+        long version,
+        ReplicaId learner,
+        long fromSerial,
+        boolean omitsZeros,
+        long rangeOffset,
+        long rangeBytes) {
+      this(chunk, version, learner, fromSerial, omitsZeros, rangeOffset, rangeBytes, false);
+    }
+
     /** A request without a range. */
     public CopyRequest(
         ChunkHandle chunk, long version, ReplicaId learner, long fromSerial, boolean omitsZeros) {

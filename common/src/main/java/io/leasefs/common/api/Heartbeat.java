@@ -452,6 +452,7 @@ public final class Heartbeat {
    *     chunk, and the result is the first version of a new chunk
    * @param rebuild if present, the server computes the content, and the source is the learner
    * @param priority ignored for a copy on write, which is always urgent
+   * @param partial whether the copy may lack the blocks that are corrupt in the source
    */
   public record CopyCommand(
       ChunkSpec spec,
@@ -462,8 +463,23 @@ public final class Heartbeat {
       Optional<ChunkSeal> seal,
       Optional<ChunkHandle> original,
       Optional<Erasure.Rebuild> rebuild,
-      Copies.Priority priority)
+      Copies.Priority priority,
+      boolean partial)
       implements Command {
+    /** A command for a complete copy. */
+    public CopyCommand(
+        ChunkSpec spec,
+        Member learner,
+        long version,
+        Member source,
+        ServerAddress sourceAddress,
+        Optional<ChunkSeal> seal,
+        Optional<ChunkHandle> original,
+        Optional<Erasure.Rebuild> rebuild,
+        Copies.Priority priority) {
+      this(spec, learner, version, source, sourceAddress, seal, original, rebuild, priority, false);
+    }
+
     /** A command of normal priority. */
     public CopyCommand(
         ChunkSpec spec,
@@ -500,7 +516,7 @@ public final class Heartbeat {
 
     public CopyCommand withPriority(Copies.Priority other) {
       return new CopyCommand(
-          spec, learner, version, source, sourceAddress, seal, original, rebuild, other);
+          spec, learner, version, source, sourceAddress, seal, original, rebuild, other, partial);
     }
 
     @Override
@@ -512,11 +528,22 @@ public final class Heartbeat {
   /**
    * Tells a server to replace the corrupt blocks of its replica with valid ones from the sources.
    * The sources may themselves be corrupt in other blocks.
+   *
+   * @param stripe how to compute the blocks that no source has
    */
-  public record RepairCommand(ChunkHandle chunk, Member member, List<Target> sources)
+  public record RepairCommand(
+      ChunkHandle chunk,
+      Member member,
+      List<Target> sources,
+      Optional<Erasure.Reconstruction> stripe)
       implements Command {
     public RepairCommand {
       sources = List.copyOf(sources);
+    }
+
+    /** The repair of a chunk that is in no stripe. */
+    public RepairCommand(ChunkHandle chunk, Member member, List<Target> sources) {
+      this(chunk, member, sources, Optional.empty());
     }
   }
 

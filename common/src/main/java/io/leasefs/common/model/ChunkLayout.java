@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param seal present once its length is logged
  * @param token the primary's fencing token; 0 if there is none
  * @param recovering whether the replicas are catching up for the next version, at the first attempt
+ * @param fallbacks servers that can reconstruct a coded chunk if its locations do not answer
  */
 public record ChunkLayout(
     ChunkSpec spec,
@@ -24,9 +25,24 @@ public record ChunkLayout(
     List<Location> locations,
     Optional<ChunkSeal> seal,
     long token,
-    boolean recovering) {
+    boolean recovering,
+    List<Location> fallbacks) {
   public ChunkLayout {
     locations = List.copyOf(locations);
+    fallbacks = List.copyOf(fallbacks);
+  }
+
+  /** A layout without fallbacks. */
+  public ChunkLayout(
+      ChunkSpec spec,
+      int index,
+      long fileOffset,
+      Configuration configuration,
+      List<Location> locations,
+      Optional<ChunkSeal> seal,
+      long token,
+      boolean recovering) {
+    this(spec, index, fileOffset, configuration, locations, seal, token, recovering, List.of());
   }
 
   /** The layout of a chunk that is not recovering. */
@@ -44,7 +60,15 @@ public record ChunkLayout(
   /** Returns this layout at another's position. A handle alone does not identify a position. */
   public ChunkLayout atPositionOf(ChunkLayout other) {
     return new ChunkLayout(
-        spec, other.index, other.fileOffset, configuration, locations, seal, token, recovering);
+        spec,
+        other.index,
+        other.fileOffset,
+        configuration,
+        locations,
+        seal,
+        token,
+        recovering,
+        fallbacks);
   }
 
   public ChunkHandle handle() {

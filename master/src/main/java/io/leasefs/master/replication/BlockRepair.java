@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Tells members with corrupt blocks where to fetch good ones. This works even if every replica is
- * damaged, as long as the damage is in different blocks.
+ * Tells members with corrupt blocks where to fetch or compute good ones. This works even if every
+ * replica is damaged, as long as the damage is in different blocks.
  */
 final class BlockRepair {
   /** The replica is replaced if block repair makes no progress for this many lease TTLs. */
@@ -48,10 +48,12 @@ final class BlockRepair {
       if (context.isCopying(chunk, member)) {
         attempt = new Attempt(now, attempt.nextSendNanos());
       }
-      List<Target> sources = sources(entry, member);
-      if (!sources.isEmpty() && now >= attempt.nextSendNanos()) {
+      if (hasSource(entry, member) && now >= attempt.nextSendNanos()) {
         context.outbox.put(
-            member.server(), Outbox.Slot.REPAIR, new RepairCommand(chunk, member, sources), 1);
+            member.server(),
+            Outbox.Slot.REPAIR,
+            new RepairCommand(chunk, member, sources(entry, member), context.reconstruction(chunk)),
+            1);
         attempt = new Attempt(attempt.sinceNanos(), now + RESEND_NANOS);
       }
       attempts.put(chunk, member, attempt);
@@ -63,7 +65,11 @@ final class BlockRepair {
     Attempt attempt = attempts.get(entry.handle(), member);
     return attempt != null
         && now - attempt.sinceNanos() < PATIENCE_TTLS * context.settings.terms().ttlNanos()
-        && !sources(entry, member).isEmpty();
+        && hasSource(entry, member);
+  }
+
+  private boolean hasSource(ChunkEntry entry, Member member) {
+    return !sources(entry, member).isEmpty() || context.reconstruction(entry.handle()).isPresent();
   }
 
   void forget(ChunkHandle chunk) {

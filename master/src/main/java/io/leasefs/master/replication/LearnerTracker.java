@@ -124,6 +124,11 @@ final class LearnerTracker {
         && joins.tryAttempt(chunk, now)) {
       changes.requests().want(chunk, ChangeReason.MEMBER_JOINS, false, false, Set.of());
     }
+    List<Member> damaged = health.partialSources(entry);
+    if (!damaged.isEmpty()) {
+      return ReplicationPlanner.source(damaged, idleNanos(entry, learner, now))
+          .map(source -> copy(entry, learner, source, /* partial= */ true));
+    }
     if (needsRebuild(entry)) {
       return rebuild(entry, learner.member());
     }
@@ -133,16 +138,21 @@ final class LearnerTracker {
       return Optional.empty();
     }
     return source(entry, server, idleNanos(entry, learner, now))
-        .map(
-            source ->
-                new CopyCommand(
-                    entry.spec(),
-                    learner.member(),
-                    entry.active().version(),
-                    source,
-                    context.address(source.server()),
-                    entry.seal(),
-                    Optional.empty()));
+        .map(source -> copy(entry, learner, source, /* partial= */ false));
+  }
+
+  private CopyCommand copy(ChunkEntry entry, Learner learner, Member source, boolean partial) {
+    return new CopyCommand(
+        entry.spec(),
+        learner.member(),
+        entry.active().version(),
+        source,
+        context.address(source.server()),
+        entry.seal(),
+        Optional.empty(),
+        Optional.empty(),
+        Copies.Priority.NORMAL,
+        partial);
   }
 
   private boolean needsRebuild(ChunkEntry entry) {
@@ -151,8 +161,8 @@ final class LearnerTracker {
   }
 
   /**
-   * The command may overwrite a corrupt replica, so it needs enough sources that are known to be
-   * intact.
+   * An older server deletes its corrupt replica first, so the command needs enough sources that are
+   * known to be intact.
    */
   private Optional<CopyCommand> rebuild(ChunkEntry entry, Member learner) {
     Stripe stripe = context.stripe(entry.handle()).orElse(null);
@@ -211,10 +221,16 @@ final class LearnerTracker {
     }
     boolean early = !holdsLoggedSeal(entry, report.get()) || report.get().accepted() < version;
     boolean sealed = entry.seal().isPresent() && entry.pending().isEmpty();
-    return report.get().state() == ReplicaState.DAMAGED || (sealed && early);
+    return sealed ? early : report.get().state() == ReplicaState.DAMAGED;
   }
 
-  private static boolean holdsLoggedSeal(ChunkEntry entry, ReplicaReport report) {
+  /** A copy that lacks blocks counts only while no better one can be made. */
+  private boolean holdsLoggedSeal(ChunkEntry entry, ReplicaReport report) {
+    if (report.state() == ReplicaState.DAMAGED) {
+      return report.mendable()
+          && report.seal().equals(entry.seal())
+          && !health.partialSources(entry).isEmpty();
+    }
     return report.state() == ReplicaState.SEALED && ReplicaFacts.isWhole(entry, report);
   }
 

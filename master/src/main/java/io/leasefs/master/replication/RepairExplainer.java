@@ -136,6 +136,11 @@ final class RepairExplainer {
           down,
           servers.nanosUntilLost(down.get(), now));
     }
+    Optional<ServerId> repairing = first(facts.members(), Health.REPAIRING);
+    if (repairing.isPresent() && context.stripe(chunk).isPresent()) {
+      return new Wait(
+          chunk, state + "repairing corrupt blocks on " + repairing.get(), repairing, -1);
+    }
     Set<ServerId> excluded = context.read(view -> view.stripes().excludedServers(entry));
     if (!excluded.isEmpty()) {
       String next =
@@ -145,8 +150,7 @@ final class RepairExplainer {
                   + " or use 'leasefs ec clear'";
       return new Wait(chunk, state + next, Optional.empty(), -1);
     }
-    Optional<ServerId> corrupt =
-        first(facts.members(), Health.REPAIRING).or(() -> first(facts.members(), Health.CORRUPT));
+    Optional<ServerId> corrupt = repairing.or(() -> first(facts.members(), Health.CORRUPT));
     if (corrupt.isPresent()) {
       return new Wait(
           chunk,

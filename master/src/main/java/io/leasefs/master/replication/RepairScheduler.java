@@ -150,7 +150,8 @@ final class RepairScheduler {
   Facts facts(ChunkEntry entry, long now) {
     List<Copy> members = new ArrayList<>();
     for (Member member : entry.active().members()) {
-      members.add(new Copy(member, health.of(entry, member, now)));
+      members.add(
+          new Copy(member, health.of(entry, member, now), context.draining(member.server())));
     }
     List<Copy> copying = new ArrayList<>();
     for (Learner learner : entry.learners()) {
@@ -269,9 +270,15 @@ final class RepairScheduler {
   }
 
   /**
-   * Overwrites a corrupt or former replica, because every other server has a member of the stripe.
+   * Replaces a corrupt or former replica, because every other server has a member of the stripe.
+   * Block repair comes first, since it needs the others only where this one is corrupt.
    */
   private void rebuildInPlace(ChunkEntry entry, List<Candidate> candidates) {
+    long now = context.clock.nanos();
+    if (entry.active().members().stream()
+        .anyMatch(member -> health.of(entry, member, now) == Health.REPAIRING)) {
+      return;
+    }
     placer
         .choose(
             entry,

@@ -182,6 +182,18 @@ public final class ReplicaHealth {
         && !lacks(entry, member, report(entry, member));
   }
 
+  /** The corrupt members of a sealed chunk, if it can be neither copied nor rebuilt as a whole. */
+  List<Member> partialSources(ChunkEntry entry) {
+    List<Member> members = entry.active().members();
+    if (!entry.isSealed()
+        || entry.pending().isPresent()
+        || members.stream().anyMatch(member -> isUsable(entry, member))
+        || new ReplicaFacts(context).spareMembers(entry.handle()) >= 0) {
+      return List.of();
+    }
+    return members.stream().filter(member -> blockRepair.isRepairable(entry, member)).toList();
+  }
+
   /** Whether the chunk has lost so much redundancy that one more failure would destroy it. */
   boolean isEndangered(ChunkEntry entry) {
     long usable = entry.active().members().stream().filter(one -> isUsable(entry, one)).count();

@@ -44,8 +44,12 @@ public final class ReplicationPlanner {
     BEHIND
   }
 
-  /** A replica and its condition. */
-  public record Copy(Member member, Health health) {}
+  /** A replica, its condition, and whether its server is being drained. */
+  public record Copy(Member member, Health health, boolean drained) {
+    public Copy(Member member, Health health) {
+      this(member, health, false);
+    }
+  }
 
   /**
    * The state of a chunk.
@@ -76,8 +80,8 @@ public final class ReplicationPlanner {
   /**
    * Add a replica.
    *
-   * @param good the number of good replicas; fewer is more urgent, and with none the chunk is
-   *     rebuilt
+   * @param good the number of replicas to copy from; fewer is more urgent, and with none the chunk
+   *     is rebuilt
    * @param without servers that already have a member or learner
    */
   public record AddCopy(ChunkHandle chunk, int good, Set<ServerId> without) implements Step {}
@@ -106,6 +110,13 @@ public final class ReplicationPlanner {
         && facts.spareMembers() >= 0
         && (away == 0 || facts.spareMembers() == 0)) {
       steps.add(new AddCopy(facts.chunk(), 0, servers(facts)));
+    }
+    if (good == 0
+        && facts.spareMembers() < 0
+        && facts.sealed()
+        && !facts.moving()
+        && facts.learners().isEmpty()) {
+      keepIntactBlocks(facts, steps);
     }
     for (Copy learner : facts.learners()) {
       if (learner.health() != Health.GOOD && learner.health() != Health.AWAY) {
@@ -143,6 +154,25 @@ public final class ReplicationPlanner {
     return bestFirst.isEmpty()
         ? Optional.empty()
         : Optional.of(bestFirst.get(Math.floorMod(turn, bestFirst.size())));
+  }
+
+  /**
+   * Replicates what is left of a chunk that has no intact replica. Any member may have a block that
+   * the others lack, so only one on a dead server that an operator has drained is removed.
+   */
+  private static void keepIntactBlocks(Facts facts, List<Step> steps) {
+    List<Copy> staying = facts.members().stream().filter(copy -> !copy.drained()).toList();
+    int kept = count(staying, Health.CORRUPT) + count(staying, Health.REPAIRING);
+    int sources = count(facts.members(), Health.CORRUPT);
+    if (kept >= facts.goal()) {
+      facts.members().stream()
+          .filter(copy -> copy.health() == Health.LOST && copy.drained())
+          .findFirst()
+          .ifPresent(
+              copy -> steps.add(new DropCopy(facts.chunk(), copy.member(), "replaced in part")));
+    } else if (sources > 0 && count(facts.members(), Health.REPAIRING) == 0) {
+      steps.add(new AddCopy(facts.chunk(), sources, servers(facts)));
+    }
   }
 
   private static void dropMember(

@@ -19,6 +19,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
+import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.session.ServerEntry;
 import java.util.ArrayList;
@@ -132,25 +133,31 @@ public final class Layouts {
 
   /**
    * A coded chunk without a reachable replica is read from the servers of its stripe, which
-   * reconstruct it.
+   * reconstruct it. Otherwise they are its fallbacks. If more of those fail than the stripe has
+   * parity chunks, the rest cannot help.
    */
   private ChunkLayout forReaders(StateView view, ChunkLayout chunk, Set<ServerId> unreachable) {
-    if (!chunk.locations().isEmpty()
+    Stripe stripe = view.stripes().of(chunk.handle()).orElse(null);
+    if (stripe == null
         || view.stripes().reconstruction(chunk.handle(), unreachable::contains).isEmpty()) {
       return chunk;
     }
     List<Location> others =
         view.stripes().members(chunk.handle()).stream()
+            .filter(member -> !member.handle().equals(chunk.handle()))
             .flatMap(member -> chunk(view, member, 0, unreachable).locations().stream().limit(1))
             .toList();
+    boolean stored = !chunk.locations().isEmpty();
     return new ChunkLayout(
         chunk.spec(),
         chunk.index(),
         chunk.fileOffset(),
         chunk.configuration(),
-        others,
+        stored ? chunk.locations() : others,
         chunk.seal(),
-        chunk.token());
+        chunk.token(),
+        chunk.recovering(),
+        stored ? others.reversed().stream().limit(stripe.scheme().parity()).toList() : List.of());
   }
 
   ChunkLayout chunk(StateView view, ChunkEntry entry, long fileOffset, Set<ServerId> unreachable) {

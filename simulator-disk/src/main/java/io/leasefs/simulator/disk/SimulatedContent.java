@@ -38,6 +38,9 @@ final class SimulatedContent {
   /** Sectors that the next fsync makes durable. A failed fsync clears this set. */
   private final BitSet dirty;
 
+  /** Sectors that cannot be read until they are written again. */
+  private final BitSet bad = new BitSet();
+
   private long length;
   private long oldLength;
 
@@ -56,6 +59,7 @@ final class SimulatedContent {
     platter = new HashMap<>(that.platter);
     old = (BitSet) that.old.clone();
     dirty = (BitSet) that.dirty.clone();
+    bad.or(that.bad);
     length = that.length;
     oldLength = that.oldLength;
   }
@@ -167,6 +171,7 @@ final class SimulatedContent {
     }
     old.set(first, end);
     dirty.set(first, end);
+    bad.clear(first, end);
   }
 
   void force() {
@@ -241,5 +246,14 @@ final class SimulatedContent {
           flipped[(int) (position % SECTOR)] ^= (byte) (1 << bit);
           return flipped;
         });
+  }
+
+  void breakSector(long position) {
+    bad.set((int) (position / SECTOR));
+  }
+
+  boolean hasBadSector(long position, int count) {
+    int next = bad.nextSetBit((int) (position / SECTOR));
+    return next >= 0 && (long) next * SECTOR < position + count;
   }
 }

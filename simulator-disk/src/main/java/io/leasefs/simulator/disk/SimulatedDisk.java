@@ -23,9 +23,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>{@link #killProcess} keeps everything written. {@link #cutPower} keeps what was fsynced and a
  * random part of the rest: per sector or page for data, and per operation for directory entries.
  * Both invalidate every open file. The other faults are {@link #setTotalBytes} (ENOSPC after a
- * partial write), {@link #failForces}, {@link #flipBit}, {@link #loseWrites}, {@link #dieAfter} (a
- * crash at any operation), {@link #setHook} (stalls and custom errors), {@link #image} and {@link
- * #restore} (a rollback), and {@link #wipe}.
+ * partial write), {@link #failForces}, {@link #flipBit}, {@link #breakSector}, {@link #loseWrites},
+ * {@link #dieAfter} (a crash at any operation), {@link #setHook} (stalls and custom errors), {@link
+ * #image} and {@link #restore} (a rollback), and {@link #wipe}.
  */
 public final class SimulatedDisk implements Disk {
   /** The kind of operation that a {@link Hook} is called for. */
@@ -180,6 +180,11 @@ public final class SimulatedDisk implements Disk {
       throw new IllegalArgumentException("not in " + name + ": " + position);
     }
     content.flipBit(position, bit);
+  }
+
+  /** Makes reads of the sector at this position fail with EIO, until it is written again. */
+  public synchronized void breakSector(String name, long position) throws IOException {
+    content(name).breakSector(position);
   }
 
   /** Sets the hook that is called around each operation. */
@@ -533,6 +538,9 @@ public final class SimulatedDisk implements Disk {
         count = Math.clamp(content.length() - position, 0, target.remaining());
         if (count == 0) {
           return target.hasRemaining() ? -1 : 0;
+        }
+        if (content.hasBadSector(position, count)) {
+          throw new IOException("read " + name + ": Input/output error");
         }
         content.read(position, target, count);
       }

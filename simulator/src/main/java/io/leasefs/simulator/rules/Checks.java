@@ -33,6 +33,7 @@ public final class Checks implements MessageObserver {
   private final ReplyRules replies;
   private final List<LogObserver> observers = new ArrayList<>();
   private final LoadRules load;
+  private final DeletionRules deletions;
   private final SeedRules seeds;
   private final ReadRules reads;
   public final SealRules seals;
@@ -70,6 +71,7 @@ public final class Checks implements MessageObserver {
     observers.add(new StripeRules(loop, cluster));
     this.convergence = new ConvergenceRules(loop, cluster);
     this.load = new LoadRules(loop);
+    this.deletions = new DeletionRules(loop, cluster);
     this.seeds = new SeedRules(loop);
     this.sessions = new SessionRules(loop, terms, clocksInBound);
     this.reads = new ReadRules(loop, clocksInBound, mayCorrupt);
@@ -122,6 +124,7 @@ public final class Checks implements MessageObserver {
   /** Checks the invariants that hold at all times. */
   public void all() {
     leases.onePrimary();
+    deletions.checkReplaced();
     replicas.checkAll();
     replicas.histories();
     failedForces.check();
@@ -160,6 +163,7 @@ public final class Checks implements MessageObserver {
     leases.renewalsNeed(null);
     sessions.logReplaced();
     replies.logReplaced();
+    deletions.logReplaced();
     replicas.logReplaced();
     acknowledgements.logReplaced();
   }
@@ -227,6 +231,7 @@ public final class Checks implements MessageObserver {
   @Override
   public void answered(ServerId to, long incarnation, Heartbeat.Response response) {
     leases.answered(to, incarnation, response);
+    deletions.answered(to, response);
   }
 
   @Override

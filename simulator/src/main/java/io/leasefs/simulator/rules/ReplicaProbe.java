@@ -3,6 +3,7 @@ package io.leasefs.simulator.rules;
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.pack.PackEntry;
 import io.leasefs.chunkserver.pack.PackStore;
+import io.leasefs.common.api.Frame;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -10,6 +11,7 @@ import io.leasefs.simulator.disk.SimulatedDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 
@@ -47,6 +49,20 @@ public final class ReplicaProbe {
     } catch (IOException | LeaseFsException e) {
       return Optional.empty();
     }
+  }
+
+  /** The blocks that the replica's disk returns intact. */
+  static BitSet intactBlocks(ChunkServer.Copy copy) {
+    BitSet intact = new BitSet();
+    intact.set(0, (int) Math.ceilDiv(copy.stored().committedLength(), Frame.PIECE));
+    try {
+      ScopedValue.where(LOOKING, true)
+          .call(() -> copy.stored().badBlocks(0, Long.MAX_VALUE))
+          .forEach(block -> intact.clear(block.intValue()));
+    } catch (IOException e) {
+      intact.clear();
+    }
+    return intact;
   }
 
   /** The chunks that a restart would find in the packs of this disk. */

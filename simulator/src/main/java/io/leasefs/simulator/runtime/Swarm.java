@@ -103,7 +103,7 @@ public record Swarm(
     FSYNC_ERROR,
     /** A disk is full for a while. */
     DISK_FULL,
-    /** One bit of a chunk's content flips. */
+    /** One bit of a chunk's content flips, or its sector becomes unreadable. */
     BIT_FLIP,
     /** A disk acknowledges a write to a chunk's content but drops it. */
     LOST_WRITE,

@@ -92,7 +92,10 @@ public final class DiskFaults {
     checks.acknowledgements.forgets(node.id);
   }
 
-  /** Flips one bit in a data file. No chunk is corrupted on more than one server. */
+  /**
+   * Flips one bit in a data file, and half of the time makes its sector unreadable. No chunk is
+   * corrupted on more than one server.
+   */
   public void flipBit(ChunkNode node) {
     List<String> names = new ArrayList<>();
     for (String name : node.disk.names()) {
@@ -111,6 +114,10 @@ public final class DiskFaults {
         loop.note("FLIP at " + node.host + " in " + name + " at " + position);
         corruptedFiles.put(name, node);
         node.disk.flipBit(name, position, loop.random().nextInt(8));
+        if (position % 2 == 0) {
+          loop.note("BAD SECTOR there");
+          node.disk.breakSector(name, position);
+        }
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -164,6 +164,8 @@ public final class SealedReplica implements ReplicaContent {
     } else {
       try (DiskFile data = openFiles.lazy(new ChunkNames(handle()).data())) {
         Journal.readFully(data, offset, target.duplicate());
+      } catch (IOException e) {
+        throw CorruptBlockException.ifBadSector(e);
       }
     }
   }
@@ -196,7 +198,7 @@ public final class SealedReplica implements ReplicaContent {
       } catch (IOException e) {
         PackEntry moved = packs.find(handle());
         if (moved == null || moved.equals(tried) || !moved.summary().equals(summary)) {
-          throw e;
+          throw CorruptBlockException.ifBadSector(e);
         }
         entry = moved;
       }

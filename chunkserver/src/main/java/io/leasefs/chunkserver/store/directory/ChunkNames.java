@@ -51,6 +51,11 @@ public record ChunkNames(ChunkHandle handle) {
     return base() + COPYING;
   }
 
+  /** The marker of a copy that lacks blocks, so that a restart does not take it for intact. */
+  public String partial() {
+    return base() + ".partial";
+  }
+
   public String failed() {
     return base() + FAILED;
   }

@@ -197,7 +197,7 @@ public final class DescriptorCache {
       DiskFile used;
       synchronized (this) {
         if (closed) {
-          throw new IOException(name + ": closed");
+          throw new FileClosedException(name);
         }
         users++;
         used = handle;

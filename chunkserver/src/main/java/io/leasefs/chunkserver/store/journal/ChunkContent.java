@@ -308,7 +308,7 @@ public final class ChunkContent {
         return verified(data, view.crcs(), bytes, offset, end);
       } catch (IOException e) {
         if (epoch() == view.epoch() || tries == MAX_TRIES) {
-          throw e;
+          throw CorruptBlockException.ifBadSector(e);
         }
       }
     }

@@ -228,6 +228,7 @@ public final class ChunkCodec {
             .setFindsData(value.findsData())
             .setStoredOnly(value.storedOnly())
             .setMode(READ_MODE.toProto(value.mode()));
+    value.insteadOf().ifPresent(server -> builder.setInsteadOf(server.name()));
     value.seal().ifPresent(seal -> builder.setSeal(ProtoCodec.toProto(seal)));
     return builder.build();
   }
@@ -241,7 +242,8 @@ public final class ChunkCodec {
         value.getLengthBytes(),
         READ_MODE.toModel(value.getMode()),
         value.getFindsData(),
-        value.getStoredOnly());
+        value.getStoredOnly(),
+        value.hasInsteadOf() ? Optional.of(new ServerId(value.getInsteadOf())) : Optional.empty());
   }
 
   private static PartProto part(long offset, Checksums checksums) {
@@ -295,6 +297,7 @@ public final class ChunkCodec {
         .setOmitsZeros(value.omitsZeros())
         .setRangeOffset(value.rangeOffset())
         .setRangeBytes(value.rangeBytes())
+        .setPartial(value.partial())
         .setFromSerial(value.fromSerial())
         .build();
   }
@@ -307,7 +310,8 @@ public final class ChunkCodec {
         value.getFromSerial(),
         value.getOmitsZeros(),
         value.getRangeOffset(),
-        value.getRangeBytes());
+        value.getRangeBytes(),
+        value.getPartial());
   }
 
   public static Envelope<CopyHeaderProto> toProto(ChunkApi.CopyPart value) {

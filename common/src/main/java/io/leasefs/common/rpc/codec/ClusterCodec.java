@@ -445,6 +445,10 @@ public final class ClusterCodec {
               .setChunk(repair.chunk().value())
               .setMember(ProtoCodec.toProto(repair.member()))
               .addAllSources(each(repair.sources(), ClusterCodec::toProto)));
+      repair
+          .stripe()
+          .map(ErasureCodec::toProto)
+          .ifPresent(stripe -> builder.getMendBuilder().setStripe(stripe));
     } else if (value instanceof Heartbeat.DeleteCommand delete) {
       builder.setDelete(
           DeleteCommandProto.newBuilder()
@@ -504,7 +508,8 @@ public final class ClusterCodec {
             .setVersion(value.version())
             .setSource(ProtoCodec.toProto(value.source()))
             .setSourceAddress(ProtoCodec.toProto(value.sourceAddress()))
-            .setPriority(CopiesCodec.toProto(value.priority()));
+            .setPriority(CopiesCodec.toProto(value.priority()))
+            .setPartial(value.partial());
     value.original().ifPresent(chunk -> builder.setOriginal(chunk.value()));
     value.rebuild().ifPresent(rebuild -> builder.setRebuild(ErasureCodec.toProto(rebuild)));
     value.seal().ifPresent(seal -> builder.setSeal(ProtoCodec.toProto(seal)));
@@ -520,7 +525,10 @@ public final class ClusterCodec {
           new Heartbeat.RepairCommand(
               new ChunkHandle(value.getMend().getChunk()),
               ProtoCodec.toModel(value.getMend().getMember()),
-              each(value.getMend().getSourcesList(), ClusterCodec::toModel));
+              each(value.getMend().getSourcesList(), ClusterCodec::toModel),
+              value.getMend().hasStripe()
+                  ? Optional.of(ErasureCodec.toModel(value.getMend().getStripe()))
+                  : Optional.empty());
       case DELETE ->
           new Heartbeat.DeleteCommand(
               new ChunkHandle(value.getDelete().getChunk()),
@@ -573,7 +581,8 @@ public final class ClusterCodec {
         value.hasRebuild()
             ? Optional.of(ErasureCodec.toModel(value.getRebuild()))
             : Optional.empty(),
-        CopiesCodec.toModel(value.getPriority()));
+        CopiesCodec.toModel(value.getPriority()),
+        value.getPartial());
   }
 
   /** Returns the error for a malformed message, or one from a newer version. */

@@ -97,7 +97,7 @@ public final class ErasureCodec {
         : Optional.empty();
   }
 
-  private static ReconstructionProto toProto(Erasure.Reconstruction value) {
+  static ReconstructionProto toProto(Erasure.Reconstruction value) {
     var to =
         ReconstructionProto.newBuilder()
             .setScheme(toProto(value.scheme()))
@@ -115,7 +115,7 @@ public final class ErasureCodec {
     return to.build();
   }
 
-  private static Erasure.Reconstruction toModel(ReconstructionProto from) {
+  static Erasure.Reconstruction toModel(ReconstructionProto from) {
     return new Erasure.Reconstruction(
         toModel(from.getScheme()),
         from.getIndex(),

@@ -279,6 +279,7 @@ public final class ProtoCodec {
             .setConfiguration(toProto(value.configuration()))
             .addAllLocations(each(value.locations(), ProtoCodec::toProto))
             .setRecovering(value.recovering())
+            .addAllFallbacks(each(value.fallbacks(), ProtoCodec::toProto))
             .setToken(value.token());
     value.seal().ifPresent(seal -> builder.setSeal(toProto(seal)));
     return builder.build();
@@ -293,7 +294,8 @@ public final class ProtoCodec {
         each(value.getLocationsList(), ProtoCodec::toModel),
         value.hasSeal() ? Optional.of(toModel(value.getSeal())) : Optional.empty(),
         value.getToken(),
-        value.getRecovering());
+        value.getRecovering(),
+        each(value.getFallbacksList(), ProtoCodec::toModel));
   }
 
   public static LeaseGrantProto toProto(LeaseGrant value) {

@@ -1,0 +1,141 @@
+package io.leasefs.simulator.rules;
+
+import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.runtime.EventLoop;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * I29: no deletion or replacement of a replica makes a recoverable block of a sealed chunk
+ * unrecoverable. The check reads the disks, so it knows of damage that no server has found.
+ */
+final class DeletionRules {
+  private static final String NAME = "I29";
+
+  /** A replica that a copy may replace. */
+  private record Watched(ChunkServer process, ChunkSeal seal, BitSet intact) {}
+
+  private final EventLoop loop;
+  private final ClusterView cluster;
+  private final Set<ReplicaName> deleted = new HashSet<>();
+  private final Map<ReplicaName, Watched> watched = new LinkedHashMap<>();
+
+  DeletionRules(EventLoop loop, ClusterView cluster) {
+    this.loop = loop;
+    this.cluster = cluster;
+  }
+
+  /** Judges a deletion when it is ordered. */
+  void answered(ServerId server, Heartbeat.Response response) {
+    ChunkServer process = cluster.servers.get(server);
+    for (Heartbeat.Command command : response.commands()) {
+      if (process != null
+          && (command instanceof Heartbeat.DeleteCommand
+              || command instanceof Heartbeat.CopyCommand)) {
+        ReplicaProbe.find(process, command.chunk())
+            .ifPresent(held -> ordered(command, process, held));
+      }
+    }
+  }
+
+  private void ordered(Heartbeat.Command command, ChunkServer process, ChunkServer.Copy held) {
+    Member member = held.core().self();
+    ReplicaName name = new ReplicaName(member.server(), command.chunk(), member.replica());
+    ChunkSeal seal = held.core().report().seal().orElse(null);
+    if (seal == null || cluster.logged(command.chunk()).isEmpty()) {
+      return;
+    }
+    if (command instanceof Heartbeat.CopyCommand copy && !copy.learner().equals(member)) {
+      watched.computeIfAbsent(
+          name, _ -> new Watched(process, seal, ReplicaProbe.intactBlocks(held)));
+    } else if (command instanceof Heartbeat.DeleteCommand delete
+        && delete.replica().equals(member.replica())) {
+      check(name, seal, ReplicaProbe.intactBlocks(held));
+    }
+  }
+
+  /** Judges a replacement when the old replica is gone. */
+  void checkReplaced() {
+    for (var one : List.copyOf(watched.entrySet())) {
+      ReplicaName name = one.getKey();
+      Watched old = one.getValue();
+      if (!old.process().equals(cluster.servers.get(name.server()))) {
+        watched.remove(name);
+      } else if (ReplicaProbe.find(old.process(), name.chunk())
+          .filter(held -> held.stored().replica().equals(name.replica()))
+          .isEmpty()) {
+        watched.remove(name);
+        check(name, old.seal(), old.intact());
+      }
+    }
+  }
+
+  /** A restored log may list replicas that were deleted after its backup. */
+  void logReplaced() {
+    deleted.clear();
+    watched.clear();
+  }
+
+  private void check(ReplicaName name, ChunkSeal seal, BitSet intact) {
+    ChunkEntry entry = cluster.logged(name.chunk()).orElse(null);
+    if (!deleted.add(name) || entry == null || !entry.seal().equals(Optional.of(seal))) {
+      return;
+    }
+    List<ChunkEntry> stripe =
+        cluster.newestLog().read(view -> view.stripes().members(name.chunk()));
+    List<ChunkEntry> members = stripe.isEmpty() ? List.of(entry) : stripe;
+    if (cluster
+        .newestLog()
+        .read(view -> members.stream().allMatch(one -> view.stripes().liveFile(one).isEmpty()))) {
+      return;
+    }
+    loop.evaluated(NAME);
+    int parity =
+        cluster
+            .newestLog()
+            .read(view -> view.stripes().of(name.chunk()))
+            .map(found -> found.scheme().parity())
+            .orElse(0);
+    intact.and(missing(entry));
+    for (int block : intact.stream().toArray()) {
+      if (members.stream().filter(one -> missing(one).get(block)).count() > parity) {
+        loop.violated(NAME, "block " + block + " is unrecoverable without " + name);
+      }
+    }
+  }
+
+  /** The blocks that no member or learner has. A member that cannot be examined may have all. */
+  private BitSet missing(ChunkEntry entry) {
+    BitSet missing = new BitSet();
+    missing.set(0, (int) Math.ceilDiv(entry.seal().orElseThrow().lengthBytes(), Frame.PIECE));
+    for (Member member : entry.active().members()) {
+      if (!missing.isEmpty()
+          && !deleted.contains(
+              new ReplicaName(member.server(), entry.handle(), member.replica()))) {
+        intactAt(member, entry).ifPresentOrElse(missing::andNot, missing::clear);
+      }
+    }
+    entry
+        .learners()
+        .forEach(learner -> intactAt(learner.member(), entry).ifPresent(missing::andNot));
+    return missing;
+  }
+
+  private Optional<BitSet> intactAt(Member member, ChunkEntry entry) {
+    return Optional.ofNullable(cluster.replica(member, entry.handle()))
+        .filter(held -> held.core().report().seal().equals(entry.seal()))
+        .filter(held -> held.stored().committedSerial() >= entry.seal().orElseThrow().serial())
+        .map(ReplicaProbe::intactBlocks);
+  }
+}
