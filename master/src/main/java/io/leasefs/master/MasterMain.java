@@ -157,7 +157,7 @@ public final class MasterMain {
       Backups.restore(backup.get(), mine.self(), raft.folder());
     }
     checkLogExists(directory, raft);
-    RatisOperationLog.cutTornTail(raft);
+    RatisOperationLog.recover(raft);
     return directory;
   }
 

@@ -1,5 +1,6 @@
 package io.leasefs.master.log.ratis;
 
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.master.replicated.ReplicatedState;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -12,8 +13,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.LongPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -73,20 +76,53 @@ final class CheckpointStore implements StateMachineStorage {
     return info == null ? 0 : info.bytes();
   }
 
-  /** Replaces the state by the newest checkpoint on disk; returns its position, if there is one. */
-  @Nullable TermIndex load(ReplicatedState state) throws IOException {
-    TermIndex newest = null;
-    for (Path file : files()) {
-      Matcher name = NAME.matcher(String.valueOf(file.getFileName()));
-      if (name.matches() && (newest == null || Long.parseLong(name.group(2)) > newest.getIndex())) {
-        newest = TermIndex.valueOf(Long.parseLong(name.group(1)), Long.parseLong(name.group(2)));
-      }
-    }
-    if (newest == null) {
+  /** The index after which the log must be kept, in case the latest checkpoint becomes corrupt. */
+  long oldestIndex() throws IOException {
+    return positions().stream().mapToLong(TermIndex::getIndex).min().orElse(-1);
+  }
+
+  /**
+   * Replaces the state by the newest checkpoint on disk; returns its position, if there is one. If
+   * it is unreadable, the one before it is loaded, provided that the log has the entries in
+   * between.
+   */
+  @Nullable TermIndex load(ReplicatedState state, LongPredicate logContinuesFrom)
+      throws IOException {
+    List<TermIndex> positions = positions();
+    if (positions.isEmpty()) {
       return null;
     }
+    try {
+      return read(state, positions.getFirst());
+    } catch (IOException | LeaseFsException e) {
+      if (positions.size() < 2 || !logContinuesFrom.test(positions.get(1).getIndex())) {
+        throw e;
+      }
+      Path corrupt = file(positions.getFirst());
+      logger.error(
+          "cannot load a checkpoint; using the previous one; check this master's disk file={} reason=\"{}\"",
+          corrupt,
+          e.getMessage());
+      TermIndex previous = read(state, positions.get(1));
+      Files.move(corrupt, corrupt.resolveSibling("corrupt"), StandardCopyOption.ATOMIC_MOVE);
+      return previous;
+    }
+  }
+
+  /** Newest first. */
+  private List<TermIndex> positions() throws IOException {
+    return files().stream()
+        .map(file -> NAME.matcher(String.valueOf(file.getFileName())))
+        .filter(Matcher::matches)
+        .map(
+            name -> TermIndex.valueOf(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))))
+        .sorted(Comparator.comparingLong(TermIndex::getIndex).reversed())
+        .toList();
+  }
+
+  private TermIndex read(ReplicatedState state, TermIndex position) throws IOException {
     long started = System.nanoTime();
-    Path file = file(newest);
+    Path file = file(position);
     // Ratis does not sync the directories when it installs a checkpoint from the leader.
     force(file);
     force(directory());
@@ -97,23 +133,25 @@ final class CheckpointStore implements StateMachineStorage {
       state.readCheckpoint(buffered);
       buffered.transferTo(OutputStream.nullOutputStream());
     }
-    offer(new CheckpointFile(file, newest, crc));
+    offer(new CheckpointFile(file, position, crc));
     logger.info(
         "checkpoint loaded index={} bytes={} millis={} file={}",
-        newest.getIndex(),
+        position.getIndex(),
         latestBytes(),
         millisSince(started),
         file);
-    return newest;
+    return position;
   }
 
   /**
-   * Writes a checkpoint durably, replacing any at the same position. At most two are on disk at any
-   * time, including this one.
+   * Writes a checkpoint durably, replacing any at the same position. Only the one before it is
+   * kept.
    */
   CheckpointFile write(ReplicatedState.Snapshot snapshot, TermIndex position) throws IOException {
     long started = System.nanoTime();
-    deleteObsolete();
+    if (position.getIndex() > latestIndex()) {
+      deleteObsolete();
+    }
     Path file = file(position);
     Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
     CRC32C crc = new CRC32C();

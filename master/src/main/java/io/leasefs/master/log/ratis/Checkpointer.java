@@ -161,7 +161,7 @@ final class Checkpointer {
       ReplicatedState.Snapshot snapshot, TermIndex at, CompletableFuture<CheckpointFile> written) {
     try (snapshot) {
       CheckpointFile file = store.write(snapshot, at);
-      log.purge(at.getIndex());
+      log.purge(store.oldestIndex());
       written.complete(file);
     } catch (IOException | RuntimeException e) {
       written.completeExceptionally(

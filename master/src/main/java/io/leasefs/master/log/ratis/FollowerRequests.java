@@ -79,6 +79,10 @@ final class FollowerRequests extends AbstractInvocationHandler {
   /** Ratis releases its own lock between checking an append's term and adding its entries. */
   private synchronized RequestVoteReplyProto vote(RequestVoteRequestProto request)
       throws IOException {
-    return server.requestVote(request);
+    RequestVoteReplyProto reply = server.requestVote(request);
+    if (reply.getServerReply().getSuccess()) {
+      ((LogStateMachine) server.getDivision(RatisOperationLog.GROUP).getStateMachine()).syncVote();
+    }
+    return reply;
   }
 }

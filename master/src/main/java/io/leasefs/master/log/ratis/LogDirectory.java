@@ -29,6 +29,19 @@ public final class LogDirectory {
     return directory.resolve(RatisOperationLog.GROUP.getUuid().toString());
   }
 
+  /** Where the segments and the vote are. */
+  static Path current(Path directory) {
+    return group(directory).resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
+  }
+
+  static Path checkpoints(Path directory) {
+    return group(directory).resolve(RaftStorageDirectory.STATE_MACHINE_DIR_NAME);
+  }
+
+  static boolean isOpenSegment(Path file) {
+    return String.valueOf(file.getFileName()).matches("log_inprogress_\\d+");
+  }
+
   /** Where Ratis puts checkpoints while it receives them. */
   static Path staging(Path directory) {
     return group(directory).resolve(RaftStorageDirectory.TMP_DIR_NAME);
@@ -40,10 +53,7 @@ public final class LogDirectory {
       return List.of();
     }
     Path group = group(directory);
-    List<Path> used =
-        List.of(
-            group.resolve(RaftStorageDirectory.CURRENT_DIR_NAME),
-            group.resolve(RaftStorageDirectory.STATE_MACHINE_DIR_NAME));
+    List<Path> used = List.of(current(directory), checkpoints(directory));
     try (Stream<Path> all = Files.walk(group, 2, FileVisitOption.FOLLOW_LINKS)) {
       List<Path> files =
           all.filter(file -> file.equals(group) || used.stream().anyMatch(file::startsWith))

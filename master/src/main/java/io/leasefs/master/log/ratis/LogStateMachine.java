@@ -6,9 +6,11 @@ import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.replicated.ReplicatedState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongPredicate;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -43,6 +45,8 @@ final class LogStateMachine extends BaseStateMachine {
   }
 
   private final ReplicatedState state;
+  private final Path folder;
+  private final DirectorySync directory;
   private final FatalListener fatal;
   private final Leadership leadership;
   private final CheckpointStore storage = new CheckpointStore();
@@ -54,12 +58,15 @@ final class LogStateMachine extends BaseStateMachine {
 
   LogStateMachine(
       ReplicatedState state,
-      long checkpointEvery,
+      RatisSettings settings,
       CheckpointReceiver receiver,
       FatalListener fatal,
       Leadership leadership) {
     this.receiver = receiver;
-    this.checkpointer = new Checkpointer(state, storage, checkpointEvery, this::purgeLog);
+    this.folder = settings.folder();
+    this.directory = new DirectorySync(LogDirectory.current(folder));
+    this.checkpointer =
+        new Checkpointer(state, storage, settings.checkpointEvery(), this::purgeLog);
     this.state = state;
     this.fatal = fatal;
     this.leadership = leadership;
@@ -75,7 +82,11 @@ final class LogStateMachine extends BaseStateMachine {
             () -> {
               super.initialize(server, group, raftStorage);
               storage.init(raftStorage);
-              load();
+              directory.sync();
+              CheckpointStore.force(LogDirectory.group(folder));
+              CheckpointStore.force(folder);
+              CheckpointStore.force(folder.toAbsolutePath().resolveSibling("."));
+              load(LogExtent.read(folder)::continuesFrom);
               receiver.deleteUnfinished();
             },
             IOException.class);
@@ -96,12 +107,12 @@ final class LogStateMachine extends BaseStateMachine {
   /** A checkpoint has come from the leader. */
   @Override
   public void reinitialize() throws IOException {
-    getLifeCycle().startAndTransition(this::load, IOException.class);
+    getLifeCycle().startAndTransition(() -> load(_ -> false), IOException.class);
   }
 
-  private void load() throws IOException {
+  private void load(LongPredicate logContinuesFrom) throws IOException {
     checkpointer.beginReplacement();
-    TermIndex position = storage.load(state);
+    TermIndex position = storage.load(state, logContinuesFrom);
     if (position != null) {
       lastIndex = position.getIndex();
       setLastAppliedTermIndex(position);
@@ -138,17 +149,45 @@ final class LogStateMachine extends BaseStateMachine {
 
   /** Called on the updater thread after its last entry. */
   @Override
-  public void close() {
+  public void close() throws IOException {
     stoppedOnRequest.complete(stopRequested);
     checkpointer.close();
     if (stopRequested) {
       checkpointer.writeFinal();
     }
+    directory.close();
   }
 
   @Override
   public CheckpointStore getStateMachineStorage() {
     return storage;
+  }
+
+  // ---------------------------------------------------------------- durability
+
+  /** Ratis calls this on its writer's thread before each fsync of the log. */
+  @Override
+  public CompletableFuture<Void> flush(long index) {
+    try {
+      directory.syncIfSegmentIsNew();
+      return CompletableFuture.completedFuture(null);
+    } catch (IOException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** Makes the term and vote that Ratis has written durable. A failure is fatal. */
+  void syncVote() {
+    try {
+      directory.sync();
+    } catch (IOException e) {
+      notifyLogFailed(e, null);
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  DirectorySync directory() {
+    return directory;
   }
 
   // ---------------------------------------------------------------- entries
@@ -232,6 +271,11 @@ final class LogStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId member, @Nullable RaftPeerId leader) {
+    // This precedes a follower's first append of a term, and all that a candidate does with its
+    // own vote.
+    if (leader != null) {
+      syncVote();
+    }
     leadership.leaderChanged(leader);
   }
 

@@ -85,8 +85,7 @@ public final class RatisOperationLog implements OperationLog {
       RatisSettings settings, ReplicatedState state, FatalListener fatal) {
     Roles roles = new Roles(settings.self());
     CheckpointReceiver receiver = new CheckpointReceiver(LogDirectory.staging(settings.folder()));
-    LogStateMachine machine =
-        new LogStateMachine(state, settings.checkpointEvery(), receiver, fatal, roles);
+    LogStateMachine machine = new LogStateMachine(state, settings, receiver, fatal, roles);
     RaftServer raft = null;
     try {
       boolean formatted = LogDirectory.hasLog(settings.folder());
@@ -140,17 +139,22 @@ public final class RatisOperationLog implements OperationLog {
   }
 
   /**
-   * Truncates a torn append at the end of the log. Call it before {@link #open}, with exclusive use
-   * of the directory. Throws CORRUPT, having changed nothing, if more than that is missing.
+   * Repairs a torn append or an interrupted checkpoint installation. Call it before {@link #open},
+   * with exclusive use of the directory. Throws CORRUPT, having changed nothing, if more than that
+   * is missing.
    */
-  public static void cutTornTail(RatisSettings settings) throws IOException {
+  public static void recover(RatisSettings settings) {
     try {
+      InterruptedInstallation.restoreCheckpoints(settings.folder());
       StartupChecks.checkComplete(settings);
+      InterruptedInstallation.deleteSupersededLog(settings.folder());
     } catch (LeaseFsException | IOException | UncheckedIOException e) {
       throw StartupChecks.refusal(settings, e);
     }
     try {
       TornTail.cut(settings.folder());
+    } catch (IOException e) {
+      throw StartupChecks.refusal(settings, e);
     } catch (LeaseFsException e) {
       throw new LeaseFsException(
           e.code(), String.valueOf(e.getMessage()), StartupChecks.repairHint(settings), e);

@@ -18,16 +18,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalInt;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Finds and explains the reasons why a log must not be opened. */
 final class StartupChecks {
-  private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-(\\d+))?");
-
   private static final Logger logger = LoggerFactory.getLogger(StartupChecks.class);
 
   private StartupChecks() {}
@@ -64,37 +59,26 @@ final class StartupChecks {
    * @return whether there is any entry or checkpoint
    */
   static boolean checkComplete(RatisSettings settings) throws IOException {
-    long begins = Long.MAX_VALUE;
-    long ends = -1;
-    long covered = -1;
     List<Path> files = LogDirectory.files(settings.folder());
     checkAccess(settings.folder());
     for (Path file : files) {
       checkAccess(file);
-      String name = String.valueOf(file.getFileName());
-      Matcher segment = SEGMENT.matcher(name);
-      Matcher checkpoint = CheckpointStore.NAME.matcher(name);
-      if (segment.matches()) {
-        begins = Math.min(begins, Long.parseLong(segment.group(1)));
-        ends = Math.max(ends, lastEntry(file, segment));
-      } else if (checkpoint.matches()) {
-        covered = Math.max(covered, Long.parseLong(checkpoint.group(2)));
-      }
     }
-    if (begins != Long.MAX_VALUE && begins > covered + 1) {
+    LogExtent log = LogExtent.read(settings.folder());
+    if (!log.segments().isEmpty() && log.begins() > log.covered() + 1) {
       throw new LeaseFsException(
           ErrorCode.CORRUPT,
-          "it begins at entry " + begins + ", and no checkpoint covers the earlier entries");
+          "it begins at entry " + log.begins() + ", and no checkpoint covers the earlier entries");
     }
-    if (settings.isAlone() && begins != Long.MAX_VALUE && ends < covered) {
+    if (settings.isAlone() && log.endsBeforeCheckpoint()) {
       throw new LeaseFsException(
           ErrorCode.CORRUPT,
           "it is cut off before entry "
-              + (ends + 1)
+              + (log.ends() + 1)
               + ", and its checkpoint is at entry "
-              + covered);
+              + log.covered());
     }
-    return ends >= 0 || covered >= 0;
+    return log.ends() >= 0 || log.covered() >= 0;
   }
 
   /** Ratis would report this without the reason. */
@@ -111,17 +95,6 @@ final class StartupChecks {
             ? "restore this directory from a backup"
             : "if the other masters have a leader, start this one with an empty data directory;"
                 + " otherwise restore from a backup");
-  }
-
-  /** A corrupt segment is assumed to be long enough; it is rejected later as corrupt. */
-  private static long lastEntry(Path segment, Matcher name) throws IOException {
-    if (name.group(2) != null) {
-      return Long.parseLong(name.group(2));
-    }
-    OptionalInt entries = TornTail.entries(Files.readAllBytes(segment));
-    return entries.isEmpty()
-        ? Long.MAX_VALUE
-        : Long.parseLong(name.group(1)) + entries.getAsInt() - 1;
   }
 
   /** Converts a failure to open the log into a one-line error with a hint. */

@@ -48,14 +48,14 @@ public final class TornTail {
   }
 
   /**
-   * Truncates the open segment in the log directory if its end is torn. The caller must have
-   * exclusive use of the directory.
+   * Truncates the open segment in the log directory if its end is torn, and makes the rest durable.
+   * The caller must have exclusive use of the directory.
    *
    * @throws LeaseFsException CORRUPT, having changed nothing, if the segment is corrupt
    */
   public static void cut(Path folder) throws IOException {
     for (Path file : LogDirectory.files(folder)) {
-      if (String.valueOf(file.getFileName()).matches("log_inprogress_\\d+")) {
+      if (LogDirectory.isOpenSegment(file)) {
         cutSegment(file);
       }
     }
@@ -88,12 +88,18 @@ public final class TornTail {
           null,
           e);
     }
+    // Ratis counts all that it reads as synced. After a failed fsync, Linux keeps the pages
+    // readable but marks them as clean, so they must be written again.
+    try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
+      ByteBuffer intact = ByteBuffer.wrap(bytes, 0, end.orElse(bytes.length));
+      file.truncate(intact.limit());
+      while (intact.hasRemaining()) {
+        file.write(intact);
+      }
+      file.force(true);
+    }
     if (end.isEmpty()) {
       return;
-    }
-    try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
-      file.truncate(end.getAsInt());
-      file.force(true);
     }
     logger.warn(
         "truncated an unacknowledged partial append at the end of the log file={} at={} bytes={}",

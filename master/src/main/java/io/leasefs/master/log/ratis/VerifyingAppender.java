@@ -63,7 +63,8 @@ final class VerifyingAppender extends GrpcLogAppender {
         fault.getMessage());
     try {
       try {
-        var _ = machine().requestCheckpoint().get();
+        // Ratis sends a checkpoint only in place of entries that have been purged.
+        var _ = getRaftLog().purge(machine().requestCheckpoint().get().getIndex());
       } catch (ExecutionException e) {
         logger.debug("the next attempt repeats the repair", e);
       }

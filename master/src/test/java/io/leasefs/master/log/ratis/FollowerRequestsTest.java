@@ -136,6 +136,24 @@ class FollowerRequestsTest {
     assertThat(vote.get().getLastEntry().getIndex()).isEqualTo(previous.getIndex() + 1);
   }
 
+  @Test
+  void voteIsSyncedBeforeItIsGranted() throws Exception {
+    TermIndex last = TermIndex.valueOf(TERM, append(1).get().getMatchIndex());
+    DirectorySync directory = ((LogStateMachine) follower.division().getStateMachine()).directory();
+    long before = directory.count();
+    // Only a member gets a vote.
+    RequestVoteReplyProto vote =
+        RaftServerProtocolServiceGrpc.newBlockingStub(channel)
+            .requestVote(
+                RequestVoteRequestProto.newBuilder()
+                    .setServerRequest(HEADER.toBuilder().setRequestorId(HEADER.getReplyId()))
+                    .setCandidateTerm(TERM + 1)
+                    .setCandidateLastEntry(last.toProto())
+                    .build());
+    assertThat(vote.getServerReply().getSuccess()).isTrue();
+    assertThat(directory.count()).isEqualTo(before + 1);
+  }
+
   /** Sends this many entries after the log's initial end, and waits until they are queued. */
   private Future<AppendEntriesReplyProto> append(int count) throws InterruptedException {
     AppendEntriesRequestProto.Builder request =

@@ -32,6 +32,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -245,6 +246,81 @@ class RatisOperationLogTest {
             });
   }
 
+  /** Leaves two checkpoints with a closed segment between them, and corrupts the newer one. */
+  private void corruptTheSecondCheckpoint() throws Exception {
+    for (String path : List.of("/a", "/b", "/c")) {
+      try (RatisOperationLog log = open(1_000_000)) {
+        get(log.append(mkdir(path)));
+        if (path.equals("/b")) {
+          log.division().close(); // writes no checkpoint
+        }
+      }
+    }
+    flip(only("snapshot.3_.*"), 30);
+  }
+
+  @Test
+  void corruptCheckpointIsReplacedByThePreviousOneAndTheLog() throws Exception {
+    corruptTheSecondCheckpoint();
+    open(1_000_000);
+    assertThat(state.<Long>read(StateView::directoryCount)).isEqualTo(3);
+    assertThat(only("corrupt")).isNotEmptyFile();
+  }
+
+  @Test
+  void previousCheckpointIsNotUsedWithoutTheEntriesAfterIt() throws Exception {
+    corruptTheSecondCheckpoint();
+    for (Path segment : LogExtent.read(folder).segments()) {
+      Files.delete(segment);
+    }
+    assertThatThrownBy(() -> openUnready(1_000_000)).hasMessageContaining("damaged checkpoint");
+  }
+
+  @Test
+  void logThatEndsBeforeAnInstalledCheckpointAcceptsAppends() throws Exception {
+    RatisOperationLog log = open(1_000_000);
+    Path segment = only("log_inprogress_0");
+    byte[] old = Files.readAllBytes(segment);
+    get(log.append(mkdir("/a")));
+    log.close();
+    Files.write(segment, old);
+    var peers = new TreeMap<>(RatisSettings.alone(SELF, folder).peers());
+    peers.put(new ServerId("m2"), new ServerAddress("127.0.0.1", 0));
+    RatisOperationLog.recover(new RatisSettings(SELF, folder, peers, 100));
+    get(open(1_000_000).append(mkdir("/b")));
+    assertThat(state.<Long>read(StateView::directoryCount)).isEqualTo(2);
+  }
+
+  @Test
+  void checkpointsThatAnInstallationMovedAsideAreMovedBack() throws Exception {
+    open(1_000_000).close();
+    Path checkpoint = only("snapshot.*");
+    Files.move(only("sm"), only("sm").resolveSibling("sm.tmp20260101-000000_000"));
+    RatisOperationLog.recover(RatisSettings.alone(SELF, folder));
+    assertThat(checkpoint).exists();
+  }
+
+  @Test
+  void directoryIsSyncedForTheStartTheOwnVoteAndTheSegmentOnly() throws Exception {
+    RatisOperationLog log = open(1_000_000);
+    get(log.append(mkdir("/a")));
+    get(log.append(mkdir("/b")));
+    assertThat(((LogStateMachine) log.division().getStateMachine()).directory().count())
+        .isEqualTo(3);
+  }
+
+  @Test
+  void directoryIsSyncedForANewSegmentOfTheSameName() throws Exception {
+    try (DirectorySync directory = new DirectorySync(folder)) {
+      for (int i = 1; i <= 2; i++) {
+        Path segment = Files.createFile(folder.resolve("log_inprogress_5"));
+        directory.syncIfSegmentIsNew();
+        assertThat(directory.count()).isEqualTo(i);
+        Files.delete(segment);
+      }
+    }
+  }
+
   @Test
   void refusesToStartWithoutTheCheckpointThatTheLogGoesOnFrom() throws Exception {
     RatisOperationLog log = open(100);
@@ -341,7 +417,7 @@ class RatisOperationLogTest {
     byte[] bytes = Files.readAllBytes(segment);
     Arrays.fill(bytes, 512, 1024, (byte) 0);
     Files.write(segment, bytes);
-    assertThatThrownBy(() -> RatisOperationLog.cutTornTail(RatisSettings.alone(SELF, folder)))
+    assertThatThrownBy(() -> RatisOperationLog.recover(RatisSettings.alone(SELF, folder)))
         .isInstanceOfSatisfying(
             LeaseFsException.class,
             e -> {
@@ -355,12 +431,14 @@ class RatisOperationLogTest {
   }
 
   @Test
-  void wholeLogIsNotCut() throws Exception {
+  void wholeLogIsWrittenAgainUnchanged() throws Exception {
     Path copy = copyWithALargeLastEntry();
     Path segment = only("log_inprogress_\\d+");
     byte[] bytes = Files.readAllBytes(segment);
+    Files.setLastModifiedTime(segment, FileTime.fromMillis(0));
     TornTail.cut(folder);
     assertThat(Files.readAllBytes(segment)).isEqualTo(bytes);
+    assertThat(Files.getLastModifiedTime(segment).toMillis()).isPositive();
     deleteFolder(copy);
   }
 
