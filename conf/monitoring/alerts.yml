@@ -29,6 +29,24 @@ groups:
           summary: "The leader cannot reach {{ $labels.master }}."
           description: "Restart or replace it. See 'leasefs masters'."
 
+      - alert: LeaseFsMasterStuck
+        expr: max by (job, master) (leasefs_master_peer_stuck) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.master }} has stopped applying the log."
+          description: "Check its log and disk. Restart or replace it."
+
+      - alert: LeaseFsBackupOverdue
+        expr: >-
+          time() - max by (job) (leasefs_master_backup_timestamp_seconds)
+          > 2 * max by (job) (leasefs_master_backup_interval_seconds > 0)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The last scheduled backup is over two intervals old."
+          description: "Check the leader's log and its backup.dir."
+
       - alert: LeaseFsMasterLagging
         expr: max by (job, master) (leasefs_master_peer_lag_entries) > 10000
         for: 5m

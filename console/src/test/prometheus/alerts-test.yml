@@ -57,6 +57,40 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: leasefs_master_peer_stuck{job="leasefs",master="master2"}
+        values: 0+0x10 1+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsMasterStuck, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsMasterStuck
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning, master: master2 }
+            exp_annotations:
+              summary: "master2 has stopped applying the log."
+              description: "Check its log and disk. Restart or replace it."
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_master_backup_timestamp_seconds{job="leasefs"}
+        values: 0+60x10 600+0x30
+      - series: leasefs_master_backup_interval_seconds{job="leasefs"}
+        values: 60+0x40
+      - series: leasefs_master_backup_timestamp_seconds{job="unscheduled"}
+        values: 0+0x40
+      - series: leasefs_master_backup_interval_seconds{job="unscheduled"}
+        values: 0+0x40
+    alert_rule_test:
+      - { alertname: LeaseFsBackupOverdue, eval_time: 20m, exp_alerts: [] }
+      - alertname: LeaseFsBackupOverdue
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning }
+            exp_annotations:
+              summary: "The last scheduled backup is over two intervals old."
+              description: "Check the leader's log and its backup.dir."
+
+  - interval: 1m
+    input_series:
       - series: leasefs_master_peer_lag_entries{job="leasefs",master="master2"}
         values: 50+0x10 20000+0x30
     alert_rule_test:

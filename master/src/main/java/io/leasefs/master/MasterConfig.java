@@ -11,6 +11,7 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.ratis.BackupSchedule;
 import io.leasefs.master.log.ratis.RatisSettings;
 import io.leasefs.server.admin.ConsoleAccess;
 import io.leasefs.server.config.Config;
@@ -32,6 +33,7 @@ record MasterConfig(
     long trashExpiryMillis,
     long quarantineNanos,
     Copies.Rate copyRate,
+    Optional<BackupSchedule.Settings> backups,
     Optional<SortedMap<ServerId, ServerAddress>> peers) {
   static final ConfigKey<Long> ID =
       ConfigKey.number("id", "number of this master", 1, 99).withDefault("1");
@@ -69,6 +71,15 @@ record MasterConfig(
               "election.timeout",
               "how long the leader may be silent before an election, 200ms to 10s")
           .withDefault(RatisSettings.DEFAULT_ELECTION_TIMEOUT.toMillis() + "ms");
+  static final ConfigKey<String> BACKUP_DIR =
+      ConfigKey.text("backup.dir", "local directory for scheduled backups of the metadata")
+          .optional();
+  static final ConfigKey<Duration> BACKUP_INTERVAL =
+      ConfigKey.duration("backup.interval", "time between scheduled backups, 1s to 365d")
+          .withDefault("1h");
+  static final ConfigKey<Long> BACKUP_KEEP =
+      ConfigKey.number("backup.keep", "number of scheduled backups to keep, 1 to 1000", 1, 1000)
+          .withDefault("24");
   static final ConfigKey<String> RESTORE =
       ConfigKey.text("restore", "backup file to load into an empty data directory").optional();
   static final ConfigKey<Long> INITIAL_FEATURE_LEVEL =
@@ -102,6 +113,9 @@ record MasterConfig(
         PEERS,
         LISTEN_RAFT,
         ELECTION_TIMEOUT,
+        BACKUP_DIR,
+        BACKUP_INTERVAL,
+        BACKUP_KEEP,
         RESTORE,
         INITIAL_FEATURE_LEVEL,
         ServerKeys.ALLOW_FAULTS,
@@ -141,7 +155,21 @@ record MasterConfig(
         config.get(TRASH_EXPIRY).toMillis(),
         config.get(QUARANTINE_EXPIRY).toNanos(),
         Copies.Rate.configured(config.get(COPY_RATE).bytes()),
+        backups(config),
         config.find(PEERS).map(MasterConfig::peers));
+  }
+
+  private static Optional<BackupSchedule.Settings> backups(Config config) {
+    Duration interval = config.get(BACKUP_INTERVAL);
+    if (interval.toSeconds() < 1 || interval.compareTo(Duration.ofDays(365)) > 0) {
+      throw invalid(
+          "--backup-interval " + interval.toMillis() + "ms is not between 1s and 365d",
+          "leave out --backup-dir to take no backups");
+    }
+    int keep = config.get(BACKUP_KEEP).intValue();
+    return config
+        .find(BACKUP_DIR)
+        .map(directory -> new BackupSchedule.Settings(directory, interval, keep));
   }
 
   private static ServerId name(long number) {

@@ -15,6 +15,7 @@ import io.leasefs.master.cache.CacheMetrics;
 import io.leasefs.master.leader.HeapLimit;
 import io.leasefs.master.lock.LockMetrics;
 import io.leasefs.master.log.OperationLog.Role;
+import io.leasefs.master.log.ratis.BackupSchedule;
 import io.leasefs.master.log.ratis.Backups;
 import io.leasefs.master.log.ratis.LogDirectory;
 import io.leasefs.master.log.ratis.MasterGroup;
@@ -51,12 +52,16 @@ import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -117,6 +122,9 @@ public final class MasterMain {
         master(
             process, settings(config, mine, proposedCluster), clock, control, log, state, events);
 
+    mine.backups()
+        .map(settings -> new BackupSchedule(settings, group))
+        .ifPresent(schedule -> startBackups(process, schedule, master, state, clock));
     Endpoints endpoints = listen(process, master, group);
     AdminServer admin =
         process.startAdmin(
@@ -251,6 +259,29 @@ public final class MasterMain {
               servers.listen(external.get(), service(master, group, Endpoints::external)).port());
     }
     return Advertised.endpoints(config, MasterConfig.LISTEN, bound.port(), externalPort);
+  }
+
+  /** Backups have their own thread, because their directory may be slow or hang. */
+  private static void startBackups(
+      ServerProcess process,
+      BackupSchedule schedule,
+      Master master,
+      ReplicatedState state,
+      Clock clock) {
+    Runnable tick =
+        () -> {
+          boolean serving = master.role().ready() && master.rollback().isEmpty();
+          state
+              .read(view -> view.clusterId())
+              .ifPresent(
+                  cluster ->
+                      schedule.tick(Instant.ofEpochMilli(clock.wallMillis()), cluster, serving));
+        };
+    ScheduledExecutorService timer =
+        Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().name("backups").daemon().factory());
+    var _ = timer.scheduleWithFixedDelay(tick, 1, 1, TimeUnit.SECONDS);
+    process.onStop("backups", timer::shutdown);
   }
 
   private static void registerMetrics(

@@ -55,6 +55,10 @@ final class MastersCommand extends CommandGroup {
   }
 
   static String state(MasterStatus master) {
+    return master.stuck() ? "stuck" : role(master);
+  }
+
+  private static String role(MasterStatus master) {
     return master.state().name().toLowerCase(Locale.ROOT);
   }
 
@@ -63,7 +67,9 @@ final class MastersCommand extends CommandGroup {
         "name",
         master.id().name(),
         "state",
-        state(master),
+        role(master),
+        "stuck",
+        master.stuck(),
         "address",
         master.address().map(Object::toString).orElse(null),
         "admin",

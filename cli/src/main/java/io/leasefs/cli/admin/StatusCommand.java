@@ -54,6 +54,9 @@ final class StatusCommand extends BaseCommand {
       String health = health(status, masters);
       Map<String, Object> json = new LinkedHashMap<>(json(status, health));
       json.put("masters", masters.stream().map(MastersCommand::json).toList());
+      json.put(
+          "backupAgeMillis",
+          BackupSummary.of(masters).flatMap(BackupSummary::ageMillis).orElse(null));
       out().answer(json, text(status, masters, health));
       out().flush();
       if (!watch) {
@@ -223,6 +226,7 @@ final class StatusCommand extends BaseCommand {
                 ReleaseFields.text(master.release())));
       }
     }
+    BackupSummary.of(masters).map(BackupSummary::text).ifPresent(lines::add);
     s.featureLevel().ifPresent(level -> lines.add(features(level, masters)));
     lines.add(
         String.format(
@@ -296,7 +300,10 @@ final class StatusCommand extends BaseCommand {
     if (s.underReplicated() > 0) {
       causes.add("under-replicated chunks");
     }
-    if (!masters.stream().allMatch(MasterStatus::isUp)) {
+    if (masters.stream().anyMatch(MasterStatus::stuck)) {
+      causes.add("masters stuck");
+    }
+    if (masters.stream().anyMatch(master -> !master.isUp() && !master.stuck())) {
       causes.add("masters down");
     }
     return causes.toString();

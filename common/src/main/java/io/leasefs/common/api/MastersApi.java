@@ -52,6 +52,7 @@ public interface MastersApi {
    * @param address where clients reach it; empty until it has answered
    * @param lagEntries how many log entries it is behind the most advanced master
    * @param silentNanos the time since its last answer
+   * @param stuck whether it is a follower that is behind the leader and applies nothing
    */
   record MasterStatus(
       ServerId id,
@@ -63,7 +64,9 @@ public interface MastersApi {
       long appliedIndex,
       long lagEntries,
       long silentNanos,
-      Release release) {
+      Release release,
+      boolean stuck,
+      BackupStatus backups) {
     /** A master of an unknown release. */
     public MasterStatus(
         ServerId id,
@@ -85,12 +88,29 @@ public interface MastersApi {
           appliedIndex,
           lagEntries,
           silentNanos,
-          Release.UNKNOWN);
+          Release.UNKNOWN,
+          false,
+          BackupStatus.NONE);
     }
 
-    /** Whether it is reachable and has a vote. */
+    /** Whether it is reachable, has a vote and is not stuck. */
     public boolean isUp() {
-      return state == MasterState.LEADER || state == MasterState.FOLLOWER;
+      return state == MasterState.LEADER || (state == MasterState.FOLLOWER && !stuck);
+    }
+  }
+
+  /**
+   * The scheduled backups of one master.
+   *
+   * @param intervalMillis zero without a schedule
+   * @param newestMillis when its newest intact backup was taken, in Unix time; zero if it has none
+   */
+  record BackupStatus(long intervalMillis, long newestMillis) {
+    public static final BackupStatus NONE = new BackupStatus(0, 0);
+
+    /** Whether a whole interval has been missed. */
+    public boolean isOverdue(long wallMillis) {
+      return intervalMillis > 0 && wallMillis - newestMillis > 2 * intervalMillis;
     }
   }
 

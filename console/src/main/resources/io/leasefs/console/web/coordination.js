@@ -15,6 +15,16 @@ const REBALANCE_TONES = { RUNNING: "info", BALANCED: "good", PAUSED: "warn", LIM
 const hint = (text, command) => div("note", `${text} `, h("code", null, command));
 
 /** @param {Master[]} masters */
+function lastBackup(masters) {
+  const interval = Math.max(0, ...masters.map(({ backups }) => backups.intervalMillis));
+  const newest = Math.max(0, ...masters.map(({ backups }) => backups.newestMillis));
+  if (!interval) return "no scheduled backups";
+  if (!newest) return badge("warn", "no backup yet");
+  const age = Date.now() - newest;
+  return badge(age > 2 * interval ? "warn" : "good", `last backup ${duration(age, 0)} ago`);
+}
+
+/** @param {Master[]} masters */
 export function mastersCard(masters) {
   const rows = masters.map((master) => [
     h(
@@ -24,7 +34,9 @@ export function mastersCard(masters) {
         ? master.id
         : consoleLink(master),
     ),
-    badge(MASTER_TONES[master.state], master.state.toLowerCase()),
+    master.stuck
+      ? badge("bad", "stuck")
+      : badge(MASTER_TONES[master.state], master.state.toLowerCase()),
     span("muted", master.address),
     master.term,
     number(master.appliedIndex),
@@ -32,7 +44,7 @@ export function mastersCard(masters) {
   ]);
   return card(
     "Masters",
-    null,
+    span("tools", lastBackup(masters)),
     table(["Name", "Role", "Address", "Term", "Log index", "Lag"], rows),
   );
 }

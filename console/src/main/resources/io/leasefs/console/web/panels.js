@@ -49,6 +49,8 @@ function health({ status }) {
   if (unresponsive) return ["warn", "Degraded", count(unresponsive, "unresponsive disk")];
   const masters = state.masters.filter((master) => !["LEADER", "FOLLOWER"].includes(master.state));
   if (masters.length) return ["warn", "Degraded", `${count(masters.length, "master")} not voting`];
+  const stuck = state.masters.filter((master) => master.stuck);
+  if (stuck.length) return ["warn", "Degraded", `${count(stuck.length, "master")} stuck`];
   if (status.underReplicated) return ["warn", "Degraded", "replicas are missing"];
   if (failed) return ["warn", "Healthy", count(failed, "failed disk")];
   return ["good", "Healthy", `${count(status.nodesLive, "chunkserver")} live`];

@@ -232,6 +232,8 @@ export interface Master {
   term: number;
   appliedIndex: number;
   lagEntries: number;
+  stuck: boolean;
+  backups: { intervalMillis: number; newestMillis: number };
 }
 
 export interface Rebalance {

@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
 import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.MastersApi.BackupStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
@@ -30,6 +31,7 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.proto.v1.BackupStatusProto;
 import io.leasefs.proto.v1.ChunkLayoutProto;
 import io.leasefs.proto.v1.ChunkSealProto;
 import io.leasefs.proto.v1.ChunkSpecProto;
@@ -448,7 +450,18 @@ public final class ProtoCodec {
         .build();
   }
 
+  public static BackupStatusProto toProto(BackupStatus status) {
+    return BackupStatusProto.newBuilder()
+        .setIntervalMillis(status.intervalMillis())
+        .setNewestMillis(status.newestMillis())
+        .build();
+  }
+
   public static Release toModel(ReleaseProto value) {
     return new Release(value.getVersion(), new FeatureLevel(value.getMaxFeatureLevel()));
+  }
+
+  public static BackupStatus toModel(BackupStatusProto from) {
+    return new BackupStatus(from.getIntervalMillis(), from.getNewestMillis());
   }
 }

@@ -143,6 +143,8 @@ public final class MastersRpcs implements MastersApi {
             .setAppliedIndex(master.appliedIndex())
             .setLagEntries(master.lagEntries())
             .setSilentNanos(master.silentNanos())
+            .setStuck(master.stuck())
+            .setBackups(ProtoCodec.toProto(master.backups()))
             .setRelease(ProtoCodec.toProto(master.release()));
     master.address().ifPresent(address -> to.setAddress(ProtoCodec.toProto(address)));
     master.adminAddress().ifPresent(address -> to.setAdminAddress(ProtoCodec.toProto(address)));
@@ -166,6 +168,8 @@ public final class MastersRpcs implements MastersApi {
         from.getAppliedIndex(),
         from.getLagEntries(),
         from.getSilentNanos(),
-        ProtoCodec.toModel(from.getRelease()));
+        ProtoCodec.toModel(from.getRelease()),
+        from.getStuck(),
+        ProtoCodec.toModel(from.getBackups()));
   }
 }

@@ -10,6 +10,7 @@ import io.leasefs.master.log.Operation.MarkRestored;
 import io.leasefs.master.replicated.ReplicatedState;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -94,7 +95,7 @@ public final class Backups {
     // Inside the log directory, which may be on another file system than its parent.
     Path staging = Files.createDirectories(logDirectory).toAbsolutePath().resolve("restoring");
     FileUtils.deleteFully(staging);
-    unpack(file, LogDirectory.group(staging));
+    unpack(file, staging);
     // Leading one term proves that the checkpoint loads, and logs the group of one.
     CompletableFuture<Boolean> led = new CompletableFuture<>();
     try (RatisOperationLog log =
@@ -125,23 +126,32 @@ public final class Backups {
     CheckpointStore.force(logDirectory.toAbsolutePath().resolveSibling("."));
   }
 
-  private static void unpack(Path file, Path group) throws IOException {
+  /** Copies the checkpoint out of a backup file. Throws CORRUPT unless it matches the header. */
+  static Backup extract(Path file, OutputStream out) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
       Backup backup =
           Backup.fromHeader(in.readNBytes(Backup.HEADER_BYTES)).orElseThrow(() -> corrupt(file));
       CRC32C crc = new CRC32C();
-      Path checkpoint =
-          Files.createDirectories(group.resolve("sm"))
-              .resolve(CheckpointStore.name(TermIndex.valueOf(backup.term(), backup.index())));
-      if (Files.copy(new CheckedInputStream(in, crc), checkpoint) != backup.length()
+      if (new CheckedInputStream(in, crc).transferTo(out) != backup.length()
           || (int) crc.getValue() != backup.crc32c()) {
         throw corrupt(file);
       }
-      // Ratis' record of term and vote; terms must continue above the checkpoint's.
-      Files.writeString(
-          Files.createDirectories(group.resolve("current")).resolve("raft-meta"),
-          "term=" + backup.term() + "\nvotedFor=\n");
+      return backup;
     }
+  }
+
+  private static void unpack(Path file, Path folder) throws IOException {
+    Path checkpoint = Files.createDirectories(LogDirectory.checkpoints(folder)).resolve("backup");
+    Backup backup;
+    try (OutputStream out = Files.newOutputStream(checkpoint)) {
+      backup = extract(file, out);
+    }
+    String name = CheckpointStore.name(TermIndex.valueOf(backup.term(), backup.index()));
+    Files.move(checkpoint, checkpoint.resolveSibling(name));
+    // Ratis' record of term and vote; terms must continue above the checkpoint's.
+    Files.writeString(
+        Files.createDirectories(LogDirectory.current(folder)).resolve("raft-meta"),
+        "term=" + backup.term() + "\nvotedFor=\n");
   }
 
   private static LeaseFsException corrupt(Path file) {

@@ -1,5 +1,6 @@
 package io.leasefs.master.log.ratis;
 
+import io.leasefs.common.api.MastersApi.BackupStatus;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Release;
@@ -32,6 +33,7 @@ final class LocalMember {
   private volatile @Nullable Configuration cached;
   private volatile String cluster = "";
   private volatile boolean rejoining;
+  private volatile BackupStatus backups = BackupStatus.NONE;
   private volatile Optional<Endpoints> endpoints = Optional.empty();
   private volatile Optional<ServerAddress> admin = Optional.empty();
 
@@ -51,6 +53,10 @@ final class LocalMember {
   void advertise(Endpoints listeners, ServerAddress adminAddress) {
     endpoints = Optional.of(listeners);
     admin = Optional.of(adminAddress);
+  }
+
+  void reportBackups(BackupStatus status) {
+    backups = status;
   }
 
   /** The newest configuration in the log, committed or not. */
@@ -121,7 +127,8 @@ final class LocalMember {
         withAddresses && settled && leads() ? now.addresses : Map.of(),
         withAddresses ? endpoints : Optional.empty(),
         withAddresses ? admin : Optional.empty(),
-        Release.CURRENT);
+        Release.CURRENT,
+        backups);
   }
 
   @SuppressWarnings(

@@ -2,6 +2,7 @@ package io.leasefs.master.log.ratis;
 
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.MastersApi.Backup;
+import io.leasefs.common.api.MastersApi.BackupStatus;
 import io.leasefs.common.api.MastersApi.MasterState;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.error.ErrorCode;
@@ -12,6 +13,7 @@ import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Voters;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
@@ -38,6 +40,7 @@ public final class MasterGroup {
   private static final Logger logger = LoggerFactory.getLogger(MasterGroup.class);
   private static final long TICK_MILLIS = 50;
   private static final long POLL_MILLIS = 250;
+  private static final int STUCK_POLLS = (int) (30_000 / POLL_MILLIS);
   private static final int BACKUP_TASKS = 4;
 
   private final LocalMember self;
@@ -62,7 +65,7 @@ public final class MasterGroup {
       CheckpointStore checkpoints,
       Supplier<CompletableFuture<CheckpointFile>> checkpoint) {
     this.self = self;
-    this.peers = new PeerMonitor(self, addresses);
+    this.peers = new PeerMonitor(self, addresses, new StuckFollowers(STUCK_POLLS));
     this.confirmation = new LeaderConfirmation(self, peers);
     this.membership = new Membership(self, peers);
     this.checkpoints = checkpoints;
@@ -96,6 +99,11 @@ public final class MasterGroup {
     self.advertise(endpoints, admin);
   }
 
+  /** Sets what this master tells others about its scheduled backups. */
+  public void reportBackups(BackupStatus status) {
+    self.reportBackups(status);
+  }
+
   /** Runs a write to this master's disk. If it hangs, a leader steps down. One at a time. */
   public void watchWrite(Runnable write) {
     watchdog.watch(write);
@@ -106,7 +114,7 @@ public final class MasterGroup {
     return self.status(false).phase() == PeerStatus.Phase.JOINING;
   }
 
-  /** Publishes the state and lag of every master. */
+  /** Publishes the state and lag of every master, and the backups of this one. */
   public void bindMetrics(MeterRegistry registry) {
     MultiGauge up =
         MultiGauge.builder("leasefs.master.peer.up")
@@ -116,10 +124,25 @@ public final class MasterGroup {
         MultiGauge.builder("leasefs.master.peer.lag.entries")
             .description("Log entries behind the most advanced master")
             .register(registry);
+    MultiGauge stuck =
+        MultiGauge.builder("leasefs.master.peer.stuck")
+            .description("1 if the master is behind the leader and applies nothing")
+            .register(registry);
+    Gauge.builder(
+            "leasefs.master.backup.interval.seconds",
+            () -> self.status(false).backups().intervalMillis() / 1e3)
+        .description("Time between scheduled backups; 0 without a schedule")
+        .register(registry);
+    Gauge.builder(
+            "leasefs.master.backup.timestamp.seconds",
+            () -> self.status(false).backups().newestMillis() / 1e3)
+        .description("Unix time of this master's newest scheduled backup; 0 if it has none")
+        .register(registry);
     every(
         1000,
         () -> {
-          up.register(rows(master -> master.isUp() ? 1 : 0));
+          up.register(rows(master -> master.isUp() || master.stuck() ? 1 : 0));
+          stuck.register(rows(master -> master.stuck() ? 1 : 0));
           lag.register(rows(MasterStatus::lagEntries));
         });
   }

@@ -151,7 +151,7 @@ final class Membership {
   /** Transfers the leadership to the most advanced follower, if there is one. */
   void resign() {
     peers.list(Endpoints::internal).stream()
-        .filter(master -> master.state() == MasterState.FOLLOWER)
+        .filter(master -> master.state() == MasterState.FOLLOWER && !master.stuck())
         .min(Comparator.comparingLong(MasterStatus::lagEntries))
         .ifPresent(follower -> transfer(follower.id()));
   }

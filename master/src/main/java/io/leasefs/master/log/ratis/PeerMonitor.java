@@ -28,6 +28,7 @@ final class PeerMonitor implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(PeerMonitor.class);
 
   private final LocalMember self;
+  private final StuckFollowers stuck;
   private final Map<ServerId, ServerAddress> addresses;
   private final Map<ServerId, Peer> peers = new ConcurrentHashMap<>();
 
@@ -47,7 +48,8 @@ final class PeerMonitor implements AutoCloseable {
     }
   }
 
-  PeerMonitor(LocalMember self, Map<ServerId, ServerAddress> configured) {
+  PeerMonitor(LocalMember self, Map<ServerId, ServerAddress> configured, StuckFollowers stuck) {
+    this.stuck = stuck;
     this.self = self;
     this.addresses = new ConcurrentHashMap<>(configured);
   }
@@ -72,6 +74,7 @@ final class PeerMonitor implements AutoCloseable {
 
   /** Asks every peer for its status and passes on the answers. */
   void poll(Consumer<PeerStatus> listener) {
+    stuck.sample(list(Endpoints::internal));
     appliedAtPoll = self.status(false).appliedIndex();
     for (ServerId id : addresses().keySet()) {
       if (id.equals(self.id)) {
@@ -169,7 +172,9 @@ final class PeerMonitor implements AutoCloseable {
                 status.appliedIndex(),
                 Math.max(0, newest - status.appliedIndex()),
                 peer == null ? 0 : System.nanoTime() - peer.lastContactNanos,
-                reachable ? status.release() : Release.UNKNOWN));
+                reachable ? status.release() : Release.UNKNOWN,
+                reachable && stuck.contains(id),
+                status.backups()));
       }
     }
     return masters;

@@ -1,5 +1,6 @@
 package io.leasefs.master.log.ratis;
 
+import io.leasefs.common.api.MastersApi.BackupStatus;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
@@ -23,7 +24,8 @@ record PeerStatus(
     Map<ServerId, ServerAddress> members,
     Optional<Endpoints> endpoints,
     Optional<ServerAddress> admin,
-    Release release) {
+    Release release,
+    BackupStatus backups) {
   enum Phase {
     /** Ratis is not running yet. */
     STARTING,
@@ -47,6 +49,7 @@ record PeerStatus(
         Map.of(),
         Optional.empty(),
         Optional.empty(),
-        Release.CURRENT);
+        Release.CURRENT,
+        BackupStatus.NONE);
   }
 }

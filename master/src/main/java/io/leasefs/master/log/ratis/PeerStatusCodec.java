@@ -24,6 +24,7 @@ final class PeerStatusCodec {
             .setPhase(status.phase().name())
             .setTerm(status.term())
             .setHasLog(status.hasLog())
+            .setBackups(ProtoCodec.toProto(status.backups()))
             .setKnowsCurrentRules(status.release().supports(FeatureLevel.AUTOMATIC))
             .setRelease(ProtoCodec.toProto(status.release()))
             .setAppliedIndex(status.appliedIndex());
@@ -61,6 +62,7 @@ final class PeerStatusCodec {
             : Optional.empty(),
         !from.hasRelease() && from.getKnowsCurrentRules()
             ? new Release("", FeatureLevel.AUTOMATIC)
-            : ProtoCodec.toModel(from.getRelease()));
+            : ProtoCodec.toModel(from.getRelease()),
+        ProtoCodec.toModel(from.getBackups()));
   }
 }

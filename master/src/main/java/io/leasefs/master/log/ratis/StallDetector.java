@@ -3,8 +3,8 @@ package io.leasefs.master.log.ratis;
 import java.util.Arrays;
 
 /**
- * Decides from periodic samples whether a leader's disk hangs. It counts samples instead of time,
- * so a pause of the whole process is not taken for a hanging disk. Not thread-safe.
+ * Decides from periodic samples whether a master's log hangs. It counts samples instead of time, so
+ * a pause of the whole process is not taken for a hanging disk. Not thread-safe.
  */
 final class StallDetector {
   private final int limit;

@@ -1,0 +1,53 @@
+package io.leasefs.master.log.ratis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.api.MastersApi.MasterState;
+import io.leasefs.common.api.MastersApi.MasterStatus;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class StuckFollowersTest {
+  private final StuckFollowers stuck = new StuckFollowers(2);
+
+  @Test
+  void followerIsStuckUntilItAppliesAnEntry() {
+    assertThat(sample(MasterState.LEADER, 5, 5, 5, 6)).containsExactly(false, true, true, false);
+  }
+
+  @Test
+  void slowOrIdleFollowerIsNotStuck() {
+    assertThat(sample(MasterState.LEADER, 6, 7, 8, 9, 9, 9)).containsOnly(false);
+  }
+
+  @Test
+  void nobodyIsStuckWithoutALeader() {
+    assertThat(sample(MasterState.UNREACHABLE, 5, 5, 5)).containsOnly(false);
+  }
+
+  private List<Boolean> sample(MasterState other, long... applied) {
+    List<Boolean> results = new ArrayList<>();
+    for (long index : applied) {
+      stuck.sample(List.of(master("a", other, 9), master("b", MasterState.FOLLOWER, index)));
+      results.add(stuck.contains(new ServerId("b")));
+    }
+    return results;
+  }
+
+  private static MasterStatus master(String name, MasterState state, long applied) {
+    return new MasterStatus(
+        new ServerId(name),
+        state,
+        Optional.empty(),
+        Optional.empty(),
+        new ServerAddress(name, 1),
+        1,
+        applied,
+        0,
+        0);
+  }
+}
