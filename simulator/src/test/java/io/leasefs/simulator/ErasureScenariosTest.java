@@ -343,6 +343,67 @@ class ErasureScenariosTest {
   }
 
   @Test
+  void convertingBackWaitsForRoomAndIsCancelledByRestoringThePolicy() {
+    convert(5);
+    List<ChunkEntry> coded = script.chunks();
+    leaveFree(3 << 20);
+    setPolicy(null);
+    script.pass(5 * SECOND);
+    setPolicy(new ErasurePolicy(SCHEME, 0));
+    leaveFree(1 << 30);
+    assertThat(script.chunks()).isEqualTo(coded);
+
+    setPolicy(null);
+    script.pass(5 * SECOND);
+    assertThat(status().erasure()).isEqualTo(Erasure.Totals.NONE);
+  }
+
+  @Test
+  void deletingFreesSpaceInAFullCluster() {
+    convert(5);
+    leaveFree(-(8 << 20));
+    List.of(0, 1, 3, 4, 5).forEach(this::delete);
+    assertThat(status().erasure().stripes()).isEqualTo(1);
+    assertThat(status().erasure().convertingStripes()).isZero();
+
+    leaveFree(3 << 20);
+    script.pass(5 * SECOND);
+    assertThat(script.chunks()).hasSize(1);
+    readAll();
+  }
+
+  @Test
+  void repairUsesTheReserveThatWritersLeave() {
+    write(4);
+    byte[] whole = new byte[(int) stat(0).chunkBytes()];
+    files.put(path(0), whole);
+    overwrite(path(0), 0, whole);
+    script.pass(20 * SECOND);
+    leaveFree(8 << 10);
+    assertThatThrownBy(() -> overwrite(path(0), whole.length, new byte[1]))
+        .hasMessageContaining("have room");
+    ChunkNode lost = holder(1);
+    kill(lost);
+    long degraded = chunksOn(lost);
+    script.until(30 * SECOND, "a repair", () -> chunksOn(lost) < degraded);
+  }
+
+  private long chunksOn(ChunkNode node) {
+    return script.chunks().stream()
+        .filter(chunk -> chunk.isSealed() && chunk.active().memberAt(node.id()).isPresent())
+        .count();
+  }
+
+  /** Leaves each disk this much more than the 64 MiB below which it is full. */
+  private void leaveFree(long bytes) {
+    for (ChunkNode node : script.world.chunkServers().nodes()) {
+      node.disk()
+          .setTotalBytes(node.disk().totalBytes() - node.disk().freeBytes() + (64 << 20) + bytes);
+    }
+    script.pass(3 * SECOND);
+  }
+
+  @Test
   void removingThePolicyReplicatesEvenDegradedStripes() {
     convert(5);
     kill(holder(0), holder(1));

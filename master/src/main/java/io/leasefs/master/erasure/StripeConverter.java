@@ -87,7 +87,7 @@ public final class StripeConverter {
     this.health = health;
     this.mustWait = mustWait;
     encoder = new StripeEncoder(context, placer, this::encoded);
-    dissolver = new StripeDissolver(context, changes, health, orphans);
+    dissolver = new StripeDissolver(context, changes, placer, health, orphans);
   }
 
   public Erasure.Totals totals(long degradedStripes) {
@@ -149,6 +149,7 @@ public final class StripeConverter {
     if (slice.size() < SLICE) {
       cursor = FIRST;
       waitingBytes = waitingInPass;
+      dissolver.passEnded();
       nextPassNanos =
           context.clock.nanos()
               + Math.max(context.settings.terms().heartbeatNanos(), slices * REST_NANOS);

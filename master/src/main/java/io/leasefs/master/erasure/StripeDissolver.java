@@ -4,50 +4,71 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.replication.ReplicaHealth;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
+import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.ReplicaPlacer;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Turns the stripes that are no longer wanted back into replicas. Ordinary repair makes the copies,
- * and a stripe is removed only after that. Control loop only.
+ * and a stripe is removed only after that. A stripe waits until its copies have room, and stays
+ * coded if it is wanted again by then. Control loop only.
  */
 final class StripeDissolver {
   private static final int MAX_RUNNING = 8;
   private static final int MAX_PROPOSALS = 256;
+  private static final int MAX_QUEUED = 16_384;
+  private static final int CHECKS_PER_STEP = 64;
+  private static final Logger logger = LoggerFactory.getLogger(StripeDissolver.class);
 
   /** A stripe that takes longer no longer holds the others up. */
   private static final long PATIENCE_NANOS = 60_000_000_000L;
 
-  /** When this leader began to dissolve each stripe. */
-  private final Map<ChunkHandle, Long> running = new TreeMap<>();
+  private record Conversion(long startNanos, long liveBytes) {}
+
+  private final Map<ChunkHandle, Conversion> running = new TreeMap<>();
+
+  /** Stripes that wait for their turn, so that the scan need not. The next pass finds the rest. */
+  private final NavigableSet<ChunkHandle> queued = new TreeSet<>();
 
   private final Set<ChunkHandle> proposed = new HashSet<>();
   private final LeaderContext context;
   private final Reconfigurator changes;
   private final ReplicaHealth health;
   private final OrphanCollector orphans;
+  private final ReplicaPlacer placer;
+  private long withoutRoomInPass;
+  private boolean lackedRoom;
 
   StripeDissolver(
       LeaderContext context,
       Reconfigurator changes,
+      ReplicaPlacer placer,
       ReplicaHealth health,
       OrphanCollector orphans) {
     this.context = context;
     this.changes = changes;
+    this.placer = placer;
     this.health = health;
     this.orphans = orphans;
   }
 
   boolean hasRoom() {
-    return running.size() < MAX_RUNNING && proposed.size() < MAX_PROPOSALS;
+    return proposed.size() < MAX_PROPOSALS;
   }
 
   void advance() {
@@ -55,8 +76,23 @@ final class StripeDissolver {
     running
         .entrySet()
         .removeIf(
-            one -> now - one.getValue() > PATIENCE_NANOS || context.stripe(one.getKey()).isEmpty());
+            one ->
+                now - one.getValue().startNanos() > PATIENCE_NANOS
+                    || context.stripe(one.getKey()).isEmpty());
     List.copyOf(running.keySet()).forEach(id -> context.stripe(id).ifPresent(this::check));
+    for (int i = 0; i < CHECKS_PER_STEP && running.size() < MAX_RUNNING && !queued.isEmpty(); i++) {
+      context.stripe(queued.removeFirst()).ifPresent(this::check);
+    }
+  }
+
+  /** Logs when stripes begin to wait for room. */
+  void passEnded() {
+    if (withoutRoomInPass > 0 && !lackedRoom) {
+      logger.warn(
+          "stripes stay coded until their replicas have room stripes={}", withoutRoomInPass);
+    }
+    lackedRoom = withoutRoomInPass > 0;
+    withoutRoomInPass = 0;
   }
 
   /** Starts the step that the stripe needs, if any. */
@@ -73,9 +109,73 @@ final class StripeDissolver {
     } else if (isBeyondRepair(stripe, members)) {
       propose(stripe, new Operation.DissolveStripe(stripe.id()));
     } else if (isMostlyDeleted(stripe, live) || !isWanted(stripe) || sharesServers(members)) {
-      running.putIfAbsent(stripe.id(), context.clock.nanos());
-      propose(stripe, new Operation.DissolveStripe(stripe.id()));
+      start(stripe, live, sharesServers(members) || freesSpace(stripe, live));
     }
+  }
+
+  private void start(Stripe stripe, List<ChunkEntry> live, boolean mayUseReserve) {
+    if (proposed.contains(stripe.id())) {
+      return;
+    }
+    running.remove(stripe.id());
+    if (!copiesFit(live, mayUseReserve)) {
+      withoutRoomInPass++;
+    } else if (running.size() < MAX_RUNNING) {
+      running.put(stripe.id(), new Conversion(context.clock.nanos(), lengthBytes(live)));
+      propose(stripe, new Operation.DissolveStripe(stripe.id()));
+    } else if (queued.size() < MAX_QUEUED) {
+      queued.add(stripe.id());
+    }
+  }
+
+  /** Whether its chunks take less space afterwards: as replicas, or once they are coded again. */
+  private boolean freesSpace(Stripe stripe, List<ChunkEntry> live) {
+    long replicated =
+        live.stream()
+            .mapToLong(chunk -> replication(chunk) * chunk.loggedLength().orElseThrow())
+            .sum();
+    return replicated <= stripe.dataBytes() + stripe.parityBytes() || isWanted(stripe);
+  }
+
+  /** Assumes that a server gets a replica of every chunk that is being converted. */
+  private boolean copiesFit(List<ChunkEntry> live, boolean mayUseReserve) {
+    long pending = running.values().stream().mapToLong(Conversion::liveBytes).sum();
+    if (!mayUseReserve) {
+      // This includes slow conversions and those of earlier leaders.
+      pending = Math.max(pending, context.read(view -> view.stripes().dissolvingBytes()));
+    }
+    long needed = pending + lengthBytes(live);
+    SpaceReserve reserve = mayUseReserve ? SpaceReserve.REPAIR : SpaceReserve.BACKGROUND;
+    List<Candidate> targets =
+        placer.candidates(Set.of()).stream().filter(one -> reserve.room(one) >= needed).toList();
+    return live.stream().allMatch(chunk -> possibleReplicas(chunk, targets) >= replication(chunk));
+  }
+
+  private int possibleReplicas(ChunkEntry chunk, List<Candidate> targets) {
+    Set<ServerId> servers = new HashSet<>();
+    targets.stream()
+        .filter(one -> one.freeBytes() >= chunk.spec().capacityBytes())
+        .forEach(one -> servers.add(one.server()));
+    chunk.active().members().stream()
+        .filter(member -> health.isUsable(chunk, member))
+        .forEach(member -> servers.add(member.server()));
+    return servers.size();
+  }
+
+  /**
+   * The number of replicas that the chunk can have without its stripe, on the servers that are up.
+   */
+  private long replication(ChunkEntry chunk) {
+    int wanted =
+        context.read(view -> view.stripes().liveFile(chunk)).map(FileEntry::replication).orElse(0);
+    return context.servers.all().stream()
+        .filter(server -> !server.draining() && !context.suspect(server.id()))
+        .limit(wanted)
+        .count();
+  }
+
+  private static long lengthBytes(List<ChunkEntry> chunks) {
+    return chunks.stream().mapToLong(chunk -> chunk.loggedLength().orElseThrow()).sum();
   }
 
   private boolean isReplicated(ChunkEntry chunk) {
@@ -107,8 +207,7 @@ final class StripeDissolver {
   }
 
   private static boolean isMostlyDeleted(Stripe stripe, List<ChunkEntry> live) {
-    return 2 * live.stream().mapToLong(chunk -> chunk.loggedLength().orElseThrow()).sum()
-        <= stripe.dataBytes();
+    return 2 * lengthBytes(live) <= stripe.dataBytes();
   }
 
   private boolean isWanted(Stripe stripe) {

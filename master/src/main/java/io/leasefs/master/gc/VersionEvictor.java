@@ -4,6 +4,7 @@ import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.log.Operation.EvictVersions;
 import io.leasefs.master.log.OperationResult.Applied;
 import io.leasefs.master.log.OperationResult.Counted;
+import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.state.namespace.Evictions;
 import io.leasefs.master.term.LeaderContext;
 import java.util.List;
@@ -102,8 +103,15 @@ final class VersionEvictor {
   }
 
   private long shortageBytes(Server server) {
+    double load = (double) context.read(view -> view.bytesAt(server.id())) / server.totalBytes();
+    long reserved =
+        server.disks().stream()
+            .mapToLong(disk -> SpaceReserve.WRITES.bytes(disk.totalBytes(), load))
+            .sum();
     long wanted =
-        Math.max(server.totalBytes() / FREE_FRACTION, FREE_CHUNKS * context.settings.chunkBytes());
+        Math.max(
+            server.totalBytes() / FREE_FRACTION,
+            reserved + FREE_CHUNKS * context.settings.chunkBytes());
     return Math.max(0, wanted - server.freeBytes());
   }
 }

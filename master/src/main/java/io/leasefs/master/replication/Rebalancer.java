@@ -15,6 +15,7 @@ import io.leasefs.master.placement.BalancePlan.Move;
 import io.leasefs.master.placement.BalancePlan.Node;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.placement.Shares;
+import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.ReplicaPlacer;
@@ -233,10 +234,8 @@ public final class Rebalancer {
     return true;
   }
 
-  /** Leaves a twentieth of the disk to writers and repairs. */
   private static boolean hasRoom(@Nullable Candidate target, ChunkEntry entry) {
-    return target != null
-        && target.freeBytes() >= entry.spec().capacityBytes() + target.totalBytes() / 20;
+    return target != null && SpaceReserve.BACKGROUND.room(target) >= entry.spec().capacityBytes();
   }
 
   private boolean isMovable(ChunkEntry entry) {

@@ -11,6 +11,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
@@ -39,7 +40,8 @@ final class CopyPlacer {
    */
   List<Placement> places(ChunkEntry source, int replication, Set<ServerId> avoided) {
     if (source.isHole()) {
-      boolean mayAvoid = placer.candidates(avoided).size() >= replication;
+      boolean mayAvoid =
+          SpaceReserve.WRITES.withRoom(placer.candidates(avoided)).size() >= replication;
       return placer.places(
           replication, source.spec().capacityBytes(), mayAvoid ? avoided : Set.of());
     }
@@ -101,7 +103,8 @@ final class CopyPlacer {
     }
     int wanted = places.size() >= least ? places.size() : goal;
     while (places.size() < wanted) {
-      Optional<Candidate> other = placer.choose(source, placer.candidates(taken));
+      Optional<Candidate> other =
+          placer.choose(source, SpaceReserve.WRITES.withRoom(placer.candidates(taken)));
       if (other.isEmpty()) {
         break;
       }
@@ -115,11 +118,12 @@ final class CopyPlacer {
     Server server = context.servers.find(member.server());
     return server == null
         || server.disks().stream()
-            .noneMatch(disk -> disk.disk().equals(member.disk()) && lacksRoom(disk, bytes));
+            .noneMatch(disk -> disk.disk().equals(member.disk()) && lacksRoom(server, disk, bytes));
   }
 
-  private static boolean lacksRoom(DiskReport disk, long bytes) {
-    return disk.full() || disk.freeBytes() < bytes;
+  private boolean lacksRoom(Server server, DiskReport disk, long bytes) {
+    long reserved = SpaceReserve.WRITES.bytes(disk.totalBytes(), placer.load(server.id(), 0));
+    return disk.full() || disk.freeBytes() < Math.max(bytes, reserved);
   }
 
   private LeaseFsException tooFew(ChunkEntry source, int least, List<Placement> places) {
@@ -128,7 +132,9 @@ final class CopyPlacer {
         context.servers.all().stream()
             .filter(server -> !context.suspect(server.id()) && !server.disks().isEmpty())
             .filter(server -> places.stream().noneMatch(one -> one.server().equals(server.id())))
-            .filter(server -> server.disks().stream().allMatch(disk -> lacksRoom(disk, capacity)))
+            .filter(
+                server ->
+                    server.disks().stream().allMatch(disk -> lacksRoom(server, disk, capacity)))
             .count();
     String problem =
         "chunk " + source.handle() + " is shared, and its copy needs " + least + " chunkservers";

@@ -48,6 +48,10 @@ public final class StripeReads {
     return view.chunks.stripes().totals(degraded, encoding, waitingBytes);
   }
 
+  public long dissolvingBytes() {
+    return view.chunks.stripes().dissolvingBytes();
+  }
+
   public Optional<Stripe> of(ChunkHandle member) {
     return view.chunks.stripes().of(member);
   }

@@ -9,6 +9,7 @@ import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.placement.PlacementPolicy;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -37,13 +38,17 @@ public final class ReplicaPlacer {
 
   /** As above, avoiding the given servers. */
   public List<Placement> places(int goal, long capacityBytes, Set<ServerId> without) {
-    return places(goal, capacityBytes, candidates(without), List.of());
+    return places(goal, capacityBytes, candidates(without), List.of(), SpaceReserve.WRITES);
   }
 
   private List<Placement> places(
-      int goal, long capacityBytes, List<Candidate> candidates, List<String> racks) {
+      int goal,
+      long capacityBytes,
+      List<Candidate> candidates,
+      List<String> racks,
+      SpaceReserve reserve) {
     List<Candidate> chosen =
-        policy.choose(candidates, racks, goal, capacityBytes, random.nextLong());
+        policy.choose(reserve.withRoom(candidates), racks, goal, capacityBytes, random.nextLong());
     int least = ControlSettings.minReplicas(goal);
     if (chosen.size() >= least) {
       return chosen.stream().map(this::place).toList();
@@ -79,12 +84,17 @@ public final class ReplicaPlacer {
       candidates.replaceAll(
           one -> current.active().memberAt(one.server()).isPresent() ? one.busy() : one);
     }
-    return places(goal, capacityBytes, candidates, List.of());
+    return places(goal, capacityBytes, candidates, List.of(), SpaceReserve.WRITES);
   }
 
   /** Places a stripe's parity on the racks that have least of its data. */
   public List<Placement> placesForParity(int count, long lengthBytes, Set<ServerId> data) {
-    return places(count, lengthBytes, candidates(data), data.stream().map(this::rack).toList());
+    return places(
+        count,
+        lengthBytes,
+        candidates(data),
+        data.stream().map(this::rack).toList(),
+        SpaceReserve.REPAIR);
   }
 
   /** Empty for an unknown server. */

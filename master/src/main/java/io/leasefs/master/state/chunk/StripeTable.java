@@ -22,6 +22,7 @@ public final class StripeTable {
   private final RecordPages records = new RecordPages();
   private long size;
   private long dissolving;
+  private long dissolvingBytes;
   private long dataBytes;
   private long parityBytes;
 
@@ -92,8 +93,14 @@ public final class StripeTable {
   private void count(Stripe stripe, int sign) {
     size += sign;
     dissolving += stripe.dissolving() ? sign : 0;
+    dissolvingBytes += stripe.dissolving() ? sign * stripe.dataBytes() : 0;
     dataBytes += sign * stripe.dataBytes();
     parityBytes += sign * stripe.parityBytes();
+  }
+
+  /** The length of the data in the stripes that are being dissolved. */
+  public long dissolvingBytes() {
+    return dissolvingBytes;
   }
 
   public boolean isEmpty() {
