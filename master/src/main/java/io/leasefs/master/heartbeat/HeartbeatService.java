@@ -270,7 +270,7 @@ public final class HeartbeatService {
       changes.failures().memberFailed(id, failed);
     }
     for (ReplicaReport report : reported) {
-      changes.driver().repaired(id, report);
+      changes.driver().reported(id, report);
     }
     changes.seals().reported(id, reported);
   }

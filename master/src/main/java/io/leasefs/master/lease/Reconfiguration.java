@@ -168,6 +168,9 @@ public final class Reconfiguration {
   /** Targets that this version's seed has reported as unreachable. */
   private final Set<ServerId> unreachableTargets = new TreeSet<>();
 
+  /** Servers that have reported their replica as corrupt or failed during this version. */
+  private final Set<ServerId> damaged = new TreeSet<>();
+
   /** An operator's choices for the next primary. Not logged: a new leader chooses freely. */
   private Set<ServerId> preferred = Set.of();
 
@@ -274,6 +277,11 @@ public final class Reconfiguration {
       answers.remove(server);
     }
     return wasDamaged;
+  }
+
+  /** Records that a replica has failed, perhaps after its promise. It is then not merely slow. */
+  public void damaged(ServerId server) {
+    damaged.add(server);
   }
 
   /** Records that this version's seed cannot bring the target up to date. */
@@ -553,7 +561,10 @@ public final class Reconfiguration {
   }
 
   private boolean works(ServerId server, Servers servers) {
-    return !inherited && !unreachableTargets.contains(server) && !servers.stalled(server);
+    return !inherited
+        && !damaged.contains(server)
+        && !unreachableTargets.contains(server)
+        && !servers.stalled(server);
   }
 
   /** Members and learners that have promised this version and can catch up from the seed. */

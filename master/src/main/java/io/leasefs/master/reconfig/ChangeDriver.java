@@ -110,15 +110,16 @@ public final class ChangeDriver {
     links.failed(chunk, from, to, context.clock.nanos());
   }
 
-  /** Resumes a change that was waiting for a replica whose disk was full. */
-  public void repaired(ServerId server, ReplicaReport report) {
+  /** Tells a change that a replica has failed, or has recovered from a full disk. */
+  public void reported(ServerId server, ReplicaReport report) {
     Reconfiguration change = moving.get(report.spec().handle());
     if (change == null) {
       return;
     }
     ChunkEntry entry = context.chunk(report.spec().handle());
-    if (entry != null
-        && report.state() != ReplicaState.DAMAGED
+    if (report.state() == ReplicaState.DAMAGED) {
+      change.damaged(server);
+    } else if (entry != null
         && !restored.isLostVersion(entry, report.accepted())
         && change.repaired(server, report.replica())) {
       step(entry);

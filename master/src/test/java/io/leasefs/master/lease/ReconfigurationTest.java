@@ -481,6 +481,18 @@ class ReconfigurationTest {
   }
 
   @Test
+  void seedThatFailsAfterItsPromiseIsNotTakenForSlow() {
+    sealed("x", 4, 10);
+    ChunkEntry chunk = recovering(ChangeReason.PRIMARY_LOST, "x", "y");
+    assertThat(plan(chunk, 0).proposal()).isEmpty();
+    assertThat(plan(chunk, 6_000_000_000L).proposal()).isEmpty();
+
+    change.damaged(id("x"));
+    assertThat(plan(chunk, 6_000_000_000L).proposal().orElseThrow())
+        .isInstanceOf(BeginChange.class);
+  }
+
+  @Test
   void seedThatTurnsOutDamagedIsNoSeed() {
     ChunkEntry chunk = recovering(ChangeReason.PRIMARY_LOST, "x", "y");
     sealed("x", 4, 10, Certainty.DAMAGED, 0);
