@@ -8,7 +8,8 @@ public enum Feature {
   HOLES(1, "holes"),
   SPARE_CHUNKS(1, "spare chunks"),
   ERASURE_CODING(1, "erasure coding"),
-  STORED_LEVEL(2, "storing the level in checkpoints and data directories");
+  STORED_LEVEL(2, "storing the level in checkpoints and data directories"),
+  PARTIAL_COPIES(2, "copies that lack blocks");
 
   private final int level;
   private final String description;

@@ -176,7 +176,8 @@ final class RepairScheduler {
         members,
         copying,
         damaged ? takers(entry) : Set.of(),
-        replicas.spareMembers(entry.handle()));
+        replicas.spareMembers(entry.handle()),
+        health.allowsPartialCopies());
   }
 
   /** Puts last a member that is unconfirmed, else one that shares its rack, else the fullest. */

@@ -3,12 +3,14 @@ package io.leasefs.master.replication;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.replication.ReplicationPlanner.Health;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.ChunkSet;
@@ -182,12 +184,17 @@ public final class ReplicaHealth {
         && !lacks(entry, member, report(entry, member));
   }
 
+  boolean allowsPartialCopies() {
+    return context.read(StateView::featureLevel).has(Feature.PARTIAL_COPIES);
+  }
+
   /** The corrupt members of a sealed chunk, if it can be neither copied nor rebuilt as a whole. */
   List<Member> partialSources(ChunkEntry entry) {
     List<Member> members = entry.active().members();
     if (!entry.isSealed()
         || entry.pending().isPresent()
         || members.stream().anyMatch(member -> isUsable(entry, member))
+        || !allowsPartialCopies()
         || new ReplicaFacts(context).spareMembers(entry.handle()) >= 0) {
       return List.of();
     }

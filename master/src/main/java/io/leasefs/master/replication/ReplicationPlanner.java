@@ -60,6 +60,7 @@ public final class ReplicationPlanner {
    * @param members if there are too many, the last good one is removed
    * @param takers servers that could store a new replica, including those of current members
    * @param spareMembers how many more members its stripe can lose; negative if it cannot be rebuilt
+   * @param partialCopies false while an older release could take such a copy for an intact one
    */
   public record Facts(
       ChunkHandle chunk,
@@ -70,7 +71,8 @@ public final class ReplicationPlanner {
       List<Copy> members,
       List<Copy> learners,
       Set<ServerId> takers,
-      int spareMembers) {}
+      int spareMembers,
+      boolean partialCopies) {}
 
   /** One action. */
   public sealed interface Step {
@@ -112,6 +114,7 @@ public final class ReplicationPlanner {
       steps.add(new AddCopy(facts.chunk(), 0, servers(facts)));
     }
     if (good == 0
+        && facts.partialCopies()
         && facts.spareMembers() < 0
         && facts.sealed()
         && !facts.moving()

@@ -27,6 +27,18 @@ class ReplicationPlannerTest {
   private final ReplicationPlanner planner = new ReplicationPlanner();
 
   @Test
+  void corruptLastReplicaIsCopiedOnlyAtAFeatureLevelThatAllowsIt() {
+    List<Copy> last = copies(Health.CORRUPT);
+    assertThat(
+            planner.plan(new Facts(CHUNK, 3, 2, true, false, last, List.of(), Set.of(), -1, true)))
+        .singleElement()
+        .isInstanceOf(AddCopy.class);
+    assertThat(
+            planner.plan(new Facts(CHUNK, 3, 2, true, false, last, List.of(), Set.of(), -1, false)))
+        .isEmpty();
+  }
+
+  @Test
   void wholeChunkNeedsNothing() {
     assertThat(plan(Health.GOOD, Health.GOOD, Health.GOOD)).isEmpty();
   }
@@ -99,11 +111,15 @@ class ReplicationPlannerTest {
     List<Copy> members = copies(Health.GOOD, Health.DAMAGED);
     Set<ServerId> another = Set.of(new ServerId("s1"), new ServerId("s7"));
 
-    assertThat(planner.plan(new Facts(CHUNK, 2, 2, true, false, members, List.of(), another, -1)))
+    assertThat(
+            planner.plan(
+                new Facts(CHUNK, 2, 2, true, false, members, List.of(), another, -1, true)))
         .hasSize(1)
         .hasOnlyElementsOfType(AddCopy.class);
     List<Copy> replaced = copies(Health.GOOD, Health.DAMAGED, Health.GOOD);
-    assertThat(planner.plan(new Facts(CHUNK, 2, 2, true, false, replaced, List.of(), another, -1)))
+    assertThat(
+            planner.plan(
+                new Facts(CHUNK, 2, 2, true, false, replaced, List.of(), another, -1, true)))
         .containsExactly(new DropCopy(CHUNK, member(1), "damaged"));
   }
 
@@ -112,7 +128,9 @@ class ReplicationPlannerTest {
     List<Copy> members = copies(Health.GOOD, Health.DAMAGED);
     Set<ServerId> otherOnly = Set.of(new ServerId("s0"));
 
-    assertThat(planner.plan(new Facts(CHUNK, 2, 2, true, false, members, List.of(), otherOnly, -1)))
+    assertThat(
+            planner.plan(
+                new Facts(CHUNK, 2, 2, true, false, members, List.of(), otherOnly, -1, true)))
         .noneMatch(DropCopy.class::isInstance);
   }
 
@@ -183,7 +201,7 @@ class ReplicationPlannerTest {
       boolean sealed, boolean moving, List<Copy> members, List<Copy> learners) {
     Set<ServerId> servers = new TreeSet<>();
     members.forEach(copy -> servers.add(copy.member().server()));
-    return new Facts(CHUNK, 3, 2, sealed, moving, members, learners, servers, -1);
+    return new Facts(CHUNK, 3, 2, sealed, moving, members, learners, servers, -1, true);
   }
 
   private static List<Copy> copies(Health... healths) {
