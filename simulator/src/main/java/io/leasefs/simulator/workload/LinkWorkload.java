@@ -99,7 +99,22 @@ public final class LinkWorkload extends SteppedWorkload {
 
   @Override
   protected CompletableFuture<?> end() {
-    return mount.close();
+    return random.nextInt(4) == 0 ? mount.close().thenCompose(_ -> trashLink()) : mount.close();
+  }
+
+  /** A mount never uses the trash, so the observer does. A name there is no link. */
+  private CompletableFuture<?> trashLink() {
+    Name name = names.stream().filter(files::containsKey).findFirst().orElse(null);
+    if (name == null || uncertain || !leasesHold) {
+      return nothing();
+    }
+    FilePath link = ROOT.child(newName());
+    return observer
+        .namespace
+        .apply(link, new PathChange.CreateLink(name.directory().path().child(name.name())))
+        .thenCompose(
+            _ -> observer.namespace.apply(link, new PathChange.Delete(false, false, false)))
+        .thenCompose(_ -> lookUp(observer, name));
   }
 
   /**
