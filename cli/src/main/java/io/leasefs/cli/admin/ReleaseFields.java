@@ -19,6 +19,6 @@ final class ReleaseFields {
     String version = release.version().isEmpty() ? "unknown" : release.version();
     return release.equals(Release.UNKNOWN)
         ? version
-        : version + " (level " + release.maxLevel() + ")";
+        : version + " (up to level " + release.maxLevel() + ")";
   }
 }

@@ -160,7 +160,7 @@ function serverCells(server) {
           `${bytes(freeBytes)} free`,
         ),
     diskCell(server.diskReports),
-    span("muted", version ? `${printable(version)} (level ${maxLevel.number})` : "unknown"),
+    span("muted", version ? `${printable(version)} (up to level ${maxLevel.number})` : "unknown"),
   ];
 }
 
