@@ -214,6 +214,7 @@ describe("a mini-cluster", () => {
   });
 
   it("leads from a dead leader to a follower, which takes over", async () => {
+    leader = await until("a leader", findLeader);
     const follower = /** @type {typeof leader} */ (cluster.masters.find((one) => one !== leader));
     await page.goto(`${useOrigin(`http://${follower.admin}`)}/`);
     await shown(/continued in a new chunk/);
