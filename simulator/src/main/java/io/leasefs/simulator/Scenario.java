@@ -84,6 +84,7 @@ final class Scenario {
   private static final long STREAMS = 0x73747265616d7300L;
   private static final long ERASURE = 0x6572617375726500L;
   private static final long RATES = 0x7261746573000000L;
+  private static final long RACKS = 0x7261636b73000000L;
   private static final long RANGE_LOCKS = 0x72616e6765730000L;
 
   /** In some seeds, clients take this file over from each other with increasing fencing tokens. */
@@ -155,6 +156,9 @@ final class Scenario {
     if (runs(Workload.LIMITED_RATES)) {
       Random rates = streamOf(RATES);
       world.hosts().forEach(host -> host.setRates(Rates.drawModerate(rates)));
+    }
+    if (runs(Workload.RACKS)) {
+      world.chunkServers().drawRacks(streamOf(RACKS));
     }
     if (runs(Workload.LATE_MESSAGES)) {
       delayMessages(new SplitMixRandom(seed ^ LATE));

@@ -3,6 +3,7 @@ package io.leasefs.simulator;
 import io.leasefs.simulator.fault.Chaos;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.runtime.Violation;
 import io.leasefs.simulator.workload.RestoreWorkload;
 import io.leasefs.simulator.workload.Workload;
@@ -116,6 +117,10 @@ public final class Simulation {
             maxFaults,
             scenario.spares == null ? null : scenario.deleting,
             scenario::killClient);
+    if (scenario.runs(Workload.RACKS)) {
+      chaos.enable(Swarm.Fault.RACK_OUTAGE);
+      chaos.enable(Swarm.Fault.CLEAN_STOP);
+    }
     world.startAll();
     boolean ready =
         checked.pass(10 * SECOND, () -> world.liveServers() == scenario.swarm.chunkServers());

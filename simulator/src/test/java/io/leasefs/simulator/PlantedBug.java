@@ -68,6 +68,7 @@ record PlantedBug(
           Workload.LINKS,
           Workload.STREAMS,
           Workload.LIMITED_RATES,
+          Workload.RACKS,
           Workload.OVERLOAD);
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();

@@ -8,6 +8,7 @@ import io.leasefs.simulator.runtime.Swarm.Fault;
 import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.DiskFaults;
 import io.leasefs.simulator.world.SimulatedWorld;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -48,7 +49,7 @@ public final class Chaos {
     this.world = world;
     this.swarm = swarm;
     this.killClient = killClient;
-    this.kinds = List.copyOf(swarm.faults());
+    this.kinds = new ArrayList<>(swarm.faults());
     this.schedule = new FaultSchedule(loop, swarm, maxFaults);
     this.targets = new FaultTargets(loop, world);
     this.processes = new ProcessFaults(loop, world, swarm, schedule, targets);
@@ -64,6 +65,11 @@ public final class Chaos {
   /** Returns all injected faults, in order. */
   public List<String> injected() {
     return schedule.injected();
+  }
+
+  /** Adds a kind of fault to those that the seed has drawn. */
+  public void enable(Fault kind) {
+    kinds.add(kind);
   }
 
   public void begin() {
@@ -113,6 +119,8 @@ public final class Chaos {
     ChunkNode unlucky = world.chunkServers().unlucky();
     switch (kind) {
       case KILL_CHUNKSERVER -> processes.kill(targets.anyChunkNode());
+      case CLEAN_STOP -> processes.stop(targets.anyChunkNode());
+      case RACK_OUTAGE -> processes.rackOutage(targets.anyChunkNode().rack());
       case KILL_MASTER -> processes.killMaster();
       case KILL_CLIENT -> killClient.run();
       case POWER_CUT -> processes.powerCut();

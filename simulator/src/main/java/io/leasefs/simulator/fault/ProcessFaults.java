@@ -42,6 +42,35 @@ final class ProcessFaults {
     restartLater(node);
   }
 
+  void stop(ChunkNode node) {
+    world
+        .chunkServers()
+        .stop(
+            node,
+            () -> {
+              if (schedule.isHealed()) {
+                world.chunkServers().restart(node);
+              } else {
+                restartLater(node);
+              }
+            });
+  }
+
+  void rackOutage(String rack) {
+    loop.note("OUTAGE of rack " + rack);
+    long nanos = schedule.duration() + loop.random().nextInt(4) * swarm.ttlNanos();
+    boolean frozen = loop.random().nextInt(3) == 0;
+    for (ChunkNode node : world.chunkServers().onRack(rack)) {
+      if (frozen) {
+        node.host().freeze();
+        schedule.undoAfter(nanos, node.host()::thaw);
+      } else {
+        world.kill(node.host());
+        schedule.undoAfter(nanos, () -> world.chunkServers().restart(node));
+      }
+    }
+  }
+
   void restartLater(ChunkNode node) {
     schedule.undo(() -> world.chunkServers().restart(node));
   }

@@ -133,7 +133,11 @@ public record Swarm(
      * A fault directly after the master proposes a reconfiguration step or the end of a session: an
      * affected server dies, freezes, is partitioned or reconnects, or the master steps down.
      */
-    AT_DECISION
+    AT_DECISION,
+    /** All chunkservers of a rack are killed or frozen, often until repair has begun. */
+    RACK_OUTAGE,
+    /** A chunkserver shuts down in order, and starts again later. */
+    CLEAN_STOP
   }
 
   /** The faults that every seed may draw. The others occur only in some seeds. */

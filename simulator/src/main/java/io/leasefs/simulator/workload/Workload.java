@@ -47,7 +47,9 @@ public enum Workload {
   /** More load than slow links and disks can carry. It replaces all faults and other workloads. */
   OVERLOAD(12),
   /** The cluster starts at an older feature level, and an operator finalizes the upgrade. */
-  UPGRADE(3);
+  UPGRADE(3),
+  /** Servers share two or three racks. Whole racks fail, and servers stop cleanly. */
+  RACKS(2);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

@@ -62,6 +62,10 @@ public final class ChunkNode {
     return disk;
   }
 
+  public String rack() {
+    return rack;
+  }
+
   /** Takes effect at the next start. */
   public void setRack(String name) {
     rack = name;

@@ -7,6 +7,7 @@ import io.leasefs.chunkserver.ChunkServerConfig;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.volume.VolumeSet;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Endpoints;
@@ -110,6 +111,41 @@ public final class SimulatedChunkServers {
 
   public ChunkNode node(ServerId id) {
     return requireNonNull(nodes.get(id.name()));
+  }
+
+  public List<ChunkNode> onRack(String rack) {
+    return nodes.values().stream().filter(node -> node.rack.equals(rack)).toList();
+  }
+
+  /** Puts the servers on two or three racks, in turn or at random. Call it before they start. */
+  public void drawRacks(Random random) {
+    int racks = 2 + random.nextInt(2);
+    boolean even = random.nextInt(3) > 0;
+    int index = 0;
+    for (ChunkNode node : nodes.values()) {
+      node.setRack("r" + (even || index < racks ? index % racks : random.nextInt(racks)));
+      index++;
+    }
+  }
+
+  /** Has a running server end its work and tell the master, and then ends its process. */
+  public void stop(ChunkNode node, Runnable whenStopped) {
+    SimulatedProcess process = node.host.process();
+    ChunkServer server = process == null ? null : process.service(ChunkServer.class);
+    if (process == null || server == null) {
+      return;
+    }
+    loop.note("STOP " + node.id);
+    Runnable exit =
+        () -> {
+          if (process.isAlive()) {
+            machines.kill(node.host);
+            whenStopped.run();
+          }
+        };
+    var _ =
+        process.after(
+            0, () -> Futures.ignore(server.stop().thenRun(() -> loop.post(0, "exits", exit))));
   }
 
   /** Returns the one server that may lose acknowledged data. */
