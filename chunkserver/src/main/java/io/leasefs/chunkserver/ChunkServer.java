@@ -330,7 +330,7 @@ public final class ChunkServer implements ChunkApi {
   private Copies.Report copyReport() {
     List<ChunkHandle> progressing = new ArrayList<>(copier.progressing());
     progressing.addAll(repairer.progressing());
-    return new Copies.Report(progressing, clients.isRecent(), throttle.rate());
+    return new Copies.Report(progressing, clients.isRecent(), throttle.rate(), peers.rates());
   }
 
   private List<Heartbeat.DiskReport> diskReports() {

@@ -10,10 +10,10 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Appends a stream of bytes to a file. Writes are buffered into 1 MiB frames, several of which are
- * in flight at once. The buffer grows with use. While the client's shared buffers are all in use, a
- * writer sends 64 KiB frames, one at a time and in turn with other such writers; it never waits for
- * an idle writer.
+ * Appends a stream of bytes to a file. Writes are buffered into frames of up to 1 MiB, several of
+ * which are in flight at once. The only writer of a file uses smaller frames on a slow link. The
+ * buffer grows with use. While the client's shared buffers are all in use, a writer sends 64 KiB
+ * frames, one at a time and in turn with other such writers; it never waits for an idle writer.
  *
  * <p>Thread-safe; calls run one at a time. Failures are unchecked {@link LeaseFsException}s; {@link
  * LeaseFsOutputStream} throws {@code IOException} instead. After a failure or an interrupted wait

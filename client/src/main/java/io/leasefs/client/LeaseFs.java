@@ -12,6 +12,7 @@ import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.edge.LocalHost;
 import io.leasefs.client.edge.MonitoredNetwork;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.edge.RemoteNetwork;
@@ -118,7 +119,11 @@ public final class LeaseFs implements AutoCloseable {
     this.scheduler = new ThreadScheduler();
     ClientEdges plain =
         new ClientEdges(
-            new NanoTimeClock(), scheduler, random, new MonitoredNetwork(network, scheduler));
+            new NanoTimeClock(),
+            scheduler,
+            random,
+            new MonitoredNetwork(network, scheduler),
+            LocalHost.locality(config.rack()));
     long timeoutNanos = config.timeoutNanos();
     // Every client needs a new id: its requests and frames are numbered from 1, so under a reused
     // id they would be treated as duplicates.

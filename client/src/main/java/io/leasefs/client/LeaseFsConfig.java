@@ -26,6 +26,7 @@ import java.util.function.Consumer;
  *     waiting for its lease to expire
  * @param cache the settings of the metadata cache; empty for none
  * @param credentials the certificate for a secure cluster; empty for plaintext
+ * @param rack the client's rack; empty for that of {@code LEASEFS_RACK}
  */
 public record LeaseFsConfig(
     List<ServerAddress> masters,
@@ -37,7 +38,8 @@ public record LeaseFsConfig(
     boolean shortLived,
     boolean writesOn,
     Optional<CacheOptions> cache,
-    Optional<Credentials> credentials) {
+    Optional<Credentials> credentials,
+    Optional<String> rack) {
   public LeaseFsConfig {
     masters = List.copyOf(masters);
     check(!masters.isEmpty(), "no master address");
@@ -48,6 +50,32 @@ public record LeaseFsConfig(
     check(
         readAheadParts >= 0 && readAheadParts <= 64,
         "read-ahead must be 0 to 64 parts: " + readAheadParts);
+  }
+
+  /** Settings without a rack. */
+  public LeaseFsConfig(
+      List<ServerAddress> masters,
+      Optional<String> clusterId,
+      Duration timeout,
+      long writeWindowBytes,
+      int readAheadParts,
+      ReadMode readMode,
+      boolean shortLived,
+      boolean writesOn,
+      Optional<CacheOptions> cache,
+      Optional<Credentials> credentials) {
+    this(
+        masters,
+        clusterId,
+        timeout,
+        writeWindowBytes,
+        readAheadParts,
+        readMode,
+        shortLived,
+        writesOn,
+        cache,
+        credentials,
+        Optional.empty());
   }
 
   /** Settings without credentials. */
@@ -140,6 +168,14 @@ public record LeaseFsConfig(
     return with(copy -> copy.credentials = Optional.of(files));
   }
 
+  /**
+   * Returns a copy whose client prefers this rack, unless a chunkserver on its host has another.
+   */
+  public LeaseFsConfig withRack(String name) {
+    check(!name.isBlank(), "the rack's name is empty");
+    return with(copy -> copy.rack = Optional.of(name));
+  }
+
   /** Returns a copy with this timeout. */
   public LeaseFsConfig withTimeout(Duration bound) {
     return with(copy -> copy.timeout = bound);
@@ -193,7 +229,8 @@ public record LeaseFsConfig(
         copy.shortLived,
         copy.writesOn,
         copy.cache,
-        copy.credentials);
+        copy.credentials,
+        copy.rack);
   }
 
   /** The settings, in a form that can be changed. */
@@ -207,5 +244,6 @@ public record LeaseFsConfig(
     boolean writesOn = writesOn();
     Optional<CacheOptions> cache = cache();
     Optional<Credentials> credentials = credentials();
+    Optional<String> rack = rack();
   }
 }

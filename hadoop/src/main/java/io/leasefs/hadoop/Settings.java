@@ -41,6 +41,7 @@ final class Settings {
   LeaseFsConfig client() throws IOException {
     LeaseFsConfig config = masters();
     config = apply(config, "cluster-id", LeaseFsConfig::withClusterId);
+    config = apply(config, "rack", LeaseFsConfig::withRack);
     config = apply(config, "timeout", (base, text) -> base.withTimeout(DurationText.parse(text)));
     config =
         apply(

@@ -112,7 +112,8 @@ public final class Master {
 
   /** The admin API of one listener. */
   public AdminApi operators(Function<Endpoints, ServerAddress> side) {
-    return new AdminService(loop, new Layouts(side), events, scheduler, clock::nanos);
+    return new AdminService(
+        loop, new Layouts(side, loop::slowServers), events, scheduler, clock::nanos);
   }
 
   /** Requests about identities. The members of {@code group} cannot be revoked. */

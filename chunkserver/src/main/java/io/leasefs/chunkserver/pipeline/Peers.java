@@ -2,6 +2,7 @@ package io.leasefs.chunkserver.pipeline;
 
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.api.PeerRate;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.StreamEnd;
 import io.leasefs.common.model.ServerAddress;
@@ -9,6 +10,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.peer.FailureDetector;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -45,6 +47,7 @@ public final class Peers {
   private final PeerInbox inbox;
   private final FailureDetector detector;
   private final Lanes lanes;
+  private final ForwardMeter meter;
   private final InboundStreams inbound;
   private final PayloadReferences payloads;
   private final long maxQueuedBytes;
@@ -94,6 +97,7 @@ public final class Peers {
     this.clock = clock;
     this.inbox = inbox;
     this.detector = detector;
+    this.meter = new ForwardMeter(clock.nanos());
     this.lanes = new Lanes(maxQueuedBytes / 4);
     this.inbound = new InboundStreams(self, inbox, budget, lanes, payloads, this::introduced);
     this.payloads = payloads;
@@ -239,6 +243,11 @@ public final class Peers {
     }
   }
 
+  /** Returns the peers' rates since the last call that returned any. */
+  public List<PeerRate> rates() {
+    return meter.report(clock.nanos());
+  }
+
   /** Closes the outbound streams and prevents new ones. */
   public void close() {
     Map<ServerId, Outbound> streams;
@@ -295,6 +304,10 @@ public final class Peers {
 
     boolean put(PeerMessage message) {
       watch.waitFor(WATCH_NANOS);
+      if (message instanceof PeerMessage.Forward forward
+          && PeerRate.isMeasured(forward.mutation())) {
+        meter.sent(to, forward.chunk(), forward.mutation(), clock.nanos());
+      }
       if (message instanceof PeerMessage.Reconcile) {
         // Recovery starts over, so the peer would ignore the earlier messages.
         open.values().forEach(lane -> lane.outlet.drop(message.chunk()));
@@ -320,11 +333,15 @@ public final class Peers {
         lastAnswer = answer;
         watch.progressed();
       }
+      if (answer instanceof PeerMessage.ChainProgress progress) {
+        meter.heard(to, progress, clock.nanos());
+      }
       inbox.message(to, answer);
     }
 
     void end(Consumer<ChunkApi.PeerStream> how) {
       ended = true;
+      meter.broken(to);
       watch.close();
       open.values().forEach(lane -> lane.end(how));
     }

@@ -5,6 +5,7 @@ import io.leasefs.common.api.PeerMessage.ChainProgress;
 import io.leasefs.common.api.PeerMessage.Forward;
 import io.leasefs.common.api.PeerMessage.Health;
 import io.leasefs.common.api.PeerMessage.MemberProgress;
+import io.leasefs.common.api.PeerRate;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
@@ -36,6 +37,9 @@ final class SecondaryRole {
   private boolean progressDue;
   private long reportedAt;
   private long reportedSerial;
+
+  /** The last mutation by which the upstream member measures this one's speed. */
+  private long measuredSerial;
 
   /**
    * Creates the role for this position in the chain.
@@ -94,6 +98,9 @@ final class SecondaryRole {
   }
 
   private void append(Mutation mutation) {
+    if (PeerRate.isMeasured(mutation)) {
+      measuredSerial = mutation.serial();
+    }
     replica.append(mutation, false, link != null, null);
     if (link != null) {
       link.forwardNewest();
@@ -153,9 +160,9 @@ final class SecondaryRole {
 
   /** Called when the durable serial has advanced. */
   void durable() {
-    // Report only if the next member is also further along. Otherwise the primary could not commit
-    // more.
-    progressDue |= link == null || link.serial(0) > reportedSerial;
+    // The primary can commit more only if the next member is also further along.
+    progressDue |=
+        link == null || link.serial(0) > reportedSerial || measuredSerial > reportedSerial;
     settle();
   }
 

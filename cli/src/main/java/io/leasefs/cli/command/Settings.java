@@ -35,16 +35,17 @@ public final class Settings {
   static final String TIMEOUT = "timeout";
   static final String DEADLINE = "deadline";
   static final String OUTPUT = "output";
+  private static final String RACK = "rack";
   private static final String TLS_CERT = "tls-cert";
   private static final String TLS_KEY = "tls-key";
   private static final String TLS_CA = "tls-ca";
 
   /** All, in the order that {@code config view} prints. */
   public static final List<String> KEYS =
-      List.of(MASTER, CONTEXT, TIMEOUT, DEADLINE, OUTPUT, TLS_CERT, TLS_KEY, TLS_CA);
+      List.of(MASTER, CONTEXT, TIMEOUT, DEADLINE, OUTPUT, TLS_CERT, TLS_KEY, TLS_CA, RACK);
 
   private static final Map<String, String> DEFAULTS =
-      Map.of(TIMEOUT, "30s", DEADLINE, "0", OUTPUT, "table", CONTEXT, "", MASTER, "");
+      Map.of(TIMEOUT, "30s", DEADLINE, "0", OUTPUT, "table", CONTEXT, "", MASTER, "", RACK, "");
 
   private final GlobalOptions options;
   private final Map<String, String> environment;
@@ -176,6 +177,10 @@ public final class Settings {
   /** The masters and credentials, with the library's defaults for the rest. */
   public LeaseFsConfig clientConfig() {
     LeaseFsConfig plain = LeaseFsConfig.of(masters());
+    String rack = value(RACK).text();
+    if (!rack.isBlank()) {
+      plain = plain.withRack(rack);
+    }
     Optional<Credentials> files =
         Credentials.of(
             file(value(TLS_CERT).text()), file(value(TLS_KEY).text()), file(value(TLS_CA).text()));
@@ -213,6 +218,7 @@ public final class Settings {
       case TLS_CERT -> options.tlsCert;
       case TLS_KEY -> options.tlsKey;
       case TLS_CA -> options.tlsCa;
+      case RACK -> null;
       case TIMEOUT -> options.timeout;
       case DEADLINE -> options.deadline;
       case OUTPUT -> options.output == null ? null : options.output.name();

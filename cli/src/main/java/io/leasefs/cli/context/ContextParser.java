@@ -33,9 +33,9 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 
 /** Parses config.yaml. Scalars are taken as typed, and every error names its line. */
 final class ContextParser {
-  private static final List<String> SETTINGS = List.of("timeout", "deadline", "output");
+  private static final List<String> SETTINGS = List.of("timeout", "deadline", "output", "rack");
   private static final List<String> TOP_KEYS =
-      List.of("current", "previous", "contexts", "timeout", "deadline", "output");
+      List.of("current", "previous", "contexts", "timeout", "deadline", "output", "rack");
   private static final List<String> CONTEXT_KEYS =
       List.of("masters", "cluster", "folder", "tls-cert", "tls-key", "tls-ca");
 

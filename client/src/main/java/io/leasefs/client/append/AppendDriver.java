@@ -312,7 +312,12 @@ final class AppendDriver implements ChunkWrites.Listener {
                 path() + ": next chunk",
                 (master, id) ->
                     master.addChunk(
-                        id, file(), action.afterIndex(), action.seal(), action.neededBytes()))),
+                        id,
+                        file(),
+                        action.afterIndex(),
+                        action.seal(),
+                        action.neededBytes(),
+                        edges.locality()))),
         added ->
             mailbox.execute(() -> carryOut(core.chunkAdded(added.layout(), added.birth(), now()))),
         failure -> mailbox.execute(() -> carryOut(core.addFailed(failure, now()))));
@@ -324,7 +329,7 @@ final class AppendDriver implements ChunkWrites.Listener {
         confirmed(
             router.change(
                 path() + ": spare chunk",
-                (master, id) -> master.allocateSpare(id, file(), predecessor))),
+                (master, id) -> master.allocateSpare(id, file(), predecessor, edges.locality()))),
         spare ->
             mailbox.execute(
                 () ->

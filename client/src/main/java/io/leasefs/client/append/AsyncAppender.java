@@ -8,6 +8,8 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SealedChunk;
 import java.nio.ByteBuffer;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -68,7 +70,28 @@ public final class AsyncAppender {
    */
   public CompletableFuture<Written> appendNext(
       ByteBuffer payload, Checksums checksums, boolean endsChunk) {
-    return writes.append(payload, checksums, endsChunk, stream, token);
+    return owner.measured(
+        payload.remaining(), writes.append(payload, checksums, endsChunk, stream, token));
+  }
+
+  /** Appends all frames of {@link #cut}. After a failure, the file may hold some of them. */
+  public CompletableFuture<Written> appendCut(ByteBuffer part, boolean endsChunk) {
+    CompletableFuture<Written> all =
+        CompletableFuture.completedFuture(new Written(Optional.empty(), Optional.empty(), true));
+    for (Iterator<ByteBuffer> frames = cut(part).iterator(); frames.hasNext(); ) {
+      ByteBuffer frame = frames.next();
+      all =
+          all.thenCombine(
+              appendNext(frame, Checksums.of(frame, Frame.PIECE), endsChunk && !frames.hasNext()),
+              (earlier, last) ->
+                  new Written(last.result(), last.seal(), earlier.sentOnce() && last.sentOnce()));
+    }
+    return all;
+  }
+
+  /** Cuts a part of a stream that need not be atomic into the frames for {@link #appendNext}. */
+  public List<ByteBuffer> cut(ByteBuffer part) {
+    return owner.rate.cut(part);
   }
 
   /**

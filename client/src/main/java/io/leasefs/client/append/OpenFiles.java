@@ -7,7 +7,9 @@ import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.mutation.ChunkWrites;
 import io.leasefs.client.mutation.Reopening;
+import io.leasefs.client.mutation.SendRate;
 import io.leasefs.client.mutation.WriteLimits;
+import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.MasterApi.Publication;
@@ -27,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
  * openings of a file share one {@link WriteCore}. Thread-safe; never blocks.
  */
 public final class OpenFiles {
+  final SendRate rate = new SendRate();
   private final ClientEdges edges;
   private final MasterRouter router;
   private final ClientSession session;
@@ -52,7 +55,9 @@ public final class OpenFiles {
   public CompletableFuture<AsyncAppender> create(CreateFile request) {
     return FileErrors.withPath(
             request.path(),
-            router.change("create " + request.path(), (master, id) -> master.create(id, request)))
+            router.change(
+                "create " + request.path(),
+                (master, id) -> master.create(id, request, edges.locality())))
         .thenCompose(open -> opened(open, 0, false));
   }
 
@@ -196,5 +201,17 @@ public final class OpenFiles {
 
   private synchronized List<AppendDriver> all() {
     return List.copyOf(files.values());
+  }
+
+  /** Adds a frame to the client's rate, unless it is so small that its time shows only latency. */
+  CompletableFuture<Written> measured(int bytes, CompletableFuture<Written> frame) {
+    if (bytes >= Frame.PIECE) {
+      rate.sent(edges.clock().nanos());
+      Futures.ignore(
+          frame.whenComplete(
+              (done, failure) ->
+                  rate.answered(failure == null ? bytes : 0, edges.clock().nanos())));
+    }
+    return frame;
   }
 }

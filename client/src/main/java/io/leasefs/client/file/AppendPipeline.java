@@ -79,7 +79,9 @@ final class AppendPipeline {
     ByteBuffer payload = extent.bytes();
     end += extent.length();
     track(
-        appender.appendNext(payload, Checksums.of(payload, Frame.PIECE), endsChunk),
+        extent.isAppend()
+            ? appender.appendNext(payload, Checksums.of(payload, Frame.PIECE), endsChunk)
+            : appender.appendCut(payload, endsChunk),
         written -> extent.finish(written.sentOnce()),
         failure -> extent.fail(failure, false));
   }

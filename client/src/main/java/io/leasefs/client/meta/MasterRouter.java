@@ -12,6 +12,8 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.Locality;
+import io.leasefs.common.model.Location;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import java.util.List;
@@ -164,8 +166,23 @@ public final class MasterRouter {
       asked = new CompletableFuture<>();
       greeting = asked;
     }
-    Futures.pass(ask("the cluster", master -> master.greet(client)), asked);
+    Futures.pass(ask("the cluster", master -> master.greet(client, edges.locality())), asked);
     return asked;
+  }
+
+  /**
+   * Returns where this client is, for a choice among these replicas. The rack of its host comes
+   * with the greeting, which is requested only if racks matter, and is not waited for.
+   */
+  public Locality locality(List<Location> choices) {
+    Locality own = edges.locality();
+    if (own.hostNames().isEmpty()
+        || choices.stream().allMatch(one -> one.rack().equals(choices.get(0).rack()))) {
+      return own;
+    }
+    String rack =
+        greeting().handle((told, failure) -> failure == null ? told.clientRack() : "").getNow("");
+    return rack.isEmpty() ? own : own.withRack(rack);
   }
 
   /** Sends a request that is safe to repeat. */

@@ -37,6 +37,7 @@ final class Settings {
           "tls.ca",
           "cluster-id",
           "timeout",
+          "rack",
           "replication",
           "durability",
           "trash",
@@ -90,6 +91,7 @@ final class Settings {
     }
     LeaseFsConfig config = masters();
     config = apply(config, "cluster-id", LeaseFsConfig::withClusterId);
+    config = apply(config, "rack", LeaseFsConfig::withRack);
     config = apply(config, "timeout", (base, text) -> base.withTimeout(DurationText.parse(text)));
     if (Stream.of("tls.cert", "tls.key", "tls.ca").allMatch(key -> find(key).isEmpty())) {
       return config;

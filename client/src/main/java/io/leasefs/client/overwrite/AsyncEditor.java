@@ -554,7 +554,8 @@ public final class AsyncEditor {
         Futures.onDone(
             router.change(
                 "add a chunk",
-                (master, id) -> master.addChunk(id, file, last, Optional.empty(), needed)),
+                (master, id) ->
+                    master.addChunk(id, file, last, Optional.empty(), needed, edges.locality())),
             added -> retry("the new chunk"),
             this::masterFailed);
       } else if (offset < end && chunk.primary().isPresent() && !chunk.recovering()) {

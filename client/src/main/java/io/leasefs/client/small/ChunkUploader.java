@@ -120,7 +120,8 @@ final class ChunkUploader {
     List<ServerId> failed = List.copyOf(avoid);
     Futures.onDone(
         router.change(
-            "write", (master, id) -> master.reserveChunks(id, count, replication, failed)),
+            "write",
+            (master, id) -> master.reserveChunks(id, count, replication, failed, edges.locality())),
         reservation -> serial.execute(() -> reserved(reservation)),
         failure -> serial.execute(() -> notReserved(failure)));
   }

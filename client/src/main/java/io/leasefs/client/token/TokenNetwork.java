@@ -28,7 +28,11 @@ public final class TokenNetwork implements Network {
   /** Returns the same edges with their network wrapped. */
   public static ClientEdges wrap(ClientEdges edges, MasterRouter router) {
     return new ClientEdges(
-        edges.clock(), edges.scheduler(), edges.random(), new TokenNetwork(edges, router));
+        edges.clock(),
+        edges.scheduler(),
+        edges.random(),
+        new TokenNetwork(edges, router),
+        edges.locality());
   }
 
   @Override

@@ -25,6 +25,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SealedChunk;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -83,7 +84,9 @@ public final class StreamWriter implements AutoCloseable {
   /** Set while the file is new and none of its bytes has left the buffer. */
   private boolean mayBeSmall;
 
-  private record UnderWay(CompletableFuture<Written> future, int bytes) {}
+  private int buffersUnderWay;
+
+  private record UnderWay(CompletableFuture<Written> future, int bytes, boolean endsBuffer) {}
 
   StreamWriter(
       AsyncAppender appender,
@@ -191,16 +194,16 @@ public final class StreamWriter implements AutoCloseable {
 
   private void sendZeros(long bytes) {
     if (current != null) {
-      send(current, false, false);
+      sendWhole(current);
     }
     for (long left = bytes; left > 0; left -= ZERO_FRAME_BYTES) {
-      while (underWay.size() >= maxUnderWay) {
+      while (buffersUnderWay >= maxUnderWay) {
         settleFirst();
       }
       check();
       int part = (int) Math.min(left, ZERO_FRAME_BYTES);
       written += part;
-      send(Loan.unpooled(Zeros.of(part).position(part)), false, false);
+      sendWhole(Loan.unpooled(Zeros.of(part).position(part)));
     }
   }
 
@@ -219,9 +222,9 @@ public final class StreamWriter implements AutoCloseable {
       if (larger != null) {
         return use(larger);
       }
-      send(loan, false, loan.equals(unpooled));
+      send(loan, false, loan.equals(unpooled), sealsAtClose);
     }
-    while (underWay.size() >= maxUnderWay) {
+    while (buffersUnderWay >= maxUnderWay) {
       settleFirst();
     }
     check();
@@ -291,28 +294,47 @@ public final class StreamWriter implements AutoCloseable {
     return unpooled;
   }
 
-  private void send(Loan loan, boolean endsChunk, boolean needsPermit) {
+  /** What an application flushes may be a record, so it stays one frame. */
+  private void sendWhole(Loan loan) {
+    send(loan, false, false, false);
+  }
+
+  private void send(Loan loan, boolean endsChunk, boolean needsPermit, boolean mayCut) {
     mayBeSmall = false;
     current = null;
     ByteBuffer payload = loan.buffer().flip();
-    int bytes = payload.remaining();
-    sentSinceFlush += bytes;
-    // The loan ends when the frame completes, so that an idle writer holds no acknowledged frames.
-    // After a resend or a failure, a transport may still be reading the buffer.
-    CompletableFuture<Written> completed =
-        append(payload, endsChunk, needsPermit)
-            .whenComplete(
-                (done, failed) -> {
-                  if (failed == null && done.sentOnce()) {
-                    loan.release();
-                  } else {
-                    loan.discard();
-                  }
-                });
-    underWay.add(new UnderWay(completed, bytes));
+    sentSinceFlush += payload.remaining();
+    List<ByteBuffer> frames = mayCut ? appender.cut(payload) : List.of(payload);
+    CompletableFuture<Boolean> reusable = CompletableFuture.completedFuture(true);
+    for (int i = 0; i < frames.size(); i++) {
+      boolean last = i == frames.size() - 1;
+      int bytes = frames.get(i).remaining();
+      CompletableFuture<Written> frame = append(frames.get(i), endsChunk && last, needsPermit);
+      // After a resend or a failure, a transport may still be reading the buffer.
+      reusable =
+          reusable.thenCombine(
+              frame.handle((done, failed) -> failed == null && done.sentOnce()),
+              Boolean::logicalAnd);
+      underWay.add(
+          new UnderWay(
+              last ? endLoan(loan, reusable).thenCompose(ended -> frame) : frame, bytes, last));
+    }
+    buffersUnderWay++;
     while (!underWay.isEmpty() && underWay.peekFirst().future().isDone()) {
       settleFirst();
     }
+  }
+
+  /** A loan ends when its frames complete, so that an idle writer holds no acknowledged bytes. */
+  private static CompletableFuture<Void> endLoan(Loan loan, CompletableFuture<Boolean> reusable) {
+    return reusable.thenAccept(
+        reuse -> {
+          if (reuse) {
+            loan.release();
+          } else {
+            loan.discard();
+          }
+        });
   }
 
   private CompletableFuture<Written> append(
@@ -342,6 +364,7 @@ public final class StreamWriter implements AutoCloseable {
 
   private void settleFirst() {
     UnderWay first = underWay.removeFirst();
+    buffersUnderWay -= first.endsBuffer() ? 1 : 0;
     try {
       Written done = await(first.future());
       seal = done.seal();
@@ -400,7 +423,7 @@ public final class StreamWriter implements AutoCloseable {
     }
     check();
     if (current != null) {
-      send(current, false, false);
+      sendWhole(current);
     }
     sentSinceFlush = 0;
     while (!underWay.isEmpty()) {
@@ -490,9 +513,9 @@ public final class StreamWriter implements AutoCloseable {
       return;
     }
     if (failure == null && current != null) {
-      send(current, sealsAtClose, false);
+      send(current, sealsAtClose, false, sealsAtClose && status().lengthBytes() == 0);
     } else if (failure == null && sealsAtClose && written > 0) {
-      underWay.add(new UnderWay(appender.seal(), 0));
+      underWay.add(new UnderWay(appender.seal(), 0, false));
     }
     releaseBuffers();
     while (!underWay.isEmpty()) {

@@ -47,14 +47,15 @@ public final class Copies {
   }
 
   /**
-   * What a heartbeat says about copies.
+   * What a heartbeat says about copies and the traffic that they compete with.
    *
    * @param progressing the chunks whose copy or block repair advances or waits for its turn
    * @param servesClients whether clients have read or written in the last seconds
    * @param rate the newest that the server has received, from which a new leader learns it
    */
-  public record Report(List<ChunkHandle> progressing, boolean servesClients, Rate rate) {
+  public record Report(
+      List<ChunkHandle> progressing, boolean servesClients, Rate rate, List<PeerRate> peerRates) {
     /** Stands for the report of an older server. */
-    public static final Report NONE = new Report(List.of(), false, Rate.DEFAULT);
+    public static final Report NONE = new Report(List.of(), false, Rate.DEFAULT, List.of());
   }
 }

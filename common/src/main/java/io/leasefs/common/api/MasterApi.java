@@ -13,6 +13,7 @@ import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
@@ -34,6 +35,11 @@ public interface MasterApi extends LockApi, SnapshotApi {
   /** Identifies the cluster and its leader. Called once per connection. */
   CompletableFuture<Greeting> greet(ClientId client);
 
+  /** Also asks for the client's rack. */
+  default CompletableFuture<Greeting> greet(ClientId client, Locality locality) {
+    return greet(client);
+  }
+
   /**
    * The identity and settings of the cluster.
    *
@@ -43,6 +49,7 @@ public interface MasterApi extends LockApi, SnapshotApi {
    * @param smallFiles whether the cluster supports the protocol of {@link SmallFiles}
    * @param fileDetails whether it supports {@link PathChange}, publish options and paths by id
    * @param featureLevel a lower bound: the level may rise later, and an older master reports 0
+   * @param clientRack the rack of the chunkservers on the client's host, or empty
    */
   record Greeting(
       String clusterId,
@@ -56,7 +63,8 @@ public interface MasterApi extends LockApi, SnapshotApi {
       int replication,
       boolean smallFiles,
       boolean fileDetails,
-      FeatureLevel featureLevel) {
+      FeatureLevel featureLevel,
+      String clientRack) {
     /** The greeting of a master that reports no feature level. */
     public Greeting(
         String clusterId,
@@ -82,7 +90,8 @@ public interface MasterApi extends LockApi, SnapshotApi {
           replication,
           smallFiles,
           fileDetails,
-          FeatureLevel.INITIAL);
+          FeatureLevel.INITIAL,
+          "");
     }
 
     /** The greeting of a master without file details. */
@@ -138,6 +147,11 @@ public interface MasterApi extends LockApi, SnapshotApi {
 
   /** Creates a file and opens it for writing. */
   CompletableFuture<OpenFile> create(RequestId id, CreateFile request);
+
+  /** Places the first chunk near the writer. */
+  default CompletableFuture<OpenFile> create(RequestId id, CreateFile request, Locality writer) {
+    return create(id, request);
+  }
 
   /**
    * The parameters of a new file.
@@ -197,6 +211,17 @@ public interface MasterApi extends LockApi, SnapshotApi {
     return addChunk(id, file, afterIndex, seal);
   }
 
+  /** Places the chunk near the writer. */
+  default CompletableFuture<AddedChunk> addChunk(
+      RequestId id,
+      FileId file,
+      int afterIndex,
+      Optional<ChunkSeal> seal,
+      int neededBytes,
+      Locality writer) {
+    return addChunk(id, file, afterIndex, seal, neededBytes);
+  }
+
   /**
    * Allocates a chunk and its lease, to follow the file's last chunk. It is in no file until {@link
    * #attachSpare}, and its layout has no file offset.
@@ -204,6 +229,12 @@ public interface MasterApi extends LockApi, SnapshotApi {
   default CompletableFuture<AddedChunk> allocateSpare(
       RequestId id, FileId file, ChunkHandle predecessor) {
     return unsupported("spare chunks");
+  }
+
+  /** Places the spare near the writer. */
+  default CompletableFuture<AddedChunk> allocateSpare(
+      RequestId id, FileId file, ChunkHandle predecessor, Locality writer) {
+    return allocateSpare(id, file, predecessor);
   }
 
   /**
@@ -409,6 +440,12 @@ public interface MasterApi extends LockApi, SnapshotApi {
   default CompletableFuture<SmallFiles.Reservation> reserveChunks(
       RequestId id, int count, int replication, List<ServerId> avoid) {
     return SmallFiles.unsupported();
+  }
+
+  /** Orders the targets as a chain that starts near the writer. */
+  default CompletableFuture<SmallFiles.Reservation> reserveChunks(
+      RequestId id, int count, int replication, List<ServerId> avoid, Locality writer) {
+    return reserveChunks(id, count, replication, avoid);
   }
 
   /** Opens a file for appending and keeps other writers out. FILE_IN_USE if it has a writer. */

@@ -1,4 +1,12 @@
 package io.leasefs.common.model;
 
-/** A member and its current address. */
-public record Location(Member member, ServerAddress address, String rack) {}
+/**
+ * A member and its current address.
+ *
+ * @param slow whether its server is much slower than the others
+ */
+public record Location(Member member, ServerAddress address, String rack, boolean slow) {
+  public Location(Member member, ServerAddress address, String rack) {
+    this(member, address, rack, false);
+  }
+}

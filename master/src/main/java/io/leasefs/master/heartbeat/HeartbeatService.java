@@ -250,6 +250,7 @@ public final class HeartbeatService {
     ServerId id = server.id();
     context.servers.releaseReported(server, request.release());
     context.servers.copiesReported(server, request.copies());
+    context.slowServers.reported(server.id(), request.copies().peerRates(), context.clock.nanos());
     context.copies.reported(request.copies().rate());
     List<ReplicaReport> reported = reports.apply(request);
     changes.leases().givenBack(id, server, request.released(), false);

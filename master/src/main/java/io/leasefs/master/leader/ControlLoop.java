@@ -189,6 +189,11 @@ public final class ControlLoop {
     return leader.caches().mayBeDelegated(role().term(), view, scope);
   }
 
+  /** Chunkservers that readers should try last. */
+  public Set<ServerId> slowServers() {
+    return leader.context().slowServers.all();
+  }
+
   /** Chunkservers that readers need not try. */
   public Set<ServerId> unreachable() {
     return leader.sessions().unreachable();

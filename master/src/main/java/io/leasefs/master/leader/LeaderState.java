@@ -48,6 +48,7 @@ public final class LeaderState {
   private final StripeConverter stripes;
   private final ChunkCloser closer;
   private final FileEdits edits;
+  private final SlowServerMonitor slowServers;
   private final Decommissioner decommissioner;
   private final OrphanCollector orphans;
   private final TrashCollector trash;
@@ -72,6 +73,7 @@ public final class LeaderState {
     locks = new LockManager(context);
     placer = new ReplicaPlacer(context, environment.placement(), environment.random());
     closer = new ChunkCloser(context, changes);
+    slowServers = new SlowServerMonitor(context, closer);
     opener = new ChunkOpener(context, changes, closer);
     edits = new FileEdits(context, changes, closer, placer);
     sessions = new SessionMonitor(context, changes, closer);
@@ -165,6 +167,7 @@ public final class LeaderState {
       replication.recheckAll();
     }
     closer.closeChunks();
+    slowServers.tick();
     changes.leases().revokeUnusedSpares();
     edits.tick();
     copies.tick();

@@ -5,11 +5,13 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.lease.Reconfiguration.Servers;
 import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.log.Operation.Participant;
+import io.leasefs.master.placement.RackOrder;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Chooses the primary of a chunk's pending version, and with it the chain.
@@ -31,7 +33,7 @@ record PrimaryChoice(
     }
     List<Participant> best = List.of();
     for (Participant candidate : candidates) {
-      List<Participant> chain = ChainOrder.from(candidate, started, links);
+      List<Participant> chain = ChainOrder.from(candidate, byRack(candidate, started), links);
       if (chain.size() > best.size()
           && (best.size() < minReplicas || isSuitable(candidate.member().server()))) {
         best = chain;
@@ -41,6 +43,12 @@ record PrimaryChoice(
     return best.size() >= minReplicas
         ? best
         : ChainOrder.from(candidates.getFirst(), started, (_, _) -> false);
+  }
+
+  private List<Participant> byRack(Participant primary, List<Participant> members) {
+    return RackOrder.grouped(
+        Stream.concat(Stream.of(primary), members.stream()).distinct().toList(),
+        one -> servers.rack(one.member().server()));
   }
 
   private Comparator<ServerId> bestFirst() {

@@ -107,6 +107,11 @@ public final class Reconfiguration {
     /** Whether the server is being drained and so should get no leases. */
     boolean draining(ServerId server);
 
+    /** Empty if it is unknown. */
+    default String rack(ServerId server) {
+      return "";
+    }
+
     /** The number of chunk leases that the server holds. */
     int leases(ServerId server);
 

@@ -1,6 +1,7 @@
 package io.leasefs.master.placement;
 
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
 
@@ -13,6 +14,9 @@ public interface PlacementPolicy {
    *     load
    * @param leases the number of chunks for which it is primary
    * @param load the server's replica bytes divided by its capacity
+   * @param streams the number of its replicas that are being written
+   * @param distance from the writer, as in {@link Locality}
+   * @param slow whether it is much slower than the other servers
    */
   record Candidate(
       ServerId server,
@@ -22,26 +26,37 @@ public interface PlacementPolicy {
       long totalBytes,
       int recentCreations,
       int leases,
-      double load) {
-    /** Outweighs the differences between servers that take turns, but not a much fuller disk. */
-    private static final int BUSY_CREATIONS = 8;
-
-    /** Returns this candidate as one that the same writer is already sending to. */
-    public Candidate busy() {
-      return new Candidate(
+      double load,
+      int streams,
+      int distance,
+      boolean slow) {
+    /** A candidate without streams, of normal speed and far from the writer. */
+    public Candidate(
+        ServerId server,
+        String rack,
+        DiskId disk,
+        long freeBytes,
+        long totalBytes,
+        int recentCreations,
+        int leases,
+        double load) {
+      this(
           server,
           rack,
           disk,
           freeBytes,
           totalBytes,
-          recentCreations + BUSY_CREATIONS,
+          recentCreations,
           leases,
-          load);
+          load,
+          0,
+          Locality.ELSEWHERE,
+          false);
     }
   }
 
   /**
-   * Chooses up to {@code count} candidates, best first. For a new chunk, the first is the primary.
+   * Chooses up to {@code count} candidates, in chain order.
    *
    * @param taken the racks of the existing replicas
    * @param bytesNeeded the space that a replica needs

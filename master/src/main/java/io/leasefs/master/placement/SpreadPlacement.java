@@ -1,16 +1,19 @@
 package io.leasefs.master.placement;
 
+import io.leasefs.common.model.Locality;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
  * The placement rules of GFS (section 4.2): prefer disks with below-average use and servers with
- * few recent creations, and spread replicas across racks. Each step picks the candidate with the
- * fewest replicas on its rack, then the lowest cost, and never the same server twice. The chosen
- * server with the fewest leases becomes the primary.
+ * little write load, and spread replicas across racks. Each step picks the candidate with the
+ * fewest replicas on its rack, then one that is not slow, then the lowest cost, and never the same
+ * server twice. The first replica goes near the writer. The chain starts at the nearest server and
+ * enters each rack once.
  */
 public final class SpreadPlacement implements PlacementPolicy {
   @Override
@@ -29,47 +32,64 @@ public final class SpreadPlacement implements PlacementPolicy {
     Costs costs = new Costs(rest);
     List<Candidate> chosen = new ArrayList<>();
     while (chosen.size() < count && !rest.isEmpty()) {
-      Candidate best = rest.get(0);
-      for (Candidate candidate : rest) {
-        if (isBetter(candidate, best, replicasOnRack, costs, salt)) {
-          best = candidate;
-        }
-      }
-      Candidate next = best;
+      Comparator<Candidate> bestFirst =
+          Comparator.comparingInt((Candidate one) -> replicasOnRack.getOrDefault(one.rack(), 0))
+              .thenComparing(Candidate::slow)
+              .thenComparingInt(
+                  one ->
+                      chosen.isEmpty() && costs.mayPrefer(one)
+                          ? one.distance()
+                          : Locality.ELSEWHERE)
+              .thenComparingDouble(costs::of)
+              .thenComparingLong(one -> mix(one.server().hashCode(), salt));
+      Candidate next = Collections.min(rest, bestFirst);
       chosen.add(next);
       replicasOnRack.merge(next.rack(), 1, Integer::sum);
       rest.removeIf(candidate -> candidate.server().equals(next.server()));
     }
-    moveFewestLeasesFirst(chosen);
+    return chosen.isEmpty() ? chosen : chain(chosen, salt);
+  }
+
+  private static List<Candidate> chain(List<Candidate> chosen, long salt) {
+    Candidate primary =
+        Collections.min(
+            chosen,
+            Comparator.comparing(Candidate::slow)
+                .thenComparingInt(Candidate::distance)
+                .thenComparingInt(Candidate::leases));
+    chosen.remove(primary);
+    chosen.addFirst(primary);
     if (chosen.size() > 2) {
       // The last member forwards nothing. In the order of choice, some servers would never be last.
       Collections.rotate(chosen.subList(1, chosen.size()), Long.hashCode(salt));
     }
-    return chosen;
-  }
-
-  private static boolean isBetter(
-      Candidate one, Candidate other, Map<String, Integer> replicasOnRack, Costs costs, long salt) {
-    int onRack = replicasOnRack.getOrDefault(one.rack(), 0);
-    int onOtherRack = replicasOnRack.getOrDefault(other.rack(), 0);
-    if (onRack != onOtherRack) {
-      return onRack < onOtherRack;
-    }
-    double cost = costs.of(one);
-    double otherCost = costs.of(other);
-    return cost != otherCost
-        ? cost < otherCost
-        : mix(one.server().hashCode(), salt) < mix(other.server().hashCode(), salt);
+    return RackOrder.grouped(chosen, Candidate::rack);
   }
 
   /** The cost of one more replica on each of some candidates. */
   private static final class Costs {
+    /** Outweighs the differences between servers that take turns, but not a much fuller disk. */
+    private static final int CREATIONS_PER_STREAM = 8;
+
+    private static final double MAX_EXCESS_USE = 0.1;
+    private static final int MAX_EXCESS_STREAMS = 4;
+
     private final OtherFiles otherFiles;
+    private final double meanUse;
+    private final double meanStreams;
     private final double meanLoad;
 
     Costs(List<Candidate> candidates) {
       otherFiles = new OtherFiles(candidates.stream().mapToDouble(Costs::otherUse));
       meanLoad = candidates.stream().mapToDouble(this::load).average().orElse(0);
+      meanUse = candidates.stream().mapToDouble(Costs::used).average().orElse(0);
+      meanStreams = candidates.stream().mapToInt(Candidate::streams).average().orElse(0);
+    }
+
+    /** Whether it has the space and the time to take more than its share from nearby writers. */
+    boolean mayPrefer(Candidate candidate) {
+      return used(candidate) <= meanUse + MAX_EXCESS_USE
+          && candidate.streams() <= 2 * meanStreams + MAX_EXCESS_STREAMS;
     }
 
     /**
@@ -80,7 +100,8 @@ public final class SpreadPlacement implements PlacementPolicy {
     double of(Candidate candidate) {
       double relative = meanLoad > 0 ? load(candidate) / meanLoad : 1;
       double weight = Math.clamp(relative * relative, 1.0 / 3, 3);
-      return inSteps(used(candidate)) + 0.02 * weight * (candidate.recentCreations() + 1);
+      int writes = candidate.recentCreations() + CREATIONS_PER_STREAM * candidate.streams();
+      return inSteps(used(candidate)) + 0.02 * weight * (writes + 1);
     }
 
     private double load(Candidate candidate) {
@@ -106,17 +127,5 @@ public final class SpreadPlacement implements PlacementPolicy {
   private static long mix(long value, long salt) {
     long z = (value ^ salt) * 0xbf58476d1ce4e5b9L;
     return z ^ (z >>> 31);
-  }
-
-  private static void moveFewestLeasesFirst(List<Candidate> chosen) {
-    int first = 0;
-    for (int i = 1; i < chosen.size(); i++) {
-      if (chosen.get(i).leases() < chosen.get(first).leases()) {
-        first = i;
-      }
-    }
-    if (first > 0) {
-      chosen.add(0, chosen.remove(first));
-    }
   }
 }

@@ -131,6 +131,7 @@ public final class ChunkLeases {
       context.countLeases(now.server(), 1);
     }
     known.put(chunk, now);
+    context.streams.opened(chunk, entry.active().members());
     LeaseTable.Lease lease = new LeaseTable.Lease(chunk, now.version(), now.token(), now.session());
     if (now.revoked()) {
       context.leases.revoked(lease, byPredecessor);
@@ -175,6 +176,7 @@ public final class ChunkLeases {
         context.leases.gone(lease.session(), new LeaseName(chunk, lease.version()));
       }
       context.countLeases(lease.server(), -1);
+      context.streams.closed(chunk);
     }
   }
 

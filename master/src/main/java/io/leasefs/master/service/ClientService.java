@@ -19,6 +19,7 @@ import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.Quota;
@@ -39,6 +40,7 @@ import io.leasefs.master.log.OperationResult.Counted;
 import io.leasefs.master.state.Concatenation;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.Distances;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.server.security.TokenSigner;
 import java.util.List;
@@ -92,7 +94,7 @@ public final class ClientService implements MasterApi {
     this.settings = settings;
     this.state = state;
     this.ownership = new Ownership(state);
-    Layouts layouts = new Layouts(side);
+    Layouts layouts = new Layouts(side, loop::slowServers);
     this.cacheLookups = new CacheLookups(loop, layouts);
     this.cacheReleases = new CacheReleases(loop, cacheLookups, ownership);
     this.exclusiveWriters = new ExclusiveWriterService(loop, layouts);
@@ -110,6 +112,11 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<Greeting> greet(ClientId client) {
+    return greet(client, Locality.UNKNOWN);
+  }
+
+  @Override
+  public CompletableFuture<Greeting> greet(ClientId client, Locality locality) {
     return requests.lookUp(
         view -> {
           String cluster =
@@ -130,20 +137,32 @@ public final class ClientService implements MasterApi {
               settings.replication(),
               true,
               true,
-              view.featureLevel());
+              view.featureLevel(),
+              Distances.rackOfHost(locality, view.servers()).orElse(""));
         });
   }
 
   @Override
   public CompletableFuture<OpenFile> create(RequestId id, CreateFile request) {
-    return openFiles.create(id, request);
+    return create(id, request, Locality.UNKNOWN);
+  }
+
+  @Override
+  public CompletableFuture<OpenFile> create(RequestId id, CreateFile request, Locality writer) {
+    return openFiles.create(id, request, writer);
   }
 
   @Override
   public CompletableFuture<SmallFiles.Reservation> reserveChunks(
       RequestId id, int count, int replication, List<ServerId> avoid) {
+    return reserveChunks(id, count, replication, avoid, Locality.UNKNOWN);
+  }
+
+  @Override
+  public CompletableFuture<SmallFiles.Reservation> reserveChunks(
+      RequestId id, int count, int replication, List<ServerId> avoid, Locality writer) {
     return Requests.isValidReplication(replication)
-        ? smallFiles.reserve(id, count, replication, avoid)
+        ? smallFiles.reserve(id, count, replication, avoid, writer)
         : Requests.invalid(Requests.invalidReplication(replication));
   }
 
@@ -183,15 +202,32 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<AddedChunk> addChunk(
       RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal, int neededBytes) {
+    return addChunk(id, file, afterIndex, seal, neededBytes, Locality.UNKNOWN);
+  }
+
+  @Override
+  public CompletableFuture<AddedChunk> addChunk(
+      RequestId id,
+      FileId file,
+      int afterIndex,
+      Optional<ChunkSeal> seal,
+      int neededBytes,
+      Locality writer) {
     return neededBytes < 0
         ? Requests.invalid("negative length: " + neededBytes)
-        : openFiles.addChunk(id, file, afterIndex, seal, neededBytes);
+        : openFiles.addChunk(id, file, afterIndex, seal, neededBytes, writer);
   }
 
   @Override
   public CompletableFuture<AddedChunk> allocateSpare(
       RequestId id, FileId file, ChunkHandle predecessor) {
-    return spares.allocate(id, file, predecessor);
+    return allocateSpare(id, file, predecessor, Locality.UNKNOWN);
+  }
+
+  @Override
+  public CompletableFuture<AddedChunk> allocateSpare(
+      RequestId id, FileId file, ChunkHandle predecessor, Locality writer) {
+    return spares.allocate(id, file, predecessor, writer);
   }
 
   @Override

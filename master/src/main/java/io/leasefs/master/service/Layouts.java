@@ -27,14 +27,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Builds chunk locations for the clients of one listener, leaving out unreachable servers. */
 public final class Layouts {
   private final Function<Endpoints, ServerAddress> side;
+  private final Supplier<Set<ServerId>> slowServers;
 
   /** {@code side} selects which of a server's two addresses the listener's clients receive. */
-  public Layouts(Function<Endpoints, ServerAddress> side) {
+  public Layouts(Function<Endpoints, ServerAddress> side, Supplier<Set<ServerId>> slowServers) {
     this.side = side;
+    this.slowServers = slowServers;
   }
 
   /** Where these clients reach a server. */
@@ -168,7 +171,11 @@ public final class Layouts {
           && server.get().session().isPresent()
           && !unreachable.contains(member.server())) {
         locations.add(
-            new Location(member, side.apply(server.get().endpoints()), server.get().rack()));
+            new Location(
+                member,
+                side.apply(server.get().endpoints()),
+                server.get().rack(),
+                slowServers.get().contains(member.server())));
       }
     }
     long token =

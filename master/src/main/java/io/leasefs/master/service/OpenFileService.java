@@ -13,6 +13,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.security.Caller;
@@ -37,6 +38,7 @@ import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.StateReads;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
@@ -70,7 +72,7 @@ final class OpenFileService {
     this.requests = requests;
   }
 
-  CompletableFuture<OpenFile> create(RequestId id, CreateFile request) {
+  CompletableFuture<OpenFile> create(RequestId id, CreateFile request, Locality writer) {
     int goal = request.replication() == 0 ? settings.replication() : request.replication();
     long capacity = request.chunkBytes() == 0 ? settings.chunkBytes() : request.chunkBytes();
     if (!Requests.isValidReplication(goal)) {
@@ -84,7 +86,9 @@ final class OpenFileService {
         (leader, call) -> {
           leader.context().requireHeapRoom();
           List<Placement> places =
-              request.firstChunk() ? leader.placer().places(goal, capacity) : List.of();
+              request.firstChunk()
+                  ? leader.placer().places(goal, capacity, Set.of(), writer)
+                  : List.of();
           return new Operation.CreateFile(
               call,
               request.path(),
@@ -220,7 +224,12 @@ final class OpenFileService {
   }
 
   CompletableFuture<AddedChunk> addChunk(
-      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal, int neededBytes) {
+      RequestId id,
+      FileId file,
+      int afterIndex,
+      Optional<ChunkSeal> seal,
+      int neededBytes,
+      Locality writer) {
     Optional<Identity> caller = Caller.current();
     // Stale attributes are harmless, but "not found" must come from current state.
     Optional<FileEntry> known = state.read(view -> view.file(file));
@@ -245,7 +254,9 @@ final class OpenFileService {
                       file,
                       afterIndex,
                       seal,
-                      leader.placer().places(found.replication(), found.chunkBytes()),
+                      leader
+                          .placer()
+                          .places(found.replication(), found.chunkBytes(), Set.of(), writer),
                       wallMillis.getAsLong(),
                       neededBytes);
                 },

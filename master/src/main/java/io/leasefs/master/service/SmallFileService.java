@@ -20,6 +20,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.leader.ControlLoop;
@@ -60,11 +61,12 @@ final class SmallFileService {
   }
 
   CompletableFuture<Reservation> reserve(
-      RequestId id, int count, int replication, List<ServerId> avoid) {
+      RequestId id, int count, int replication, List<ServerId> avoid, Locality writer) {
     return loop.mutate(
         id,
         (leader, call) ->
-            new Operation.ReserveChunks(call, count, place(leader.placer(), replication, avoid)),
+            new Operation.ReserveChunks(
+                call, count, place(leader.placer(), replication, avoid, writer)),
         (leader, value) -> leader.context().read(view -> reply(view, (Reserved) value)));
   }
 
@@ -95,12 +97,13 @@ final class SmallFileService {
   }
 
   private static List<Placement> place(
-      ReplicaPlacer placer, int replication, List<ServerId> avoid) {
+      ReplicaPlacer placer, int replication, List<ServerId> avoid, Locality writer) {
     Set<ServerId> without = Set.copyOf(avoid);
     boolean enough =
         SpaceReserve.WRITES.withRoom(placer.candidates(without)).size()
             >= ControlSettings.minReplicas(replication);
-    return placer.places(replication, SmallFiles.MAX_BATCH_BYTES, enough ? without : Set.of());
+    return placer.places(
+        replication, SmallFiles.MAX_BATCH_BYTES, enough ? without : Set.of(), writer);
   }
 
   private List<Change> withDefaults(List<Change> all) {

@@ -8,6 +8,7 @@ import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.leader.ControlLoop;
@@ -19,12 +20,14 @@ import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.LeaderContext;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /** Serves the requests for spare chunks (protocol, section 5). Thread-safe and non-blocking. */
 record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) {
-  CompletableFuture<AddedChunk> allocate(RequestId id, FileId file, ChunkHandle predecessor) {
+  CompletableFuture<AddedChunk> allocate(
+      RequestId id, FileId file, ChunkHandle predecessor, Locality writer) {
     return loop.mutate(
         id,
         (leader, call) -> {
@@ -35,7 +38,7 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
               call,
               file,
               predecessor,
-              leader.placer().placesAfter(predecessor, entry.replication(), entry.chunkBytes()));
+              leader.placer().places(entry.replication(), entry.chunkBytes(), Set.of(), writer));
         },
         (leader, value) ->
             leader.context().read(view -> allocated(leader.context(), view, (Added) value)));
@@ -75,7 +78,11 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
   private static boolean hasHealthyMembers(LeaderContext context, ChunkHandle spare) {
     return context.read(view -> view.spare(spare)).stream()
         .flatMap(found -> found.placements().stream())
-        .noneMatch(place -> context.suspect(place.server()) || context.draining(place.server()));
+        .noneMatch(
+            place ->
+                context.suspect(place.server())
+                    || context.draining(place.server())
+                    || context.slowServers.all().contains(place.server()));
   }
 
   private ChunkLayout attached(StateView view, FileId file, Added added) {

@@ -20,7 +20,9 @@ import io.leasefs.master.cluster.LogWitness.Heard;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.cluster.SlowServers;
 import io.leasefs.master.cluster.UpgradePolicy;
+import io.leasefs.master.cluster.WriteStreams;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.lease.Reconfiguration;
 import io.leasefs.master.log.Operation;
@@ -57,6 +59,8 @@ public final class LeaderContext implements Reconfiguration.Servers {
   public final LeaseTable leases;
   public final ServerRegistry servers = new ServerRegistry();
   public final ReplicaMap replicas = new ReplicaMap(this::background);
+  public final WriteStreams streams = new WriteStreams();
+  public final SlowServers slowServers = new SlowServers();
   public final Outbox outbox;
   public final CopyPolicy copies;
   public final EndedSessions endedSessions;
@@ -393,6 +397,12 @@ public final class LeaderContext implements Reconfiguration.Servers {
   public boolean draining(ServerId server) {
     Server known = servers.find(server);
     return known == null || known.draining();
+  }
+
+  @Override
+  public String rack(ServerId server) {
+    Server known = servers.find(server);
+    return known == null ? "" : known.rack();
   }
 
   @Override

@@ -1,9 +1,10 @@
 package io.leasefs.master.term;
 
+import com.google.common.collect.Lists;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.log.Operation.Placement;
@@ -31,14 +32,15 @@ public final class ReplicaPlacer {
     this.random = random;
   }
 
-  /** Places the replicas of a new chunk, the primary first; throws if too few servers qualify. */
-  public List<Placement> places(int goal, long capacityBytes) {
-    return places(goal, capacityBytes, Set.of());
+  /** Places the replicas of a new chunk in chain order; throws if too few servers qualify. */
+  public List<Placement> places(
+      int goal, long capacityBytes, Set<ServerId> without, Locality writer) {
+    return places(goal, capacityBytes, candidates(without, writer), List.of(), SpaceReserve.WRITES);
   }
 
-  /** As above, avoiding the given servers. */
+  /** As above, without a preference for any host or rack. */
   public List<Placement> places(int goal, long capacityBytes, Set<ServerId> without) {
-    return places(goal, capacityBytes, candidates(without), List.of(), SpaceReserve.WRITES);
+    return places(goal, capacityBytes, without, Locality.UNKNOWN);
   }
 
   private List<Placement> places(
@@ -71,20 +73,6 @@ public final class ReplicaPlacer {
             + chosen.size()
             + " can be reached",
         "start more chunkservers");
-  }
-
-  /**
-   * Places a spare. Its writer fills two chunks at once, so other servers than the first one's are
-   * preferred.
-   */
-  public List<Placement> placesAfter(ChunkHandle predecessor, int goal, long capacityBytes) {
-    ChunkEntry current = context.chunk(predecessor);
-    List<Candidate> candidates = candidates(Set.of());
-    if (current != null) {
-      candidates.replaceAll(
-          one -> current.active().memberAt(one.server()).isPresent() ? one.busy() : one);
-    }
-    return places(goal, capacityBytes, candidates, List.of(), SpaceReserve.WRITES);
   }
 
   /** Places a stripe's parity on the racks that have least of its data. */
@@ -164,6 +152,12 @@ public final class ReplicaPlacer {
 
   /** The servers that can take a replica now, except the given ones. */
   public List<Candidate> candidates(Set<ServerId> without) {
+    return candidates(without, Locality.UNKNOWN);
+  }
+
+  private List<Candidate> candidates(Set<ServerId> without, Locality writer) {
+    Distances distances =
+        new Distances(writer, Lists.transform(context.servers.all(), Server::logged));
     List<Candidate> candidates = new ArrayList<>();
     for (Server server : context.servers.all()) {
       var disk = server.nextDisk();
@@ -181,7 +175,10 @@ public final class ReplicaPlacer {
                 disk.totalBytes(),
                 server.writeLoad(context.clock.nanos()),
                 context.leases(server.id()),
-                load(server.id(), 0)));
+                load(server.id(), 0),
+                context.streams.at(server.id()),
+                distances.to(server.logged()),
+                context.slowServers.all().contains(server.id())));
       }
     }
     return candidates;

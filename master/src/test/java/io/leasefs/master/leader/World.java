@@ -183,7 +183,8 @@ final class World {
                 () -> heapNearlyFull),
             ControlQueue.Threads.of(tasks::add));
     operator =
-        new AdminService(loop, new Layouts(Endpoints::internal), eventLog, this::after, () -> now);
+        new AdminService(
+            loop, new Layouts(Endpoints::internal, Set::of), eventLog, this::after, () -> now);
     client =
         new ClientService(
             loop, settings, reads, clock::wallMillis, Endpoints::external, false, Optional.empty());
@@ -726,7 +727,7 @@ final class World {
               0,
               Optional.empty(),
               0,
-              new Copies.Report(progressing(), false, Copies.Rate.DEFAULT),
+              new Copies.Report(progressing(), false, Copies.Rate.DEFAULT, List.of()),
               release);
       sendFull = false;
       released.clear();

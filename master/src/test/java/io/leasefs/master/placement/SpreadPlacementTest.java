@@ -3,6 +3,7 @@ package io.leasefs.master.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import java.util.ArrayList;
@@ -32,7 +33,7 @@ class SpreadPlacementTest {
 
   @Test
   void eitherSecondaryMayEndTheChain() {
-    List<Candidate> all = List.of(at("a", "r1", 90), at("b", "r2", 70), at("c", "r1", 50));
+    List<Candidate> all = List.of(at("a", "r1", 90), at("b", "r2", 70), at("c", "r2", 50));
     assertThat(List.of(0L, 1L))
         .map(salt -> placement.choose(all, List.of(), 3, 1, salt).getLast().server().name())
         .containsExactlyInAnyOrder("b", "c");
@@ -40,7 +41,7 @@ class SpreadPlacementTest {
 
   @Test
   void busyServerIsAvoidedUnlessTheOtherIsMuchFuller() {
-    Candidate busy = at("a", "r1", 88).busy();
+    Candidate busy = near(at("a", "r1", 88), 1, Locality.ELSEWHERE, false);
     assertThat(choose(1, busy, at("b", "r1", 83))).doesNotContain(busy);
     assertThat(choose(1, busy, at("b", "r1", 50))).containsExactly(busy);
   }
@@ -127,5 +128,60 @@ class SpreadPlacementTest {
       }
     }
     assertThat(stored[3]).isBetween(440L, 460L);
+  }
+
+  @Test
+  void theChainStartsNearTheWriterAndEntersEachRackOnce() {
+    Candidate local = near(at("a", "r1", 84), 1, Locality.SAME_HOST, false);
+    List<Candidate> all =
+        List.of(
+            at("d", "r2", 90),
+            near(at("b", "r1", 90), 0, Locality.SAME_RACK, false),
+            at("c", "r2", 90),
+            local);
+    for (long salt = 0; salt < 20; salt++) {
+      List<Candidate> chain = placement.choose(all, List.of(), 3, 1, salt);
+      assertThat(chain.getFirst()).isEqualTo(local);
+      assertThat(chain).extracting(Candidate::rack).isSorted().contains("r2");
+    }
+  }
+
+  @Test
+  void aLocalServerThatIsFullBusyOrSlowIsNotPreferred() {
+    for (Candidate local :
+        List.of(
+            near(at("a", "r1", 50), 0, Locality.SAME_HOST, false),
+            near(at("a", "r1", 90), 20, Locality.SAME_HOST, false),
+            near(at("a", "r1", 99), 0, Locality.SAME_HOST, true))) {
+      assertThat(choose(2, local, at("b", "r1", 90), at("c", "r1", 90))).doesNotContain(local);
+    }
+  }
+
+  @Test
+  void serversOnTheWritersHostShareTheLoad() {
+    Candidate idle = near(at("b", "r1", 90), 0, Locality.SAME_HOST, false);
+    assertThat(choose(1, near(at("a", "r1", 90), 1, Locality.SAME_HOST, false), idle))
+        .containsExactly(idle);
+  }
+
+  @Test
+  void aSlowServerIsUsedIfItsRackIsNeeded() {
+    Candidate slow = near(at("a", "r2", 90), 0, Locality.SAME_HOST, true);
+    assertThat(choose(2, slow, at("b", "r1", 90), at("c", "r1", 90))).endsWith(slow);
+  }
+
+  private static Candidate near(Candidate one, int streams, int distance, boolean slow) {
+    return new Candidate(
+        one.server(),
+        one.rack(),
+        one.disk(),
+        one.freeBytes(),
+        one.totalBytes(),
+        0,
+        0,
+        0,
+        streams,
+        distance,
+        slow);
   }
 }

@@ -3,8 +3,6 @@ package io.leasefs.simulator.workload;
 import io.leasefs.client.append.AsyncAppender;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.small.SmallFileClient;
-import io.leasefs.common.api.Frame;
-import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.simulator.rules.LoadRules;
 import io.leasefs.simulator.runtime.SplitMixRandom;
@@ -67,7 +65,7 @@ final class BulkClient {
               boolean last = offset + frameBytes == bytes;
               return write(
                       content(file.status().path(), offset, frameBytes),
-                      data -> file.appendNext(data, Checksums.of(data, Frame.PIECE), last))
+                      data -> file.appendCut(data, last))
                   .thenCompose(_ -> afterFrame.apply(offset));
             })
         .thenCompose(_ -> file.close(Optional.empty(), false));

@@ -77,7 +77,11 @@ public final class ClientStack {
     uncheckedNetwork = network;
     edges =
         new ClientEdges(
-            clock, process, process, new SmallFileRules(loop, new FloorRules(loop).watch(network)));
+            clock,
+            process,
+            process,
+            new SmallFileRules(loop, new FloorRules(loop).watch(network)),
+            world.locality(process.host()));
     ClientId id = new ClientId(random.nextLong(), random.nextLong());
     router =
         new MasterRouter(

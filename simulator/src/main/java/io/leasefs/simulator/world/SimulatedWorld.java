@@ -6,6 +6,7 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.simulator.rules.Checks;
@@ -118,6 +119,18 @@ public final class SimulatedWorld {
 
   public List<Host> clientHosts() {
     return List.copyOf(clientHosts.values());
+  }
+
+  /** Clients claim, in turn, no place, a chunkserver's host, and a chunkserver's rack. */
+  public Locality locality(Host client) {
+    int position = Math.max(0, clientHosts().indexOf(client));
+    List<ChunkNode> nodes = chunkServers().nodes();
+    ChunkNode near = nodes.get(position % nodes.size());
+    return switch (position % 3) {
+      case 1 -> new Locality(List.of(near.host.name()), "");
+      case 2 -> new Locality(List.of(client.name()), near.rack);
+      default -> Locality.UNKNOWN;
+    };
   }
 
   public Collection<Host> hosts() {

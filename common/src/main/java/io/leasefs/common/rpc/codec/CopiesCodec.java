@@ -1,10 +1,13 @@
 package io.leasefs.common.rpc.codec;
 
 import io.leasefs.common.api.Copies;
+import io.leasefs.common.api.PeerRate;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.proto.v1.CopyPriorityProto;
 import io.leasefs.proto.v1.CopyRateProto;
 import io.leasefs.proto.v1.CopyReportProto;
+import io.leasefs.proto.v1.PeerRateProto;
 
 /** Converts the messages of {@link Copies}. */
 public final class CopiesCodec {
@@ -45,6 +48,7 @@ public final class CopiesCodec {
         .addAllProgressing(ProtoCodec.each(from.progressing(), ChunkHandle::value))
         .setServesClients(from.servesClients())
         .setRate(toProto(from.rate()))
+        .addAllPeerRates(ProtoCodec.each(from.peerRates(), CopiesCodec::toProto))
         .build();
   }
 
@@ -52,6 +56,20 @@ public final class CopiesCodec {
     return new Copies.Report(
         ProtoCodec.each(from.getProgressingList(), ChunkHandle::new),
         from.getServesClients(),
-        toModel(from.getRate()));
+        toModel(from.getRate()),
+        ProtoCodec.each(from.getPeerRatesList(), CopiesCodec::toModel));
+  }
+
+  private static PeerRateProto toProto(PeerRate from) {
+    return PeerRateProto.newBuilder()
+        .setPeer(from.peer().name())
+        .setBytesPerSecond(from.bytesPerSecond())
+        .setBusyPermille(from.busyPermille())
+        .build();
+  }
+
+  private static PeerRate toModel(PeerRateProto from) {
+    return new PeerRate(
+        new ServerId(from.getPeer()), from.getBytesPerSecond(), from.getBusyPermille());
   }
 }

@@ -65,6 +65,7 @@ public final class MasterCodec {
         .setReplication(value.replication())
         .setSmallFiles(value.smallFiles())
         .setFileDetails(value.fileDetails())
+        .setClientRack(value.clientRack())
         .setFeatureLevel(value.featureLevel().number())
         .build();
   }
@@ -82,7 +83,8 @@ public final class MasterCodec {
         value.getReplication(),
         value.getSmallFiles(),
         value.getFileDetails(),
-        new FeatureLevel(value.getFeatureLevel()));
+        new FeatureLevel(value.getFeatureLevel()),
+        value.getClientRack());
   }
 
   public static QuotaUsageProto toProto(QuotaUsage value) {

@@ -22,6 +22,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Lineage;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Quota;
@@ -47,6 +48,7 @@ import io.leasefs.proto.v1.FileLayoutProto;
 import io.leasefs.proto.v1.FileStatusProto;
 import io.leasefs.proto.v1.LeaseGrantProto;
 import io.leasefs.proto.v1.LineageProto;
+import io.leasefs.proto.v1.LocalityProto;
 import io.leasefs.proto.v1.LocationProto;
 import io.leasefs.proto.v1.MemberProto;
 import io.leasefs.proto.v1.PeerAddressProto;
@@ -265,11 +267,24 @@ public final class ProtoCodec {
         .setMember(toProto(value.member()))
         .setAddress(toProto(value.address()))
         .setRack(value.rack())
+        .setSlow(value.slow())
         .build();
   }
 
   public static Location toModel(LocationProto value) {
-    return new Location(toModel(value.getMember()), toModel(value.getAddress()), value.getRack());
+    return new Location(
+        toModel(value.getMember()), toModel(value.getAddress()), value.getRack(), value.getSlow());
+  }
+
+  public static LocalityProto toProto(Locality value) {
+    return LocalityProto.newBuilder()
+        .addAllHostNames(value.hostNames())
+        .setRack(value.rack())
+        .build();
+  }
+
+  public static Locality toModel(LocalityProto value) {
+    return new Locality(value.getHostNamesList(), value.getRack());
   }
 
   public static ChunkLayoutProto toProto(ChunkLayout value) {

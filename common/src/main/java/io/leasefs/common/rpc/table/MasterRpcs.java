@@ -19,6 +19,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.RenameMode;
@@ -107,14 +108,26 @@ public interface MasterRpcs extends MasterApi {
       TABLE.add(
           MasterServiceGrpc.getGreetMethod(),
           Access.CLIENTS,
-          (master, request) -> master.greet(ProtoCodec.toModel(request.getClient())),
+          (master, request) ->
+              master.greet(
+                  ProtoCodec.toModel(request.getClient()),
+                  ProtoCodec.toModel(request.getLocality())),
           MasterCodec::toProto,
           MasterCodec::toModel);
 
   @Override
   default CompletableFuture<Greeting> greet(ClientId client) {
+    return greet(client, Locality.UNKNOWN);
+  }
+
+  @Override
+  default CompletableFuture<Greeting> greet(ClientId client, Locality locality) {
     return GREET.call(
-        calls(), GreetRequest.newBuilder().setClient(ProtoCodec.toProto(client)).build());
+        calls(),
+        GreetRequest.newBuilder()
+            .setLocality(ProtoCodec.toProto(locality))
+            .setClient(ProtoCodec.toProto(client))
+            .build());
   }
 
   Rpc<CreateRequest, OpenFile> CREATE =
@@ -122,13 +135,26 @@ public interface MasterRpcs extends MasterApi {
           MasterServiceGrpc.getCreateMethod(),
           Access.CLIENTS.withAudit(),
           (master, request) ->
-              master.create(ProtoCodec.toModel(request.getId()), MasterCodec.toModel(request)),
+              master.create(
+                  ProtoCodec.toModel(request.getId()),
+                  MasterCodec.toModel(request),
+                  ProtoCodec.toModel(request.getLocality())),
           MasterCodec::toProto,
           MasterCodec::toModel);
 
   @Override
   default CompletableFuture<OpenFile> create(RequestId id, CreateFile request) {
-    return CREATE.call(calls(), MasterCodec.toProto(request).setId(ProtoCodec.toProto(id)).build());
+    return create(id, request, Locality.UNKNOWN);
+  }
+
+  @Override
+  default CompletableFuture<OpenFile> create(RequestId id, CreateFile request, Locality writer) {
+    return CREATE.call(
+        calls(),
+        MasterCodec.toProto(request)
+            .setLocality(ProtoCodec.toProto(writer))
+            .setId(ProtoCodec.toProto(id))
+            .build());
   }
 
   Rpc<ReserveChunksRequest, SmallFiles.Reservation> RESERVE_CHUNKS =
@@ -140,19 +166,27 @@ public interface MasterRpcs extends MasterApi {
                   ProtoCodec.toModel(request.getId()),
                   request.getCount(),
                   request.getReplication(),
-                  ProtoCodec.each(request.getAvoidList(), ServerId::new)),
+                  ProtoCodec.each(request.getAvoidList(), ServerId::new),
+                  ProtoCodec.toModel(request.getLocality())),
           SmallFilesCodec::toProto,
           SmallFilesCodec::toModel);
 
   @Override
   default CompletableFuture<SmallFiles.Reservation> reserveChunks(
       RequestId id, int count, int replication, List<ServerId> avoid) {
+    return reserveChunks(id, count, replication, avoid, Locality.UNKNOWN);
+  }
+
+  @Override
+  default CompletableFuture<SmallFiles.Reservation> reserveChunks(
+      RequestId id, int count, int replication, List<ServerId> avoid, Locality writer) {
     return RESERVE_CHUNKS.call(
         calls(),
         ReserveChunksRequest.newBuilder()
             .setId(ProtoCodec.toProto(id))
             .setCount(count)
             .setReplication(replication)
+            .setLocality(ProtoCodec.toProto(writer))
             .addAllAvoid(ProtoCodec.each(avoid, ServerId::name))
             .build());
   }
@@ -220,10 +254,13 @@ public interface MasterRpcs extends MasterApi {
             RequestId id = ProtoCodec.toModel(request.getId());
             FileId file = new FileId(request.getFile());
             Optional<ChunkSeal> seal = seal(request.hasSeal(), request.getSeal());
-            return request.getNeededBytes() == 0
-                ? master.addChunk(id, file, request.getAfterIndex(), seal)
-                : master.addChunk(
-                    id, file, request.getAfterIndex(), seal, request.getNeededBytes());
+            return master.addChunk(
+                id,
+                file,
+                request.getAfterIndex(),
+                seal,
+                request.getNeededBytes(),
+                ProtoCodec.toModel(request.getLocality()));
           },
           MasterCodec::toProto,
           MasterCodec::toModel);
@@ -237,12 +274,24 @@ public interface MasterRpcs extends MasterApi {
   @Override
   default CompletableFuture<AddedChunk> addChunk(
       RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal, int neededBytes) {
+    return addChunk(id, file, afterIndex, seal, neededBytes, Locality.UNKNOWN);
+  }
+
+  @Override
+  default CompletableFuture<AddedChunk> addChunk(
+      RequestId id,
+      FileId file,
+      int afterIndex,
+      Optional<ChunkSeal> seal,
+      int neededBytes,
+      Locality writer) {
     AddChunkRequest.Builder request =
         AddChunkRequest.newBuilder()
             .setId(ProtoCodec.toProto(id))
             .setFile(file.value())
             .setAfterIndex(afterIndex)
-            .setNeededBytes(neededBytes);
+            .setNeededBytes(neededBytes)
+            .setLocality(ProtoCodec.toProto(writer));
     seal.ifPresent(value -> request.setSeal(ProtoCodec.toProto(value)));
     return ADD_CHUNK.call(calls(), request.build());
   }
@@ -255,19 +304,27 @@ public interface MasterRpcs extends MasterApi {
               master.allocateSpare(
                   ProtoCodec.toModel(request.getId()),
                   new FileId(request.getFile()),
-                  new ChunkHandle(request.getPredecessor())),
+                  new ChunkHandle(request.getPredecessor()),
+                  ProtoCodec.toModel(request.getLocality())),
           MasterCodec::toProto,
           MasterCodec::toModel);
 
   @Override
   default CompletableFuture<AddedChunk> allocateSpare(
       RequestId id, FileId file, ChunkHandle predecessor) {
+    return allocateSpare(id, file, predecessor, Locality.UNKNOWN);
+  }
+
+  @Override
+  default CompletableFuture<AddedChunk> allocateSpare(
+      RequestId id, FileId file, ChunkHandle predecessor, Locality writer) {
     return ALLOCATE_SPARE.call(
         calls(),
         AllocateSpareRequest.newBuilder()
             .setId(ProtoCodec.toProto(id))
             .setFile(file.value())
             .setPredecessor(predecessor.value())
+            .setLocality(ProtoCodec.toProto(writer))
             .build());
   }
 

@@ -1,0 +1,57 @@
+package io.leasefs.client.mutation;
+
+import io.leasefs.common.api.Frame;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Measures a client's acknowledged bytes per second while it has any in flight. Thread-safe, with
+ * no clock.
+ */
+public final class SendRate {
+  private static final double HORIZON_NANOS = 250e6;
+
+  /** Each member of a chain forwards a frame only when it is complete, which adds this delay. */
+  private static final double FRAME_SECONDS = 0.01;
+
+  private int inFlight;
+  private long measuredAt;
+  private double recentBytes;
+  private double recentNanos;
+
+  public synchronized void sent(long now) {
+    if (inFlight++ == 0) {
+      measuredAt = now;
+    }
+  }
+
+  /** Ends one {@link #sent}. After a failure, {@code bytes} is 0 and the time does not count. */
+  public synchronized void answered(int bytes, long now) {
+    inFlight--;
+    long elapsed = bytes == 0 ? 0 : Math.max(0, now - measuredAt);
+    double weight = StrictMath.exp(-elapsed / HORIZON_NANOS);
+    recentBytes = recentBytes * weight + bytes;
+    recentNanos = recentNanos * weight + elapsed;
+    measuredAt = now;
+  }
+
+  /** Infinite before the first measurement. */
+  public synchronized double bytesPerSecond() {
+    return recentNanos == 0 ? Double.POSITIVE_INFINITY : recentBytes * 1e9 / recentNanos;
+  }
+
+  /** Cuts a part of a stream into at least one frame, of a size that suits the rate. */
+  public List<ByteBuffer> cut(ByteBuffer part) {
+    int wanted = (int) Math.min(Frame.MAX_PAYLOAD, bytesPerSecond() * FRAME_SECONDS);
+    int size = Integer.highestOneBit(Math.max(Frame.PIECE, wanted));
+    if (part.remaining() <= size) {
+      return List.of(part);
+    }
+    List<ByteBuffer> frames = new ArrayList<>();
+    for (int at = part.position(); at < part.limit(); at += size) {
+      frames.add(part.slice(at, Math.min(size, part.limit() - at)));
+    }
+    return frames;
+  }
+}

@@ -1,0 +1,40 @@
+package io.leasefs.master.cluster;
+
+import com.google.common.collect.LinkedHashMultimap;
+import com.google.common.collect.SetMultimap;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The chunks with a lease, by member. An idle primary releases its lease, so these are being
+ * written.
+ */
+public final class WriteStreams {
+  private final SetMultimap<ServerId, ChunkHandle> chunks = LinkedHashMultimap.create();
+  private final Map<ChunkHandle, List<Member>> members = new HashMap<>();
+
+  public void opened(ChunkHandle chunk, List<Member> chain) {
+    closed(chunk);
+    members.put(chunk, chain);
+    chain.forEach(member -> chunks.put(member.server(), chunk));
+  }
+
+  public void closed(ChunkHandle chunk) {
+    List<Member> chain = members.remove(chunk);
+    if (chain != null) {
+      chain.forEach(member -> chunks.remove(member.server(), chunk));
+    }
+  }
+
+  public int at(ServerId server) {
+    return chunks.get(server).size();
+  }
+
+  public List<ChunkHandle> through(ServerId server) {
+    return List.copyOf(chunks.get(server));
+  }
+}
