@@ -74,7 +74,7 @@ public final class LoadRules {
       loop.violated(NAME, "nothing has failed, but the master logs " + operation);
     }
     if (operation instanceof Operation.AttachSpare attach && !attach.usable()) {
-      // A spare on a draining server is discarded, so its data must be written elsewhere.
+      // A spare on a draining or slow server is discarded, so its data must be written elsewhere.
       newVersionBytes += replication * frameBytes.getOrDefault(attach.spare(), 0L);
     }
   }
