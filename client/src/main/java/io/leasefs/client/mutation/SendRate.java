@@ -1,6 +1,7 @@
 package io.leasefs.client.mutation;
 
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.checksum.Zeros;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +46,8 @@ public final class SendRate {
   public List<ByteBuffer> cut(ByteBuffer part) {
     int wanted = (int) Math.min(Frame.MAX_PAYLOAD, bytesPerSecond() * FRAME_SECONDS);
     int size = Integer.highestOneBit(Math.max(Frame.PIECE, wanted));
-    if (part.remaining() <= size) {
+    // Chunkservers would take small frames of zeros for padding, and allocate no space for them.
+    if (part.remaining() <= size || Zeros.areAll(part)) {
       return List.of(part);
     }
     List<ByteBuffer> frames = new ArrayList<>();

@@ -5,12 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.Frame;
 import java.nio.ByteBuffer;
 import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class SendRateTest {
   private static final long MILLI = 1_000_000;
   private final SendRate rate = new SendRate();
   private final ByteBuffer part = ByteBuffer.allocate(Frame.MAX_PAYLOAD);
+
+  @BeforeEach
+  void fill() {
+    new Random(1).nextBytes(part.array());
+  }
 
   @Test
   void aFastLinkKeepsWholeFramesHoweverLongTheWriterPauses() {
@@ -25,7 +31,7 @@ class SendRateTest {
   void aSlowLinkGetsTheSameBytesInSmallFrames() {
     rate.sent(0);
     rate.answered(Frame.MAX_PAYLOAD, 900 * MILLI);
-    new Random(1).nextBytes(part.array());
+    assertThat(rate.cut(ByteBuffer.allocate(Frame.MAX_PAYLOAD))).as("zeros").hasSize(1);
     assertThat(rate.cut(part.position(3).limit(Frame.PIECE + 10)))
         .containsExactly(part.slice(3, Frame.PIECE), part.slice(3 + Frame.PIECE, 7));
   }
