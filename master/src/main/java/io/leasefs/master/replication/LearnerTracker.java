@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -42,6 +43,7 @@ final class LearnerTracker {
   private final ReplicaHealth health;
   private final MembershipLog membership;
   private final BlockedWrites blockedWrites;
+  private final CopySources sources = new CopySources(this::site);
 
   LearnerTracker(
       LeaderContext context,
@@ -77,6 +79,7 @@ final class LearnerTracker {
             .ifPresent(copy -> commands.put(learner.member().server(), prioritize(entry, copy)));
       }
     }
+    sources.retain(chunk, commands.keySet());
     context.outbox.replace(chunk, Outbox.Slot.COPY, commands);
   }
 
@@ -94,6 +97,7 @@ final class LearnerTracker {
   void forget(ChunkHandle chunk) {
     progress.remove(chunk);
     joins.reset(chunk);
+    sources.retain(chunk, Set.of());
   }
 
   private CopyCommand prioritize(ChunkEntry entry, CopyCommand copy) {
@@ -188,18 +192,24 @@ final class LearnerTracker {
   }
 
   /**
-   * The primary first, then each usable member in turn while the copy makes no progress. A running
-   * copy ignores a command with another source.
+   * The best source first, then each usable member in turn while the copy makes no progress. A
+   * running copy ignores a command with another source. An open chunk's best source is its primary.
    */
   private Optional<Member> source(ChunkEntry entry, ServerId target, long idleNanos) {
-    List<Member> sources = new ArrayList<>();
+    List<Member> usable = new ArrayList<>();
     for (Member member : entry.active().members()) {
       if (!member.server().equals(target) && health.isUsable(entry, member)) {
         boolean primary = entry.active().primary().equals(Optional.of(member.server()));
-        sources.add(primary ? 0 : sources.size(), member);
+        usable.add(primary ? 0 : usable.size(), member);
       }
     }
-    return ReplicationPlanner.source(sources, idleNanos);
+    return ReplicationPlanner.source(
+        entry.isSealed() ? sources.order(entry.handle(), target, usable) : usable, idleNanos);
+  }
+
+  private CopySources.Site site(ServerId id) {
+    Server server = Objects.requireNonNull(context.servers.find(id));
+    return new CopySources.Site(server.endpoints().internal().host(), server.rack());
   }
 
   /**
