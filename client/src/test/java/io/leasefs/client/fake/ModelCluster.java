@@ -306,15 +306,15 @@ public final class ModelCluster {
             sealKnownToMaster = true;
             wake();
           });
-      List<Runnable> told = List.copyOf(sealWaiters);
+      List<Consumer<FrameAnswer>> told = List.copyOf(sealWaiters);
       sealWaiters.clear();
-      told.forEach(Runnable::run);
+      told.forEach(answer -> answer.accept(new FrameAnswer.ChunkFull(version, seal.orElseThrow())));
     }
 
-    private final List<Runnable> sealWaiters = new ArrayList<>();
+    private final List<Consumer<FrameAnswer>> sealWaiters = new ArrayList<>();
 
     private void joinSeal(Consumer<FrameAnswer> answer) {
-      sealWaiters.add(() -> answer.accept(new FrameAnswer.ChunkFull(version, seal.orElseThrow())));
+      sealWaiters.add(answer);
     }
 
     private void answerOrJoin(Entry entry, Consumer<FrameAnswer> answer) {
@@ -349,6 +349,8 @@ public final class ModelCluster {
 
     /** The primary is gone: what is not committed may be lost, from some place on. */
     void loseUncommitted() {
+      history.forEach(entry -> refuseLate(entry.waiting));
+      refuseLate(sealWaiters);
       int committed = 0;
       while (committed < history.size() && history.get(committed).committed) {
         committed++;
@@ -363,10 +365,14 @@ public final class ModelCluster {
         serial--;
         sealAppended &= lost.kind != MutationKind.SEAL;
       }
-      for (Entry entry : List.copyOf(history)) {
-        entry.waiting.clear();
-      }
-      sealWaiters.clear();
+    }
+
+    /** A former primary refuses its waiting frames once it learns of the new version. */
+    private void refuseLate(List<Consumer<FrameAnswer>> waiting) {
+      FrameAnswer refusal =
+          new FrameAnswer.Refused(ErrorCode.STALE_VERSION, "the primary has changed");
+      waiting.forEach(answer -> time.after(10_000 * MILLI, () -> answer.accept(refusal)));
+      waiting.clear();
     }
 
     /** Another primary, or an early seal; after a while, as a lease or evidence takes it. */
