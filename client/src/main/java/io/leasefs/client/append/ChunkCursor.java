@@ -23,6 +23,7 @@ final class ChunkCursor<T> {
 
   private final WriteWindow<T> window;
   private final List<WriteAction<T>> actions;
+  private final AppendShare share = new AppendShare();
 
   @Nullable ChunkLayout chunk;
   Optional<ChunkSeal> seal = Optional.empty();
@@ -37,10 +38,10 @@ final class ChunkCursor<T> {
   private int memberTurn;
 
   /** The chunk offset after the latest acknowledged append. */
-  long tailKnown;
+  private long tailKnown;
 
   /** The value of {@link #sentCumulative} when that append was placed. */
-  long tailCumulative;
+  private long tailCumulative;
 
   /** The bytes this process has placed in the chunk. */
   private long sentCumulative;
@@ -160,6 +161,29 @@ final class ChunkCursor<T> {
     } else {
       target = locations.get(Math.floorMod(memberTurn++, locations.size())).address();
     }
+  }
+
+  /** An append was acknowledged at this offset. */
+  void appended(PendingWrite<T> write, long offset) {
+    if (write.cumulative <= tailCumulative) {
+      return;
+    }
+    long end = offset + write.length();
+    if (tailCumulative > 0 && end > tailKnown) {
+      share.grew(
+          write.cumulative - tailCumulative, end - tailKnown, layout().spec().capacityBytes());
+    }
+    tailCumulative = write.cumulative;
+    tailKnown = end;
+  }
+
+  /** Whether other appenders will probably fill the chunk before this new record arrives. */
+  boolean exceedsShare(PendingWrite<T> write) {
+    return write.stream == null
+        && write.cumulative == 0
+        && !share.allows(
+            sentCumulative - tailCumulative + write.length(),
+            layout().spec().capacityBytes() - tailKnown);
   }
 
   /** Assigns the write to this chunk. It carries the seal if the following write would not fit. */

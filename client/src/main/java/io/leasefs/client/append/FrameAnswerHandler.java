@@ -62,9 +62,8 @@ final class FrameAnswerHandler<T> {
     cursor.layoutTries = 0;
     timers.deadline.progressed(now);
     cursor.initialGrant = Optional.empty();
-    if (write.kind == MutationKind.APPEND && write.cumulative > cursor.tailCumulative) {
-      cursor.tailCumulative = write.cumulative;
-      cursor.tailKnown = applied.offset() + write.length();
+    if (write.kind == MutationKind.APPEND) {
+      cursor.appended(write, applied.offset());
     }
     if (applied.seal().isPresent()) {
       cursor.sealed(applied.seal().get(), applied.version());

@@ -216,9 +216,15 @@ final class WriteSender<T> {
     }
     boolean quiet = window.firstOutstanding() == null;
     long after = 0;
+    boolean holding = false;
     for (PendingWrite<T> write : window.numbered.values()) {
       if (!write.outstanding
           && (onlyOutstanding || (window.boundary != 0 && write.sequence > window.boundary))) {
+        continue;
+      }
+      // The answer to an earlier write releases those that are held back.
+      holding |= after != 0 && !write.outstanding && cursor.exceedsShare(write);
+      if (holding && !write.outstanding) {
         continue;
       }
       if (write.toSend) {
