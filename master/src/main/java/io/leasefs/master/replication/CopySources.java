@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * send.
  */
 final class CopySources {
-  /** Where a server runs. */
-  record Site(String host, String rack) {}
+  /** Where a server runs. A slow one counts as the farthest. */
+  record Site(String host, String rack, boolean slow) {}
 
   private final Function<ServerId, Site> sites;
   private final Table<ChunkHandle, ServerId, ServerId> sourceByTarget = HashBasedTable.create();
@@ -37,7 +37,8 @@ final class CopySources {
   List<Member> order(ChunkHandle chunk, ServerId target, List<Member> members) {
     Site site = sites.apply(target);
     Comparator<Member> nearest =
-        Comparator.comparing((Member one) -> !sites.apply(one.server()).host().equals(site.host()))
+        Comparator.comparing((Member one) -> sites.apply(one.server()).slow())
+            .thenComparing(one -> !sites.apply(one.server()).host().equals(site.host()))
             .thenComparing(one -> !sites.apply(one.server()).rack().equals(site.rack()));
     ServerId before = release(chunk, target);
     List<Member> ordered = new ArrayList<>(members);

@@ -209,7 +209,10 @@ final class LearnerTracker {
 
   private CopySources.Site site(ServerId id) {
     Server server = Objects.requireNonNull(context.servers.find(id));
-    return new CopySources.Site(server.endpoints().internal().host(), server.rack());
+    return new CopySources.Site(
+        server.endpoints().internal().host(),
+        server.rack(),
+        context.slowServers.all().contains(id));
   }
 
   /**

@@ -18,13 +18,22 @@ class CopySourcesTest {
 
   private final CopySources sources =
       new CopySources(
-          id -> new CopySources.Site(id.name().substring(0, 2), id.name().substring(0, 1)));
+          id ->
+              new CopySources.Site(
+                  id.name().substring(0, 2),
+                  id.name().substring(0, 1),
+                  id.name().endsWith("slow")));
 
   @Test
   void prefersTheHostThenTheRackWhateverTheirLoad() {
     for (int chunk = 1; chunk <= 3; chunk++) {
       assertThat(order(chunk, "bx1", "ay1", "ax2")).containsExactly("ax2", "ay1", "bx1");
     }
+  }
+
+  @Test
+  void aSlowServerComesLast() {
+    assertThat(order(1, "axslow", "bx1")).containsExactly("bx1", "axslow");
   }
 
   @Test
