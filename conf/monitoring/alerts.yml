@@ -71,6 +71,14 @@ groups:
           summary: "Chunks have lacked replicas for 15 minutes."
           description: "'leasefs why PATH' tells what a repair is waiting for."
 
+      - alert: LeaseFsDataMisplaced
+        expr: max by (job) (leasefs_cluster_chunks_misplaced + leasefs_cluster_stripes_misplaced) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "Chunks or stripes have depended on one rack for an hour."
+          description: "Start chunkservers or free space on other racks. 'leasefs fsck' lists the files."
+
       - alert: LeaseFsCorruptReplicas
         expr: max by (job) (leasefs_cluster_replicas_corrupt) > 0
         for: 5m

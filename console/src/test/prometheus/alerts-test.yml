@@ -133,6 +133,22 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: leasefs_cluster_chunks_misplaced{job="leasefs"}
+        values: 9+0x30 0+0x60
+      - series: leasefs_cluster_stripes_misplaced{job="leasefs"}
+        values: 0+0x20 2+0x70
+    alert_rule_test:
+      - { alertname: LeaseFsDataMisplaced, eval_time: 50m, exp_alerts: [] }
+      - alertname: LeaseFsDataMisplaced
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning }
+            exp_annotations:
+              summary: "Chunks or stripes have depended on one rack for an hour."
+              description: "Start chunkservers or free space on other racks. 'leasefs fsck' lists the files."
+
+  - interval: 1m
+    input_series:
       - series: leasefs_cluster_replicas_corrupt{job="leasefs"}
         values: 0+0x10 2+0x30
     alert_rule_test:

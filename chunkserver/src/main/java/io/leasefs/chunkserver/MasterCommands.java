@@ -46,6 +46,8 @@ final class MasterCommands implements SessionListener {
   private final Consumer<Boolean> whenStopped;
   private @Nullable MasterSession session;
 
+  private volatile long sessionNumber;
+
   /**
    * Creates the dispatcher.
    *
@@ -94,6 +96,7 @@ final class MasterCommands implements SessionListener {
 
   @Override
   public void joined(String clusterId, SessionId sessionId, LeaseTerms terms) {
+    sessionNumber = sessionId.value();
     whenJoined.accept(sessionId, terms);
   }
 
@@ -197,8 +200,17 @@ final class MasterCommands implements SessionListener {
     copier.copy(copy);
   }
 
+  /** A deletion ends with its session, because the replica may be readmitted in the next one. */
   private void delete(Heartbeat.DeleteCommand command) {
-    table.stripe(command.chunk()).execute(() -> table.delete(command));
+    long orderedIn = sessionNumber;
+    table
+        .stripe(command.chunk())
+        .execute(
+            () -> {
+              if (orderedIn == sessionNumber) {
+                table.delete(command);
+              }
+            });
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.ratis.BackupSchedule;
 import io.leasefs.master.log.ratis.RatisSettings;
+import io.leasefs.master.term.RepairDelays;
 import io.leasefs.server.admin.ConsoleAccess;
 import io.leasefs.server.config.Config;
 import io.leasefs.server.config.ConfigKey;
@@ -32,6 +33,7 @@ record MasterConfig(
     int replication,
     long trashExpiryMillis,
     long quarantineNanos,
+    RepairDelays repairDelays,
     Copies.Rate copyRate,
     Optional<BackupSchedule.Settings> backups,
     Optional<SortedMap<ServerId, ServerAddress>> peers) {
@@ -49,6 +51,15 @@ record MasterConfig(
   static final ConfigKey<Duration> TRASH_EXPIRY =
       ConfigKey.duration("trash.expiry", "how long deleted files stay in the trash")
           .withDefault("6h");
+  static final ConfigKey<Duration> REPAIR_DELAY_CRASH =
+      ConfigKey.duration(
+              "repair.delay.crash",
+              "how long repair waits after a chunkserver's session ends; 3 lease TTLs if unset")
+          .optional();
+  static final ConfigKey<Duration> REPAIR_DELAY_STOP =
+      ConfigKey.duration(
+              "repair.delay.stop", "how long repair waits after a chunkserver's clean stop")
+          .withDefault(RepairDelays.DEFAULT_STOP.toMinutes() + "m");
   static final ConfigKey<Duration> QUARANTINE_EXPIRY =
       ConfigKey.duration("quarantine.expiry", "how long replicas of unknown chunks are kept")
           .withDefault("24h");
@@ -108,6 +119,8 @@ record MasterConfig(
         REPLICATION,
         TRASH_EXPIRY,
         QUARANTINE_EXPIRY,
+        REPAIR_DELAY_CRASH,
+        REPAIR_DELAY_STOP,
         COPY_RATE,
         TOKEN_TTL,
         PEERS,
@@ -147,13 +160,20 @@ record MasterConfig(
           "--restore cannot be combined with --peers",
           "restore a single master, then add the others");
     }
+    LeaseTerms terms = LeaseTerms.ofTtl(config.get(ServerKeys.LEASE_TTL).toNanos());
     return new MasterConfig(
         name(config.get(ID)),
-        LeaseTerms.ofTtl(config.get(ServerKeys.LEASE_TTL).toNanos()),
+        terms,
         chunkBytes,
         config.get(REPLICATION).intValue(),
         config.get(TRASH_EXPIRY).toMillis(),
         config.get(QUARANTINE_EXPIRY).toNanos(),
+        new RepairDelays(
+            config
+                .find(REPAIR_DELAY_CRASH)
+                .map(Duration::toNanos)
+                .orElse(RepairDelays.defaults(terms).crashNanos()),
+            config.get(REPAIR_DELAY_STOP).toNanos()),
         Copies.Rate.configured(config.get(COPY_RATE).bytes()),
         backups(config),
         config.find(PEERS).map(MasterConfig::peers));

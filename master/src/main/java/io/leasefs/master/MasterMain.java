@@ -196,6 +196,7 @@ public final class MasterMain {
         mine.replication(),
         mine.trashExpiryMillis(),
         mine.quarantineNanos(),
+        mine.repairDelays(),
         MAX_PENDING,
         ControlSettings.COPY_SLICE,
         mine.copyRate(),

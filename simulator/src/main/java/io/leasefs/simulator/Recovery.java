@@ -5,6 +5,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.rules.PlacementRules;
 import io.leasefs.simulator.rules.SliceTime;
 import io.leasefs.simulator.rules.StripeRules;
 import io.leasefs.simulator.runtime.EventLoop;
@@ -219,11 +220,29 @@ final class Recovery implements RestoreWorkload.Driver {
     if (difference != null) {
       loop.violated("I10", difference);
     }
+    if (!loop.isOver() && scenario.runs(Workload.RACKS) && !awaitPlacement()) {
+      return;
+    }
     if (!loop.isOver()) {
       world.masters().catchUp();
       checked.check();
       checked.linearizable();
     }
+  }
+
+  /** Returns false if a chunk has no good replica, so that the cluster cannot settle. */
+  private boolean awaitPlacement() {
+    PlacementRules placement = world.checks().placement;
+    long most = swarm.clientTtlNanos() + 40 * SECOND;
+    if (!pass(
+            most,
+            checked.periodically(() -> difference() == null && placement.misplaced().isEmpty()))
+        && !loop.isOver()
+        && !isLost()) {
+      placement.misplaced().ifPresent(what -> loop.violated(PlacementRules.NAME, what));
+    }
+    loop.evaluated(PlacementRules.NAME);
+    return !unrecoverable;
   }
 
   /** Half of the runs delete the copies, and the others must bring them to their goal. */

@@ -5,6 +5,7 @@ import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.master.term.RepairDelays;
 import io.leasefs.simulator.fault.LateLeaseLists;
 import io.leasefs.simulator.log.SimulatedGroup;
 import io.leasefs.simulator.rules.SliceTime;
@@ -158,7 +159,13 @@ final class Scenario {
       world.hosts().forEach(host -> host.setRates(Rates.drawModerate(rates)));
     }
     if (runs(Workload.RACKS)) {
-      world.chunkServers().drawRacks(streamOf(RACKS));
+      Random racks = streamOf(RACKS);
+      world.chunkServers().drawRacks(racks);
+      // Short, so that servers return after their replicas have been replaced.
+      long ttl = swarm.ttlNanos();
+      world
+          .masters()
+          .setRepairDelays(new RepairDelays(racks.nextInt(3) * ttl / 2, racks.nextInt(6) * ttl));
     }
     if (runs(Workload.LATE_MESSAGES)) {
       delayMessages(new SplitMixRandom(seed ^ LATE));

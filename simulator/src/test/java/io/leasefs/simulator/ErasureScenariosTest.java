@@ -29,6 +29,7 @@ import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.replicated.Checkpoint;
 import io.leasefs.master.state.MetadataState;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.Rates;
@@ -446,6 +447,67 @@ class ErasureScenariosTest {
     assertEachRackMayFail(racks);
     kill(racks.getLast().toArray(ChunkNode[]::new));
     readAll();
+  }
+
+  @Test
+  void membersThatReturnWithTheirRackReplaceTheRebuiltOnes() {
+    List<List<ChunkNode>> racks = convertOnRacks();
+    long replicas = status().replicas();
+    kill(racks.getFirst().toArray(ChunkNode[]::new));
+    script.pass(15 * SECOND);
+    assertThat(status().misplaced().stripes()).isEqualTo(2);
+    assertThat(fsck())
+        .hasSize(FILES)
+        .allMatch(one -> one.what().contains("stripe depends on rack"));
+    long newest = script.world.state().read(StateView::lastApplied);
+
+    racks.getFirst().forEach(script::restart);
+    script.pass(10 * SECOND);
+
+    assertEachRackMayFail(racks);
+    assertThat(status().misplaced()).isEqualTo(AdminApi.Misplaced.NONE);
+    assertThat(status().replicas()).isEqualTo(replicas);
+    assertThat(script.chunks())
+        .allMatch(one -> one.active().members().getFirst().replica().value() < newest);
+    readAll();
+  }
+
+  @Test
+  void stripesRestWhileARackIsDrainedAndSpreadAgainAfterwards() {
+    List<List<ChunkNode>> racks = convertOnRacks();
+    racks.getFirst().forEach(node -> script.world.masters().drain(node, false));
+    script.pass(8 * SECOND);
+    List<ChunkEntry> drained = script.chunks();
+    script.pass(5 * SECOND);
+    assertThat(script.chunks()).isEqualTo(drained);
+    assertThat(status().misplaced()).isEqualTo(AdminApi.Misplaced.NONE);
+
+    racks.getFirst().forEach(node -> script.world.masters().drain(node, true));
+    script.pass(8 * SECOND);
+    assertEachRackMayFail(racks);
+  }
+
+  @Test
+  void aStripeWaitsForStoppedServersUntilItHasNoRedundancy() {
+    convert(7);
+    List<ChunkEntry> before = script.chunks();
+    script.stop(holder(0));
+    script.pass(15 * SECOND);
+    assertThat(script.chunks()).isEqualTo(before);
+
+    script.stop(holder(1));
+    script.pass(8 * SECOND);
+    kill(holder(2));
+    readAll();
+  }
+
+  private List<List<ChunkNode>> convertOnRacks() {
+    start(8);
+    script.setRacks("aabbbccc");
+    writeFiles();
+    setPolicy(new ErasurePolicy(SCHEME, 0));
+    script.pass(4 * SECOND);
+    return Stream.of("a", "b", "c").map(script.world.chunkServers()::onRack).toList();
   }
 
   private void assertEachRackMayFail(List<List<ChunkNode>> racks) {

@@ -63,6 +63,14 @@ class PartialCopyTest {
     }
   }
 
+  @Test
+  void aDeadServerIsRemovedWithoutADrain() throws IOException {
+    damage(200_000);
+    script.pass(10 * SECOND);
+    script.admin(admin -> admin.removeNode(dead.getFirst().id()));
+    assertThat(members()).hasSize(4).containsAll(live()).contains(dead.getLast());
+  }
+
   private void damage(int length) throws IOException {
     write(length);
     script.pass(30 * SECOND);

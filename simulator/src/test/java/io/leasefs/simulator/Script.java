@@ -14,6 +14,7 @@ import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.mutation.WriteLimits;
 import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MasterApi.CreateFile;
@@ -39,7 +40,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -277,6 +280,34 @@ final class Script implements AutoCloseable {
 
   void restart(ChunkNode node) {
     world.chunkServers().start(node);
+  }
+
+  /** Stops a server as SIGTERM does. */
+  void stop(ChunkNode node) {
+    world.chunkServers().stop(node, () -> {});
+    until(10 * SECOND, "the stop", () -> node.host().process() == null);
+  }
+
+  /** Restarts all servers, each on the rack that one letter names. */
+  void setRacks(String letters) {
+    for (int i = 0; i < letters.length(); i++) {
+      ChunkNode node = world.chunkServers().nodes().get(i);
+      node.setRack(letters.substring(i, i + 1));
+      world.kill(node.host());
+      restart(node);
+    }
+    pass(2 * SECOND);
+  }
+
+  /** Makes one call to the first master as an operator. */
+  <T> T admin(Function<AdminApi, CompletableFuture<T>> call) {
+    Host host = clientHost(CLIENTS);
+    CompletableFuture<T> reply =
+        call.apply(
+            world.clientNetwork(host.begin(this)).admin(world.masters().addresses().getFirst()));
+    until(10 * SECOND, "a reply", reply::isDone);
+    world.kill(host);
+    return reply.join();
   }
 
   void restartMaster() {

@@ -3,6 +3,7 @@ package io.leasefs.testkit;
 import io.leasefs.client.LeaseFs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  */
 public final class LeaseFsExtension
     implements BeforeAllCallback, BeforeEachCallback, ParameterResolver {
+  private static final String STOP_DELAY = "--repair-delay-stop";
   private static final Namespace NAMESPACE = Namespace.create(LeaseFsExtension.class);
 
   private final int chunkServers;
@@ -39,7 +41,11 @@ public final class LeaseFsExtension
    */
   public LeaseFsExtension(int chunkServers, String... masterFlags) {
     this.chunkServers = chunkServers;
-    this.masterFlags = List.of(masterFlags);
+    this.masterFlags = new ArrayList<>(List.of(masterFlags));
+    // A test that stops a server should not have to wait minutes for repair.
+    if (this.masterFlags.stream().noneMatch(flag -> flag.startsWith(STOP_DELAY))) {
+      this.masterFlags.addAll(List.of(STOP_DELAY, "0s"));
+    }
   }
 
   @Override

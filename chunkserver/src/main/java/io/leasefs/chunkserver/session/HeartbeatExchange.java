@@ -1,11 +1,13 @@
 package io.leasefs.chunkserver.session;
 
 import io.leasefs.chunkserver.lease.HeldLeases;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.api.Heartbeat.LeaseName;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.Release;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -133,7 +135,8 @@ final class HeartbeatExchange {
         || leases.hasUpdates();
   }
 
-  Heartbeat.Request request(HeldLeases leases, long sequence, long pausesSeen, long now) {
+  Heartbeat.Request request(
+      HeldLeases leases, long sequence, long pausesSeen, boolean stopping, long now) {
     if (sentTerm != log.term()) {
       sentTerm = log.term();
       listLeases();
@@ -166,7 +169,10 @@ final class HeartbeatExchange {
         log.ordinal(),
         replicas.epoch(),
         batch.page(),
-        deadWatermark);
+        deadWatermark,
+        Copies.Report.NONE,
+        Release.CURRENT,
+        stopping);
   }
 
   private static <N, T> List<T> select(

@@ -452,7 +452,9 @@ public final class SessionCore {
         stopSequence = sequence;
       }
       actions.add(
-          new SessionAction.Send(connection, exchange.request(known, sequence, pausesSeen, now)));
+          new SessionAction.Send(
+              connection,
+              exchange.request(known, sequence, pausesSeen, stopDeadline != NEVER, now)));
     }
     long wake = wakeAt();
     if (wake != wantedWake) {

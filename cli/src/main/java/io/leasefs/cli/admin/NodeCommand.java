@@ -285,7 +285,8 @@ final class NodeCommand extends CommandGroup {
       footer =
           """
 
-          Drain the node, stop its process, then run this command with --yes.
+          Drain the node, stop its process, then run this command with --yes. A dead node needs no
+          drain once repair has finished. Removing it gives up blocks that are corrupt everywhere else.
 
           Examples:
             leasefs node drain cs4 --wait
@@ -319,7 +320,7 @@ final class NodeCommand extends CommandGroup {
           throw e.hinting(
               "see 'leasefs fsck'; 'leasefs node drain "
                   + name
-                  + "' gives up the blocks that are corrupt everywhere else");
+                  + " --wait' moves its replicas elsewhere");
         }
         throw e.hint() == null && node.state() != NodeState.DEAD
             ? e.hinting(

@@ -6,6 +6,7 @@ import io.leasefs.cli.output.EventRows;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.DiskTotals;
 import io.leasefs.common.api.Erasure;
@@ -130,6 +131,10 @@ final class StatusCommand extends BaseCommand {
         status.replicas(),
         "underReplicated",
         status.underReplicated(),
+        "misplacedChunks",
+        status.misplaced().chunks(),
+        "misplacedStripes",
+        status.misplaced().stripes(),
         "limitedByServers",
         status.limitedByServers(),
         "stale",
@@ -249,6 +254,13 @@ final class StatusCommand extends BaseCommand {
         String.format(
             "chunks   %d: %d under-replicated, %d unavailable",
             s.chunks(), s.underReplicated(), s.unavailable()));
+    if (!s.misplaced().equals(AdminApi.Misplaced.NONE)) {
+      lines.add(
+          String.format(
+              "         %s and %s are misplaced, and depend on one rack: see 'leasefs fsck'",
+              Quantities.count(s.misplaced().chunks(), "chunk", "chunks"),
+              Quantities.count(s.misplaced().stripes(), "stripe", "stripes")));
+    }
     if (s.limitedByServers() > 0) {
       lines.add("         " + limited(s) + ": see 'leasefs fsck'");
     }

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
-    description = "Report missing, corrupt and under-replicated chunks.",
+    description = "Report missing, corrupt, misplaced and under-replicated chunks.",
     footer =
         """
 

@@ -35,6 +35,11 @@ public interface AdminApi {
     throw new UnsupportedOperationException("identities");
   }
 
+  /** The replicated chunks and the stripes that depend on one rack although they need not. */
+  record Misplaced(long chunks, long stripes) {
+    public static final Misplaced NONE = new Misplaced(0, 0);
+  }
+
   /**
    * A summary of the cluster.
    *
@@ -70,6 +75,7 @@ public interface AdminApi {
       int nodesSilent,
       long limitedByServers,
       Erasure.Totals erasure,
+      Misplaced misplaced,
       Optional<FeatureLevel> featureLevel,
       DiskTotals disks) {
     /** The status from a master that reports no feature level. */
@@ -129,6 +135,7 @@ public interface AdminApi {
           nodesSilent,
           limitedByServers,
           erasure,
+          Misplaced.NONE,
           Optional.empty(),
           DiskTotals.NONE);
     }

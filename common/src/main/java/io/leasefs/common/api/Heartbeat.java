@@ -27,6 +27,7 @@ public final class Heartbeat {
    * @param inventoryEpoch raised when the server needs to send a new full report; 0 from a server
    *     that sends its full report in one request ({@code fullReport})
    * @param knownDeadWatermark the newest {@link Response#deadWatermark} that it has received
+   * @param stopping whether the server is shutting down in order
    */
   public record Request(
       String clusterId,
@@ -53,7 +54,8 @@ public final class Heartbeat {
       Optional<ReportPage> page,
       long knownDeadWatermark,
       Copies.Report copies,
-      Release release) {
+      Release release,
+      boolean stopping) {
     /** A request of this release that says nothing about copies. */
     public Request(
         String clusterId,
@@ -104,7 +106,8 @@ public final class Heartbeat {
           page,
           knownDeadWatermark,
           Copies.Report.NONE,
-          Release.CURRENT);
+          Release.CURRENT,
+          false);
     }
 
     public Request withCopies(Copies.Report report) {
@@ -133,7 +136,8 @@ public final class Heartbeat {
           page,
           knownDeadWatermark,
           report,
-          release);
+          release,
+          stopping);
     }
   }
 

@@ -9,6 +9,8 @@ public enum Feature {
   SPARE_CHUNKS(1, "spare chunks"),
   ERASURE_CODING(1, "erasure coding"),
   STORED_LEVEL(2, "storing the level in checkpoints and data directories"),
+  CLEAN_STOPS(2, "logging clean stops"),
+  READMISSION(2, "readmitting replicas"),
   PARTIAL_COPIES(2, "copies that lack blocks");
 
   private final int level;

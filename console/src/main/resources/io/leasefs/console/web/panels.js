@@ -52,6 +52,9 @@ function health({ status }) {
   const stuck = state.masters.filter((master) => master.stuck);
   if (stuck.length) return ["warn", "Degraded", `${count(stuck.length, "master")} stuck`];
   if (status.underReplicated) return ["warn", "Degraded", "replicas are missing"];
+  const { chunks, stripes } = status.misplaced;
+  if (chunks) return ["warn", "Healthy", count(chunks, "misplaced chunk")];
+  if (stripes) return ["warn", "Healthy", count(stripes, "misplaced stripe")];
   if (failed) return ["warn", "Healthy", count(failed, "failed disk")];
   return ["good", "Healthy", `${count(status.nodesLive, "chunkserver")} live`];
 }
@@ -89,8 +92,9 @@ export function tiles(overview) {
   const { status, ttlMillis, heartbeatMillis } = overview;
   const [tone, word, cause] = health(overview);
   const waiting = status.underReplicated;
-  const affected =
-    waiting + status.unavailable + status.damaged + status.nodesDead + status.nodesSilent > 0;
+  const misplaced = status.misplaced.chunks + status.misplaced.stripes;
+  const down = status.nodesDead + status.nodesSilent;
+  const affected = waiting + status.unavailable + status.damaged + misplaced + down > 0;
   const repaired = state.repairPeak - waiting;
   return div(
     "tiles",

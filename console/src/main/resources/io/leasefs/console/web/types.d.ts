@@ -116,6 +116,7 @@ export interface Status {
   chunks: number;
   replicas: number;
   underReplicated: number;
+  misplaced: { chunks: number; stripes: number };
   stale: number;
   damaged: number;
   unavailable: number;

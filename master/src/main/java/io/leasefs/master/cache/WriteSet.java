@@ -94,10 +94,12 @@ final class WriteSet {
       // Replica locations are hints, which a reader refreshes when they fail.
       case Operation.OrderReplica _,
           Operation.JoinReplica _,
+          Operation.ReadmitReplica _,
           Operation.RemoveReplica _,
           Operation.AddStripe _,
           Operation.DissolveStripe _,
           Operation.RemoveStripe _,
+          Operation.RecordStop _,
           Operation.RegisterServer _,
           Operation.DrainServer _,
           Operation.RemoveServer _ -> {}

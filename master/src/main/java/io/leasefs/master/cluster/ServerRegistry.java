@@ -49,6 +49,7 @@ public final class ServerRegistry {
     private long disconnectedNanos;
     private boolean connected;
     private boolean everConnected;
+    private Optional<Long> stoppedMillis = Optional.empty();
     private boolean reportedInFull;
     private List<DiskReport> disks = List.of();
     private Set<ChunkHandle> copying = Set.of();
@@ -110,6 +111,11 @@ public final class ServerRegistry {
 
     public long lastContactNanos() {
       return lastContactNanos;
+    }
+
+    /** The wall-clock time at which it told this leader that it is shutting down. */
+    public Optional<Long> stoppedMillis() {
+      return stoppedMillis;
     }
 
     /** Whether this leader has its full replica report. */
@@ -268,6 +274,7 @@ public final class ServerRegistry {
       server.reportedInFull = false;
       server.connected = false;
       server.everConnected = false;
+      server.stoppedMillis = Optional.empty();
       server.release = Optional.empty();
       server.lastContactNanos = now;
     }
@@ -343,6 +350,10 @@ public final class ServerRegistry {
         server.disks = List.copyOf(disks);
       }
     }
+  }
+
+  public void stopReported(Server server, long wallMillis) {
+    server.stoppedMillis = Optional.of(wallMillis);
   }
 
   public void releaseReported(Server server, Release release) {

@@ -7,8 +7,10 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.term.ChunkSet;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.Outbox;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -32,6 +34,11 @@ public final class ReplicaDeleter {
   }
 
   private final Map<ServerId, Window> windows = new TreeMap<>();
+
+  /** Replicas that still exist although a command was sent. One that timed out may yet arrive. */
+  private final Map<ServerId, ChunkSet> ordered = new HashMap<>();
+
+  private final ChunkSet suspended = new ChunkSet();
   private final LeaderContext context;
   private final ReplicaFacts facts;
 
@@ -55,6 +62,10 @@ public final class ReplicaDeleter {
 
   private void delete(ServerId server, ReplicaReport report, boolean urgent) {
     ChunkHandle chunk = report.spec().handle();
+    if (suspended.contains(chunk)) {
+      return;
+    }
+    ordered.computeIfAbsent(server, _ -> new ChunkSet()).add(chunk);
     Window window = windows.computeIfAbsent(server, _ -> new Window());
     long now = context.clock.nanos();
     Long sent = window.inFlight.get(chunk);
@@ -77,6 +88,17 @@ public final class ReplicaDeleter {
     return window != null && window.inFlight.containsKey(chunk);
   }
 
+  /** Whether this leader has ever told the server to delete the replica that it reports. */
+  public boolean wasOrdered(ServerId server, ChunkHandle chunk) {
+    ChunkSet chunks = ordered.get(server);
+    return chunks != null && chunks.contains(chunk);
+  }
+
+  /** While a chunk is suspended, requests to delete its replicas are ignored. */
+  public void setSuspended(ChunkHandle chunk, boolean on) {
+    suspended.set(chunk, on);
+  }
+
   /** Sends one command regardless of the limit. */
   void send(ServerId server, ReplicaReport report) {
     context.outbox.put(server, Outbox.Slot.DELETE, command(server, report), 1);
@@ -89,11 +111,10 @@ public final class ReplicaDeleter {
 
   /** Frees the slot of a replica that is gone. */
   public void replicaChanged(ServerId server, ChunkHandle chunk) {
-    Window window = windows.get(server);
-    if (window != null
-        && window.inFlight.containsKey(chunk)
-        && context.replicas.find(chunk, server).isEmpty()) {
-      window.inFlight.remove(chunk);
+    if (wasOrdered(server, chunk) && context.replicas.find(chunk, server).isEmpty()) {
+      ordered.computeIfPresent(
+          server, (_, left) -> left.remove(chunk) && left.isEmpty() ? null : left);
+      Optional.ofNullable(windows.get(server)).ifPresent(window -> window.inFlight.remove(chunk));
       context.outbox.drop(server, chunk, Outbox.Slot.DELETE);
     }
   }

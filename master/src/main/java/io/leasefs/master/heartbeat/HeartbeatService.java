@@ -9,6 +9,7 @@ import io.leasefs.common.api.Heartbeat.Response;
 import io.leasefs.common.api.Heartbeat.SealAnswer;
 import io.leasefs.common.api.Heartbeat.Status;
 import io.leasefs.common.api.Heartbeat.VersionStarted;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerAddress;
@@ -19,6 +20,7 @@ import io.leasefs.master.heartbeat.HeartbeatStreams.Accepted;
 import io.leasefs.master.heartbeat.HeartbeatStreams.Stream;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.lease.LeaseTable.Answer;
+import io.leasefs.master.log.Operation;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
@@ -172,6 +174,9 @@ public final class HeartbeatService {
     }
     connections.accepted.put(id, new Accepted(request.session(), request.sequence()));
     applyReports(server, request);
+    if (request.stopping() && server.stoppedMillis().isEmpty()) {
+      recordStop(server);
+    }
     if (before != stream || wasSilent) {
       changes.driver().serverChanged(id);
     }
@@ -244,6 +249,16 @@ public final class HeartbeatService {
         0,
         Optional.empty(),
         List.of());
+  }
+
+  /** Without the log entry, the next leader takes the stop for a crash. */
+  private void recordStop(Server server) {
+    long wallMillis = context.clock.wallMillis();
+    context.servers.stopReported(server, wallMillis);
+    if (context.read(StateView::featureLevel).has(Feature.CLEAN_STOPS)) {
+      context.propose(
+          new Operation.RecordStop(server.id(), server.incarnation(), wallMillis), (_, _) -> {});
+    }
   }
 
   private void applyReports(Server server, Request request) {

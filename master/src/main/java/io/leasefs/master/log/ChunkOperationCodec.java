@@ -33,6 +33,7 @@ final class ChunkOperationCodec {
       case Operation.ExpireRevocation o -> to.setExpireRevocation(toProto(o)).build();
       case Operation.OrderReplica o -> to.setOrderReplica(toProto(o)).build();
       case Operation.JoinReplica o -> to.setJoinReplica(toProto(o)).build();
+      case Operation.ReadmitReplica o -> to.setReadmitReplica(toProto(o)).build();
       case Operation.RemoveReplica o -> to.setRemoveReplica(toProto(o)).build();
     };
   }
@@ -200,6 +201,23 @@ final class ChunkOperationCodec {
         from.getIncarnation(),
         from.getLengthBytes(),
         from.getChecksum());
+  }
+
+  private static OperationProto.ReadmitReplica toProto(Operation.ReadmitReplica o) {
+    return OperationProto.ReadmitReplica.newBuilder()
+        .setTerm(o.term())
+        .setChunk(o.chunk().value())
+        .setVersion(o.version())
+        .setReplica(toProto(o.replica()))
+        .build();
+  }
+
+  static Operation toModel(OperationProto.ReadmitReplica from) {
+    return new Operation.ReadmitReplica(
+        from.getTerm(),
+        new ChunkHandle(from.getChunk()),
+        from.getVersion(),
+        toModel(from.getReplica()));
   }
 
   private static OperationProto.RemoveReplica toProto(Operation.RemoveReplica o) {

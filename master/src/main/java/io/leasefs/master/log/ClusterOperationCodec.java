@@ -70,6 +70,19 @@ final class ClusterOperationCodec {
         from.getWallMillis());
   }
 
+  static OperationProto.RecordStop toProto(Operation.RecordStop o) {
+    return OperationProto.RecordStop.newBuilder()
+        .setServer(o.server().name())
+        .setIncarnation(o.incarnation())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.RecordStop from) {
+    return new Operation.RecordStop(
+        new ServerId(from.getServer()), from.getIncarnation(), from.getWallMillis());
+  }
+
   static OperationProto.DrainServer toProto(Operation.DrainServer o) {
     return OperationProto.DrainServer.newBuilder()
         .setServer(o.server().name())

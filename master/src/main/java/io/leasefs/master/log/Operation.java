@@ -229,6 +229,9 @@ public sealed interface Operation {
     }
   }
 
+  /** Records that this incarnation of a server is shutting down in order, which delays repair. */
+  record RecordStop(ServerId server, long incarnation, long wallMillis) implements Operation {}
+
   /** Stops placing leases and replicas on a server. {@code undo} returns it to service. */
   record DrainServer(ServerId server, boolean undo) implements Operation {}
 
@@ -540,6 +543,10 @@ public sealed interface Operation {
    */
   record OrderReplica(
       long term, ChunkHandle chunk, Placement place, Optional<ReplicaId> replaces, boolean sealed)
+      implements ChunkOperation {}
+
+  /** Makes a former replica a member again, if the chunk is still sealed in this version. */
+  record ReadmitReplica(long term, ChunkHandle chunk, long version, Participant replica)
       implements ChunkOperation {}
 
   /** Promotes a learner of a sealed chunk to a member, if it has the logged length and checksum. */

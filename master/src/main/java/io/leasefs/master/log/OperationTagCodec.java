@@ -23,6 +23,7 @@ final class OperationTagCodec {
           to.setTimedRaiseGeneration(ClusterOperationCodec.toProto(o)).build();
       case Operation.RaiseGeneration o ->
           to.setRaiseGeneration(ClusterOperationCodec.toProto(o)).build();
+      case Operation.RecordStop o -> to.setRecordStop(ClusterOperationCodec.toProto(o)).build();
       case Operation.RegisterServer o ->
           to.setRegisterServer(ClusterOperationCodec.toProto(o)).build();
       case Operation.DrainServer o -> to.setDrainServer(ClusterOperationCodec.toProto(o)).build();
@@ -90,6 +91,7 @@ final class OperationTagCodec {
       case DISSOLVE_STRIPE ->
           new Operation.DissolveStripe(new ChunkHandle(from.getDissolveStripe()));
       case REMOVE_STRIPE -> new Operation.RemoveStripe(new ChunkHandle(from.getRemoveStripe()));
+      case RECORD_STOP -> ClusterOperationCodec.toModel(from.getRecordStop());
       case REGISTER_SERVER -> ClusterOperationCodec.toModel(from.getRegisterServer());
       case DRAIN_SERVER -> ClusterOperationCodec.toModel(from.getDrainServer());
       case REMOVE_SERVER -> ClusterOperationCodec.toModel(from.getRemoveServer());
@@ -147,6 +149,7 @@ final class OperationTagCodec {
       case END_LEASES -> ChunkOperationCodec.toModel(from.getEndLeases());
       case EXPIRE_REVOCATION -> ChunkOperationCodec.toModel(from.getExpireRevocation());
       case ORDER_REPLICA -> ChunkOperationCodec.toModel(from.getOrderReplica());
+      case READMIT_REPLICA -> ChunkOperationCodec.toModel(from.getReadmitReplica());
       case JOIN_REPLICA -> ChunkOperationCodec.toModel(from.getJoinReplica());
       case REMOVE_REPLICA -> ChunkOperationCodec.toModel(from.getRemoveReplica());
       case OPEN_LOCK_SESSION ->

@@ -190,8 +190,8 @@ final class BlockedWrites {
    * append. With one, it is the lone recovery source: it belongs to the active version and has
    * promised the pending one, so nothing more can be acknowledged without it.
    *
-   * <p>An orphan then holds nothing of value. It can never become a member again, because replica
-   * ids are not reused; for the same reason a late delete cannot hit a newer replica.
+   * <p>An orphan then holds nothing of value. It is not readmitted once its deletion is ordered,
+   * and a late delete cannot hit a newer replica, because replica ids are not reused.
    */
   private boolean hasAuthoritativeReplica(ChunkEntry entry) {
     Optional<Member> authority =

@@ -1,5 +1,6 @@
 package io.leasefs.master.replication;
 
+import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.term.ChunkSet;
@@ -31,6 +32,9 @@ public final class HealthCounts {
   private final ChunkSet unavailable = new ChunkSet();
   private final ChunkSet limitedByServers = new ChunkSet();
   private final ChunkSet degradedStripes = new ChunkSet();
+  private final ChunkSet misplacedChunks = new ChunkSet();
+  private final ChunkSet misplacedMembers = new ChunkSet();
+  private final ChunkSet misplacedStripes = new ChunkSet();
   private final Sum damaged = new Sum();
   private final Sum stale = new Sum();
 
@@ -55,6 +59,18 @@ public final class HealthCounts {
     degradedStripes.set(
         stripe.map(Stripe::id).orElse(chunk),
         stripe.isPresent() && stripe.get().members().stream().anyMatch(underReplicated::contains));
+  }
+
+  void setMisplaced(ChunkHandle chunk, Optional<Stripe> stripe, boolean misplaced) {
+    misplacedChunks.set(chunk, misplaced && stripe.isEmpty());
+    misplacedMembers.set(chunk, misplaced && stripe.isPresent());
+    misplacedStripes.set(
+        stripe.map(Stripe::id).orElse(chunk),
+        stripe.isPresent() && stripe.get().members().stream().anyMatch(misplacedMembers::contains));
+  }
+
+  public AdminApi.Misplaced misplaced() {
+    return new AdminApi.Misplaced(misplacedChunks.size(), misplacedStripes.size());
   }
 
   public long degradedStripes() {

@@ -86,6 +86,31 @@ final class MembershipLog {
                 Map.of()));
   }
 
+  /** Repeats the operation until it has a result, and then calls back. */
+  void readmit(Operation.ReadmitReplica operation, Runnable whenDecided) {
+    ChunkHandle chunk = operation.chunk();
+    busy.add(chunk);
+    context.propose(
+        operation,
+        (committed, _) -> {
+          if (committed == null) {
+            context.after(RETRY_NANOS, () -> readmit(operation, whenDecided));
+            return;
+          }
+          if (committed.result().isApplied()) {
+            context.event(
+                EventKind.REPLICA_ADDED,
+                Optional.of(operation.replica().member().server()),
+                Optional.of(chunk),
+                0,
+                Map.of("why", "readmitted"));
+          }
+          busy.remove(chunk);
+          whenDecided.run();
+          changes.sync(chunk);
+        });
+  }
+
   void remove(ChunkEntry entry, Member member, String why) {
     ChunkHandle chunk = entry.handle();
     boolean failedCopy = entry.learner(member.server(), member.replica()).isPresent();

@@ -222,7 +222,7 @@ public final class Rebalancer {
       return true;
     }
     long now = context.clock.nanos();
-    if (now < nextMoveNanos || !moves.canStart(move.get())) {
+    if (now < nextMoveNanos || !moves.canStart(move.get()) || moves.isStripeBusy(entry.handle())) {
       return false;
     }
     nextMoveNanos =

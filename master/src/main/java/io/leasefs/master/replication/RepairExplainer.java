@@ -19,20 +19,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Explains why a chunk lacks replicas or is still on a draining server. */
+/** Explains why a chunk lacks replicas, is misplaced or is still on a draining server. */
 final class RepairExplainer {
   private final LeaderContext context;
   private final ReplicaHealth health;
   private final RepairScheduler scheduler;
   private final ServerWatcher servers;
   private final ReplicaPlacer placer;
+  private final Misplacement misplacement;
 
   RepairExplainer(
       LeaderContext context,
       ReplicaHealth health,
       RepairScheduler scheduler,
       ServerWatcher servers,
-      ReplicaPlacer placer) {
+      ReplicaPlacer placer,
+      Misplacement misplacement) {
+    this.misplacement = misplacement;
     this.context = context;
     this.health = health;
     this.scheduler = scheduler;
@@ -44,7 +47,31 @@ final class RepairExplainer {
     return context
         .stripe(entry.handle())
         .flatMap(stripe -> explainStripe(entry, stripe))
-        .or(() -> explainReplicas(entry));
+        .or(() -> explainReplicas(entry))
+        .or(() -> explainPlacement(entry));
+  }
+
+  private Optional<Wait> explainPlacement(ChunkEntry entry) {
+    List<ChunkEntry> group = misplacement.group(entry);
+    for (ChunkEntry member : group) {
+      Optional<String> rack = misplacement.rackToLeave(member);
+      if (rack.isPresent()) {
+        String state =
+            group.size() > 1 ? "its stripe depends on rack " : "all replicas are on rack ";
+        boolean proceeds =
+            group.stream().anyMatch(ReplicaHealth::isActive)
+                || !misplacement.targets(member, context.clock.nanos()).isEmpty();
+        String next =
+            proceeds ? "repair is queued" : "waiting for a chunkserver with room on another rack";
+        return Optional.of(
+            new Wait(
+                entry.handle(),
+                "misplaced: " + state + rack.get() + "; " + next,
+                Optional.empty(),
+                -1));
+      }
+    }
+    return Optional.empty();
   }
 
   private Optional<Wait> explainStripe(ChunkEntry entry, Stripe stripe) {

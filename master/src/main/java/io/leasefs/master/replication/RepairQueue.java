@@ -12,6 +12,9 @@ final class RepairQueue {
   /** The priority of a chunk that one more failure would destroy. */
   static final int ENDANGERED = 1;
 
+  /** The priority of a chunk that has all its replicas, but on too few racks. */
+  static final int MISPLACED = Integer.MAX_VALUE;
+
   private final TreeMap<Integer, ChunkSet> byPriority = new TreeMap<>();
 
   /** Adds the chunk or changes its priority; lower numbers go first. */

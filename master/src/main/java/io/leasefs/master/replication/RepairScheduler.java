@@ -17,6 +17,7 @@ import io.leasefs.master.replication.ReplicationPlanner.LeaveOut;
 import io.leasefs.master.replication.ReplicationPlanner.Step;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Learner;
+import io.leasefs.master.term.ChunkSet;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.ReplicaPlacer;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +41,9 @@ import java.util.function.Predicate;
 final class RepairScheduler {
   private static final int DISPATCH_SLICE = 256;
 
+  /** Bounds the work of one request. A drain gives up any number. */
+  private static final int MAX_GIVEN_UP = 2_000;
+
   private final ReplicationPlanner planner = new ReplicationPlanner();
   private final RepairQueue ready = new RepairQueue();
 
@@ -50,6 +55,9 @@ final class RepairScheduler {
   /** Counts only urgent copies, which must not wait for those that are throttled. */
   private final CopyBudget urgentBudget = new CopyBudget();
 
+  /** Chunks that keep a member on a dead server only for the blocks that all others lack. */
+  private final ChunkSet replacedInPart = new ChunkSet();
+
   private final Backoff exclusions = new Backoff();
   private final LeaderContext context;
   private final Reconfigurator changes;
@@ -60,6 +68,7 @@ final class RepairScheduler {
   private final BlockedWrites blockedWrites;
   private final ReplicaMoves moves;
   private final ReplicaFacts replicas;
+  private final Misplacement misplacement;
 
   RepairScheduler(
       LeaderContext context,
@@ -68,7 +77,9 @@ final class RepairScheduler {
       ReplicaHealth health,
       LearnerTracker learners,
       MembershipLog membership,
-      BlockedWrites blockedWrites) {
+      BlockedWrites blockedWrites,
+      Misplacement misplacement) {
+    this.misplacement = misplacement;
     this.context = context;
     this.changes = changes;
     this.placer = placer;
@@ -104,6 +115,7 @@ final class RepairScheduler {
     if (facts.members().stream().noneMatch(copy -> isBad(copy.health()))) {
       exclusions.reset(chunk);
     }
+    replacedInPart.set(chunk, !ReplicationPlanner.replacedInPart(facts).isEmpty());
     for (Step step : planner.plan(facts)) {
       switch (step) {
         case AddCopy add -> ready.add(chunk, priority(entry, facts, add));
@@ -140,7 +152,31 @@ final class RepairScheduler {
     return true;
   }
 
+  /** Removes all members of a dead server if each is replaced in part, and otherwise none. */
+  void giveUp(ServerId server, long now) {
+    int held = context.read(view -> view.chunkCountAt(server));
+    if (held > replacedInPart.size() || replacedInPart.size() > MAX_GIVEN_UP) {
+      return;
+    }
+    Map<ChunkEntry, Member> members = new LinkedHashMap<>();
+    for (ChunkHandle chunk = replacedInPart.higher(new ChunkHandle(0));
+        chunk != null;
+        chunk = replacedInPart.higher(chunk)) {
+      ChunkEntry entry = context.chunk(chunk);
+      if (entry != null && !membership.isBusy(chunk)) {
+        ReplicationPlanner.replacedInPart(facts(entry, now)).stream()
+            .map(Copy::member)
+            .filter(member -> member.server().equals(server))
+            .forEach(member -> members.put(entry, member));
+      }
+    }
+    if (members.size() == held) {
+      members.forEach((entry, member) -> membership.remove(entry, member, "replaced in part"));
+    }
+  }
+
   void forget(ChunkHandle chunk) {
+    replacedInPart.remove(chunk);
     ready.remove(chunk);
     budget.release(chunk);
     urgentBudget.release(chunk);
@@ -169,7 +205,7 @@ final class RepairScheduler {
     }
     return new Facts(
         entry.handle(),
-        goal,
+        needsAnotherRack(entry, goal, members, copying, now) ? goal + 1 : goal,
         ControlSettings.minReplicas(goal),
         entry.isSealed(),
         entry.pending().isPresent(),
@@ -180,11 +216,43 @@ final class RepairScheduler {
         health.allowsPartialCopies());
   }
 
-  /** Puts last a member that is unconfirmed, else one that shares its rack, else the fullest. */
+  /**
+   * A misplaced chunk gets one more replica on a better rack, and then loses its excess. Members of
+   * a stripe move one at a time, so that each move is an improvement.
+   */
+  private boolean needsAnotherRack(
+      ChunkEntry entry, int goal, List<Copy> members, List<Copy> copying, long now) {
+    if (members.size() != goal
+        || !members.stream().allMatch(RepairScheduler::isGood)
+        || misplacement.rackToLeave(entry).isEmpty()) {
+      return false;
+    }
+    if (!copying.isEmpty()) {
+      return copying.stream()
+          .filter(RepairScheduler::isGood)
+          .map(this::rack)
+          .anyMatch(misplacement.betterRacks(entry));
+    }
+    return misplacement.group(entry).stream().allMatch(this::isAtRest)
+        && !misplacement.targets(entry, now).isEmpty();
+  }
+
+  private boolean isAtRest(ChunkEntry entry) {
+    List<Member> members = entry.active().members();
+    return !ReplicaHealth.isActive(entry)
+        && !moves.isBusy(entry.handle())
+        && members.size() == health.goal(entry)
+        && members.stream().allMatch(member -> health.isUsable(entry, member));
+  }
+
+  /**
+   * Puts last a member that is unconfirmed, else one on the rack that has most of the chunk and its
+   * stripe, else the fullest.
+   */
   private void sortForRemoval(ChunkEntry entry, List<Copy> members) {
-    record Rank(Copy copy, boolean unconfirmed, boolean sharesRack, double load) {}
-    List<String> racks =
-        members.stream().filter(copy -> copy.health() == Health.GOOD).map(this::rack).toList();
+    record Rank(Copy copy, boolean unconfirmed, int onRack, double load) {}
+    List<String> racks = new ArrayList<>(misplacement.racksOfOtherMembers(entry));
+    members.stream().filter(RepairScheduler::isGood).map(this::rack).forEach(racks::add);
     List<Rank> ranks = new ArrayList<>();
     for (Copy copy : members) {
       ServerId server = copy.member().server();
@@ -192,12 +260,12 @@ final class RepairScheduler {
           new Rank(
               copy,
               !health.isUsable(entry, copy.member()),
-              Collections.frequency(racks, rack(copy)) > 1,
+              Collections.frequency(racks, rack(copy)),
               placer.load(server, -membership.leavingBytes(server))));
     }
     ranks.sort(
         Comparator.comparing(Rank::unconfirmed)
-            .thenComparing(Rank::sharesRack)
+            .thenComparingInt(Rank::onRack)
             .thenComparingDouble(Rank::load));
     members.clear();
     ranks.forEach(rank -> members.add(rank.copy()));
@@ -222,8 +290,12 @@ final class RepairScheduler {
     Set<ServerId> occupied = new HashSet<>(add.without());
     occupied.addAll(context.replicas.of(entry.handle()).keySet());
     List<Candidate> eligible =
-        preferSafeRacks(
-            entry, candidates.stream().filter(one -> !occupied.contains(one.server())).toList());
+        priority == RepairQueue.MISPLACED
+            ? misplacement.targets(entry, context.clock.nanos())
+            : preferSafeRacks(
+                entry,
+                priority,
+                candidates.stream().filter(one -> !occupied.contains(one.server())).toList());
     Predicate<Candidate> hasBudget = hasBudget(priority <= RepairQueue.ENDANGERED);
     Optional<Candidate> target = placer.choose(entry, eligible.stream().filter(hasBudget).toList());
     if (target.isPresent()) {
@@ -256,12 +328,14 @@ final class RepairScheduler {
             () -> blockedWrites.makeRoom(entry, add.without()));
   }
 
-  /** A member of a stripe waits for a busy server rather than go to a rack that has too many. */
-  private List<Candidate> preferSafeRacks(ChunkEntry entry, List<Candidate> candidates) {
-    if (context.stripe(entry.handle()).isEmpty()) {
+  /** A copy waits for a busy server rather than be misplaced, unless it is of a last replica. */
+  private List<Candidate> preferSafeRacks(
+      ChunkEntry entry, int priority, List<Candidate> candidates) {
+    boolean coded = context.stripe(entry.handle()).isPresent();
+    if (!coded && priority <= RepairQueue.ENDANGERED) {
       return candidates;
     }
-    Predicate<ServerId> isSafe = placer.onSafeRack(entry);
+    Predicate<ServerId> isSafe = coded ? placer.onSafeRack(entry) : placer.onSecondRack(entry);
     List<Candidate> safe =
         candidates.stream()
             .filter(
@@ -343,10 +417,17 @@ final class RepairScheduler {
 
   /** The number of further losses that would destroy the chunk, unless it blocks writes. */
   private int priority(ChunkEntry entry, Facts facts, AddCopy add) {
+    if (facts.goal() > Math.max(1, health.goal(entry))) {
+      return RepairQueue.MISPLACED;
+    }
     if (!health.isEndangered(entry)) {
       return Math.max(RepairQueue.ENDANGERED + 1, Math.max(add.good(), facts.spareMembers() + 1));
     }
     return facts.sealed() ? RepairQueue.ENDANGERED : RepairQueue.WRITES_BLOCKED;
+  }
+
+  private static boolean isGood(Copy copy) {
+    return copy.health() == Health.GOOD;
   }
 
   private static boolean isBad(Health health) {

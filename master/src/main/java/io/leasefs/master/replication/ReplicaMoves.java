@@ -43,6 +43,16 @@ final class ReplicaMoves {
     return moves.containsKey(chunk) || membership.isBusy(chunk);
   }
 
+  /**
+   * Whether a change of another member is being logged, which a move could not take into account.
+   */
+  boolean isStripeBusy(ChunkHandle chunk) {
+    return context
+        .stripe(chunk)
+        .filter(stripe -> stripe.members().stream().anyMatch(membership::isBusy))
+        .isPresent();
+  }
+
   boolean canStart(Move move) {
     return !membership.isFull() && budget.isHalfFree(move.target());
   }

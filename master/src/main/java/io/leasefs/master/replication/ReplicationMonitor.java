@@ -39,6 +39,8 @@ public final class ReplicationMonitor {
   private final BlockRepair blockRepair;
   private final ReplicaHealth health;
   private final MembershipLog membership;
+  private final Misplacement misplacement;
+  private final Readmission readmission;
   private final LearnerTracker learners;
   private final RepairScheduler scheduler;
   private final RepairExplainer explainer;
@@ -65,24 +67,28 @@ public final class ReplicationMonitor {
     blockRepair = new BlockRepair(context);
     health = new ReplicaHealth(context, changes, servers, blockRepair);
     membership = new MembershipLog(context, changes);
+    misplacement = new Misplacement(context, placer, health, servers);
+    readmission = new Readmission(context, changes, health, membership, deleter);
     BlockedWrites blockedWrites =
         new BlockedWrites(context, changes, health, new ReplicaFacts(context), deleter);
     learners = new LearnerTracker(context, changes, health, membership, blockedWrites);
     scheduler =
-        new RepairScheduler(context, changes, placer, health, learners, membership, blockedWrites);
-    explainer = new RepairExplainer(context, health, scheduler, servers, placer);
+        new RepairScheduler(
+            context, changes, placer, health, learners, membership, blockedWrites, misplacement);
+    explainer = new RepairExplainer(context, health, scheduler, servers, placer, misplacement);
     rebalancer = new Rebalancer(context, placer, health, scheduler.moves(), this::repairComesFirst);
     context.onChunkChanged(this::changed);
     context.replicas.listen(
         (server, chunk) -> {
           deleter.replicaChanged(server, chunk);
+          readmission.replicaChanged(server, chunk);
           changed(chunk);
         });
   }
 
   /** Called once a second. */
   public void tick(long now) {
-    servers.update(now);
+    updateServers(now);
     deleter.expire(now);
     queue.tick(now);
     schedule();
@@ -99,7 +105,7 @@ public final class ReplicationMonitor {
   /** Catches up on a bounded number of checks; returns whether the counts are now complete. */
   public boolean refresh() {
     long now = context.clock.nanos();
-    servers.update(now);
+    updateServers(now);
     boolean reportsIn = servers.reportsIn();
     // Checks made while reports are missing have to be repeated, so do few.
     queue.take(reportsIn ? REFRESH_SLICE : SLICE).forEach(chunk -> check(chunk, reportsIn, now));
@@ -154,6 +160,18 @@ public final class ReplicationMonitor {
             .anyMatch(server -> server.session().isPresent() && context.suspect(server.id()));
   }
 
+  /** Gives up a dead server's blocks that are lost elsewhere, if only they prevent its removal. */
+  public void prepareRemoval(ServerId server) {
+    scheduler.giveUp(server, context.clock.nanos());
+  }
+
+  private void updateServers(long now) {
+    servers.update(now);
+    if (misplacement.updateTopology()) {
+      queue.addAll();
+    }
+  }
+
   private void changed(ChunkHandle chunk) {
     queue.add(chunk);
     schedule();
@@ -191,7 +209,9 @@ public final class ReplicationMonitor {
     boolean periodic = queue.takePeriodic(chunk);
     ChunkEntry entry = context.chunk(chunk);
     Map<ServerId, ReplicaReport> reports = context.replicas.of(chunk);
-    if (entry == null ? reports.isEmpty() : health.isHealthy(entry, reports)) {
+    boolean misplaced = entry != null && misplacement.rackToLeave(entry).isPresent();
+    if (entry == null ? reports.isEmpty() : !misplaced && health.isHealthy(entry, reports)) {
+      readmission.forget(chunk);
       if (queue.unwatch(chunk)) {
         orphans.updateQuarantine(chunk, entry, reports);
         forget(chunk);
@@ -205,6 +225,7 @@ public final class ReplicationMonitor {
     } else {
       health.observe(entry, reports, now);
       updateCounts(entry, reports, now);
+      counts.setMisplaced(chunk, context.stripe(chunk), misplaced);
     }
     if (!reportsIn || membership.isFull()) {
       deferred.add(chunk);
@@ -214,7 +235,7 @@ public final class ReplicationMonitor {
       // Repairing an open chunk stalls its writers, so it is paced by the tick and not by events.
       boolean due = entry.isSealed() || periodic;
       learners.check(entry, due, now);
-      if (!due) {
+      if (readmission.check(entry, reports) || !due) {
         return;
       }
       repair(entry, now);
@@ -246,6 +267,8 @@ public final class ReplicationMonitor {
   private void forget(ChunkHandle chunk) {
     counts.remove(chunk);
     counts.updateStripe(chunk, context.stripe(chunk));
+    counts.setMisplaced(chunk, context.stripe(chunk), false);
+    readmission.forget(chunk);
     suspectsInTrash.remove(chunk);
     health.forget(chunk);
     blockRepair.forget(chunk);

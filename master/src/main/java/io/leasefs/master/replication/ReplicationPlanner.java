@@ -113,12 +113,7 @@ public final class ReplicationPlanner {
         && (away == 0 || facts.spareMembers() == 0)) {
       steps.add(new AddCopy(facts.chunk(), 0, servers(facts)));
     }
-    if (good == 0
-        && facts.partialCopies()
-        && facts.spareMembers() < 0
-        && facts.sealed()
-        && !facts.moving()
-        && facts.learners().isEmpty()) {
+    if (isCopiedInPart(facts)) {
       keepIntactBlocks(facts, steps);
     }
     for (Copy learner : facts.learners()) {
@@ -164,18 +159,37 @@ public final class ReplicationPlanner {
    * the others lack, so only one on a dead server that an operator has drained is removed.
    */
   private static void keepIntactBlocks(Facts facts, List<Step> steps) {
-    List<Copy> staying = facts.members().stream().filter(copy -> !copy.drained()).toList();
-    int kept = count(staying, Health.CORRUPT) + count(staying, Health.REPAIRING);
     int sources = count(facts.members(), Health.CORRUPT);
-    if (kept >= facts.goal()) {
-      facts.members().stream()
-          .filter(copy -> copy.health() == Health.LOST && copy.drained())
+    if (partialReplicas(facts) >= facts.goal()) {
+      replacedInPart(facts).stream()
+          .filter(Copy::drained)
           .findFirst()
           .ifPresent(
               copy -> steps.add(new DropCopy(facts.chunk(), copy.member(), "replaced in part")));
     } else if (sources > 0 && count(facts.members(), Health.REPAIRING) == 0) {
       steps.add(new AddCopy(facts.chunk(), sources, servers(facts)));
     }
+  }
+
+  /** The members on dead servers that are kept only for blocks that all other replicas lack. */
+  static List<Copy> replacedInPart(Facts facts) {
+    return isCopiedInPart(facts) && partialReplicas(facts) >= facts.goal()
+        ? facts.members().stream().filter(copy -> copy.health() == Health.LOST).toList()
+        : List.of();
+  }
+
+  private static boolean isCopiedInPart(Facts facts) {
+    return count(facts.members(), Health.GOOD) + count(facts.members(), Health.DRAINING) == 0
+        && facts.partialCopies()
+        && facts.spareMembers() < 0
+        && facts.sealed()
+        && !facts.moving()
+        && facts.learners().isEmpty();
+  }
+
+  private static int partialReplicas(Facts facts) {
+    List<Copy> staying = facts.members().stream().filter(copy -> !copy.drained()).toList();
+    return count(staying, Health.CORRUPT) + count(staying, Health.REPAIRING);
   }
 
   private static void dropMember(

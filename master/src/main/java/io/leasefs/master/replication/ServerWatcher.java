@@ -3,18 +3,21 @@ package io.leasefs.master.replication;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.RepairDelays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /** Queues the affected chunks when a server goes down, returns, drains, or is declared lost. */
 final class ServerWatcher {
-  /** Replicas are recreated elsewhere after this many lease TTLs without a session. */
-  private static final int LOST_AFTER_TTLS = 3;
+  /** When this leader found a server without a session, and what was left of its stop delay. */
+  private record Outage(long sinceNanos, long stopDelayNanos) {}
 
   private record Condition(boolean live, boolean draining, boolean lost, boolean hasRoom) {}
 
   private final Map<ServerId, Condition> conditions = new HashMap<>();
-  private final Map<ServerId, Long> downSince = new HashMap<>();
+  private final Map<ServerId, Outage> outages = new HashMap<>();
+  private final Map<ServerId, Long> liveSince = new HashMap<>();
   private boolean reported;
   private final LeaderContext context;
   private final CheckQueue queue;
@@ -28,14 +31,17 @@ final class ServerWatcher {
   /** Compares every server with the last call. */
   void update(long now) {
     boolean changed = conditions.keySet().removeIf(id -> context.servers.find(id) == null);
-    downSince.keySet().retainAll(conditions.keySet());
+    outages.keySet().retainAll(conditions.keySet());
+    liveSince.keySet().retainAll(conditions.keySet());
     for (Server server : context.servers.all()) {
       ServerId id = server.id();
       boolean live = context.session(id).isPresent();
       if (live) {
-        downSince.remove(id);
+        outages.remove(id);
+        liveSince.putIfAbsent(id, now);
       } else {
-        downSince.putIfAbsent(id, now);
+        liveSince.remove(id);
+        outages.put(id, outage(id, now));
       }
       Condition current =
           new Condition(
@@ -68,7 +74,31 @@ final class ServerWatcher {
     if (context.servers.find(server) == null) {
       return 0;
     }
-    long down = now - downSince.getOrDefault(server, now);
-    return Math.max(0, LOST_AFTER_TTLS * context.settings.terms().ttlNanos() - down);
+    Outage outage = outage(server, now);
+    long delay =
+        Math.max(
+            context.settings.repairDelays().crashNanos(),
+            context.draining(server) ? 0 : outage.stopDelayNanos());
+    return Math.max(0, delay - (now - outage.sinceNanos()));
+  }
+
+  /** How long the server has had a session under this leader. */
+  long liveNanos(ServerId server, long now) {
+    return now - liveSince.getOrDefault(server, now);
+  }
+
+  private Outage outage(ServerId id, long now) {
+    Outage known = outages.get(id);
+    if (known != null) {
+      return known;
+    }
+    RepairDelays delays = context.settings.repairDelays();
+    return new Outage(
+        now,
+        Optional.ofNullable(context.servers.find(id))
+            .flatMap(Server::stoppedMillis)
+            .or(() -> context.read(view -> view.stoppedMillis(id)))
+            .map(stopped -> delays.stopNanosLeft(context.clock.wallMillis() - stopped))
+            .orElse(0L));
   }
 }

@@ -96,7 +96,12 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<Void> removeNode(ServerId server) {
-    return changeServer(server, new RemoveServer(server), _ -> {});
+    return loop.ask(
+            leader -> {
+              leader.replication().prepareRemoval(server);
+              return new RemoveServer(server);
+            })
+        .thenCompose(removal -> changeServer(server, removal, _ -> {}));
   }
 
   private CompletableFuture<Void> changeServer(

@@ -88,6 +88,7 @@ final class ClusterSummary {
         silent,
         counts.chunksLimitedByServers(),
         leader.stripes().totals(leader.replication().counts().degradedStripes()),
+        counts.misplaced(),
         Optional.of(view.featureLevel()),
         DiskTotals.of(disks));
   }

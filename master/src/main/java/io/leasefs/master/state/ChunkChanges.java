@@ -14,6 +14,7 @@ import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.AbandonChange;
 import io.leasefs.master.log.Operation.Activate;
 import io.leasefs.master.log.Operation.BeginChange;
@@ -86,6 +87,7 @@ final class ChunkChanges {
       case ExpireRevocation o -> expire(o, term);
       case OrderReplica o -> order(o, ordinal, term);
       case JoinReplica o -> join(o);
+      case Operation.ReadmitReplica o -> readmit(o, term);
       case RemoveReplica o -> remove(o, term);
     };
   }
@@ -612,6 +614,27 @@ final class ChunkChanges {
     chunks.put(
         withoutLearners(chunk, members)
             .withActive(withMembers(chunk.active(), members), chunk.initialMembers()));
+    return Done.DONE;
+  }
+
+  Value readmit(Operation.ReadmitReplica operation, long entryTerm) {
+    SessionChanges.checkTerm(operation.term(), entryTerm);
+    ChunkEntry chunk = require(operation.chunk());
+    Member returned = operation.replica().member();
+    checkIncarnation(chunk, operation.replica());
+    if (chunk.seal().isEmpty()
+        || chunk.pending().isPresent()
+        || chunk.active().version() != operation.version()) {
+      throw stale(chunk, "is not sealed in version " + operation.version());
+    }
+    if (chunk.active().memberAt(returned.server()).isPresent()
+        || chunk.learnerAt(returned.server()).isPresent()
+        || StripeReads.excludedServers(chunks, chunk).contains(returned.server())) {
+      throw stale(chunk, returned.server() + " has a replica of it or of its stripe already");
+    }
+    List<Member> members = new ArrayList<>(chunk.active().members());
+    members.add(returned);
+    chunks.put(chunk.withActive(withMembers(chunk.active(), members), chunk.initialMembers()));
     return Done.DONE;
   }
 

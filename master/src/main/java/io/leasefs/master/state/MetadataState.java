@@ -5,6 +5,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Ordinal;
@@ -180,6 +181,7 @@ public final class MetadataState extends StateView {
       case Operation.RaiseFeatureLevel o -> applied(raise(o.level()));
       case RaiseGeneration o -> applied(raise(o, at));
       case Operation.RestoreOperation o -> applied(restoreChanges.apply(o, at));
+      case Operation.RecordStop o -> applied(sessionChanges.recordStop(o));
       case RegisterServer o -> applied(sessionChanges.register(o, at));
       case DrainServer o -> applied(sessionChanges.drain(o));
       case RemoveServer o -> applied(sessionChanges.remove(o));
@@ -346,6 +348,9 @@ public final class MetadataState extends StateView {
     sink.number(generation);
     sink.number(forgotten);
     sessions.write(sink);
+    if (namespace.has(Feature.CLEAN_STOPS)) {
+      sessions.writeStops(sink);
+    }
     history.write(sink);
   }
 

@@ -6,8 +6,10 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.Operation.DrainServer;
 import io.leasefs.master.log.Operation.EndSessions;
@@ -123,6 +125,14 @@ final class SessionChanges {
       sessions.registered(disk, operation.incarnation(), operation.lineage());
     }
     return new Registered(session);
+  }
+
+  Value recordStop(Operation.RecordStop operation) {
+    if (namespace.has(Feature.CLEAN_STOPS)
+        && require(operation.server()).incarnation() == operation.incarnation()) {
+      sessions.stopped(operation.server(), operation.wallMillis());
+    }
+    return Done.DONE;
   }
 
   /** Whether this is a retry of the logged registration, or a later one. */

@@ -111,6 +111,11 @@ public abstract sealed class StateView permits MetadataState {
     return List.copyOf(sessions.servers().values());
   }
 
+  /** The wall-clock time at which the server's latest incarnation stopped cleanly, if it did. */
+  public Optional<Long> stoppedMillis(ServerId server) {
+    return sessions.stoppedMillis(server);
+  }
+
   /** A live session. */
   public Optional<SessionEntry> session(SessionId session) {
     return Optional.ofNullable(sessions.session(session));

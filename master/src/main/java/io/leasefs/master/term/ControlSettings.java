@@ -17,6 +17,7 @@ import io.leasefs.common.model.ServerId;
  * @param replication the default replication factor
  * @param trashExpiryMillis how long entries stay in the trash
  * @param quarantineNanos how long replicas of chunks that are not in the log are kept
+ * @param repairDelays how long repair waits for a chunkserver that is down
  * @param maxPending the maximum number of client requests in progress; further ones get BUSY
  * @param copySlice the most inodes and chunks that one log entry of a snapshot or clone copies
  * @param copyRate applies unless an operator has set another
@@ -32,6 +33,7 @@ public record ControlSettings(
     int replication,
     long trashExpiryMillis,
     long quarantineNanos,
+    RepairDelays repairDelays,
     int maxPending,
     int copySlice,
     Copies.Rate copyRate,

@@ -5,6 +5,7 @@ import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Locality;
+import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.log.Operation.Placement;
@@ -99,6 +100,15 @@ public final class ReplicaPlacer {
     List<String> racks = racks(context.read(view -> view.stripes().excludedServers(entry)));
     int parity = context.stripe(entry.handle()).map(stripe -> stripe.scheme().parity()).orElse(1);
     return server -> Collections.frequency(racks, rack(server)) < parity;
+  }
+
+  /** Selects the servers with which a chunk's remaining replicas are on at least two racks. */
+  public Predicate<ServerId> onSecondRack(ChunkEntry entry) {
+    List<ServerId> holders = new ArrayList<>();
+    entry.active().members().stream().map(Member::server).forEach(holders::add);
+    entry.learners().stream().map(learner -> learner.member().server()).forEach(holders::add);
+    List<String> racks = racks(holders);
+    return server -> Collections.frequency(racks, rack(server)) < racks.size();
   }
 
   /** Whether a server may be missing only because this master has just started or resumed. */

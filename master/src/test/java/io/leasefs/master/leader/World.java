@@ -69,6 +69,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Environment;
+import io.leasefs.master.term.RepairDelays;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.server.events.EventLog;
 import java.util.ArrayDeque;
@@ -142,6 +143,7 @@ final class World {
             3,
             6 * 3_600_000L,
             QUARANTINE,
+            RepairDelays.defaults(terms),
             1000,
             COPY_SLICE,
             Copies.Rate.DEFAULT,
@@ -728,7 +730,8 @@ final class World {
               Optional.empty(),
               0,
               new Copies.Report(progressing(), false, Copies.Rate.DEFAULT, List.of()),
-              release);
+              release,
+              false);
       sendFull = false;
       released.clear();
       acknowledged.clear();

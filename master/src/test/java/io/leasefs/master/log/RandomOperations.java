@@ -158,9 +158,9 @@ public final class RandomOperations {
       case 26 -> seal();
       case 27 -> leaseOperation();
       case 28 -> order();
-      case 29 -> join();
+      case 29 -> wall % 3 == 0 ? readmit() : join();
       case 30 -> remove();
-      case 31 -> serverOperation();
+      case 31 -> wall % 3 == 0 ? recordStop() : serverOperation();
       case 32 ->
           new Operation.AbandonChange(
               someChunk().orElse(new ChunkHandle(1)),
@@ -960,6 +960,25 @@ public final class RandomOperations {
         placement(server),
         replaces,
         state.chunk(chunk.get()).filter(ChunkEntry::isSealed).isPresent());
+  }
+
+  private Operation recordStop() {
+    ServerId server = server(random.nextInt(SERVERS + 1));
+    return new Operation.RecordStop(
+        server, state.server(server).map(ServerEntry::incarnation).orElse(1L), wall);
+  }
+
+  private Operation readmit() {
+    Optional<ChunkEntry> chunk = someEntry();
+    ChunkHandle handle = chunk.map(ChunkEntry::handle).orElse(new ChunkHandle(9));
+    ServerId server = server(random.nextInt(SERVERS));
+    return new Operation.ReadmitReplica(
+        term(),
+        handle,
+        chunk.map(one -> one.active().version()).orElse(1L),
+        new Operation.Participant(
+            new Member(server, disk(server), new ReplicaId(handle.value())),
+            state.server(server).map(ServerEntry::incarnation).orElse(1L)));
   }
 
   private Operation join() {

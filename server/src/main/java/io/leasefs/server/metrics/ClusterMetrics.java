@@ -59,6 +59,8 @@ public final class ClusterMetrics {
         "feature level of the cluster",
         now -> now.featureLevel().orElse(FeatureLevel.INITIAL).number());
     total("stripes", "erasure coded stripes", now -> now.erasure().stripes());
+    total("chunks.misplaced", "chunks that depend on one rack", now -> now.misplaced().chunks());
+    total("stripes.misplaced", "stripes that depend on one rack", now -> now.misplaced().stripes());
     total("stripes.degraded", "stripes that lack a member", now -> now.erasure().degradedStripes());
     total(
         "stripes.converting",

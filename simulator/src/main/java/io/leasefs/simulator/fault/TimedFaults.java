@@ -251,6 +251,7 @@ final class TimedFaults {
       case Operation.AttachSpare attach -> addMembers(attach.spare(), servers);
       case Operation.OrderReplica order -> servers.add(order.place().server());
       case Operation.JoinReplica join -> servers.add(join.server());
+      case Operation.ReadmitReplica readmit -> servers.add(readmit.replica().member().server());
       case Operation.RemoveReplica remove -> servers.add(remove.server());
       default -> {}
     }

@@ -37,6 +37,7 @@ public final class Checks implements MessageObserver {
   private final SeedRules seeds;
   private final ReadRules reads;
   public final SealRules seals;
+  public final PlacementRules placement;
   public final ForceRules forces;
   public final FailedForces failedForces;
   public final CreationRules creations;
@@ -73,6 +74,7 @@ public final class Checks implements MessageObserver {
     this.load = new LoadRules(loop);
     this.deletions = new DeletionRules(loop, cluster);
     this.seeds = new SeedRules(loop);
+    this.placement = new PlacementRules(loop, cluster);
     this.sessions = new SessionRules(loop, terms, clocksInBound);
     this.reads = new ReadRules(loop, clocksInBound, mayCorrupt);
     this.seals = new SealRules(loop);
@@ -191,6 +193,10 @@ public final class Checks implements MessageObserver {
     load.applied(operation);
     seals.applied(operation, now);
     switch (operation) {
+      case Operation.ReadmitReplica readmit -> {
+        placement.readmitted(readmit, now.of(view -> view.chunk(readmit.chunk())).orElseThrow());
+        deletions.readmitted(readmit.chunk(), readmit.replica().member());
+      }
       case Operation.RecoverChange recover ->
           seeds.named(recover, now.of(view -> view.chunk(recover.chunk())).orElseThrow());
       case Operation.Activate activate ->

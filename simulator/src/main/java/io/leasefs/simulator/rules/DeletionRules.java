@@ -3,6 +3,7 @@ package io.leasefs.simulator.rules;
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -79,6 +80,11 @@ final class DeletionRules {
         check(name, old.seal(), old.intact());
       }
     }
+  }
+
+  /** A deletion that was ordered in an earlier session may never have happened. */
+  void readmitted(ChunkHandle chunk, Member member) {
+    deleted.remove(new ReplicaName(member.server(), chunk, member.replica()));
   }
 
   /** A restored log may list replicas that were deleted after its backup. */

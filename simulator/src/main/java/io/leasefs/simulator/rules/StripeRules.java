@@ -56,6 +56,8 @@ public final class StripeRules implements Checks.LogObserver {
         checkParity(add, (int) stripe.longestBytes());
       }
       case Operation.JoinReplica join -> checkAlone(view, join.chunk(), join.server());
+      case Operation.ReadmitReplica readmit ->
+          checkAlone(view, readmit.chunk(), readmit.replica().member().server());
       case Operation.RemoveStripe remove ->
           dataByStripe.getOrDefault(remove.stripe(), List.of()).stream()
               .flatMap(chunk -> view.chunk(chunk).stream())

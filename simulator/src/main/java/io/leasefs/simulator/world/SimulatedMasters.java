@@ -17,6 +17,7 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.RepairDelays;
 import io.leasefs.simulator.log.MasterBackup;
 import io.leasefs.simulator.log.SimulatedGroup;
 import io.leasefs.simulator.log.SimulatedLog;
@@ -73,6 +74,8 @@ public final class SimulatedMasters {
   /** 0 for the default. */
   private int copySlice;
 
+  private RepairDelays repairDelays;
+
   private FeatureLevel initialLevel = FeatureLevel.NEWEST;
 
   private SimulatedLog.Kept kept = new SimulatedLog.Kept();
@@ -88,6 +91,7 @@ public final class SimulatedMasters {
       EventRecorder events) {
     this.loop = loop;
     this.swarm = swarm;
+    this.repairDelays = RepairDelays.defaults(swarm.terms());
     this.network = network;
     this.checks = checks;
     this.machines = machines;
@@ -279,6 +283,7 @@ public final class SimulatedMasters {
             swarm.replication(),
             6 * 3_600_000L,
             10_000_000_000L,
+            repairDelays,
             10_000,
             copySlice > 0 ? copySlice : ControlSettings.COPY_SLICE,
             Copies.Rate.DEFAULT,
@@ -348,6 +353,11 @@ public final class SimulatedMasters {
       loop.pass(host, PausePoint.BEFORE_STATE, "state", "");
       return super.read(reader);
     }
+  }
+
+  /** Applies to masters that start from now on. */
+  public void setRepairDelays(RepairDelays delays) {
+    repairDelays = delays;
   }
 
   /** Deposes the leader. */

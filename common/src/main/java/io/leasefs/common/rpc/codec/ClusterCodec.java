@@ -144,6 +144,7 @@ public final class ClusterCodec {
             .setInventoryEpoch(value.inventoryEpoch())
             .setKnownDeadWatermark(value.knownDeadWatermark())
             .setCopies(CopiesCodec.toProto(value.copies()))
+            .setStopping(value.stopping())
             .setRelease(ProtoCodec.toProto(value.release()));
     value.page().ifPresent(page -> builder.setPage(ReportPageCodec.toProto(page)));
     value
@@ -183,7 +184,8 @@ public final class ClusterCodec {
         value.hasPage() ? Optional.of(ReportPageCodec.toModel(value.getPage())) : Optional.empty(),
         value.getKnownDeadWatermark(),
         CopiesCodec.toModel(value.getCopies()),
-        ProtoCodec.toModel(value.getRelease()));
+        ProtoCodec.toModel(value.getRelease()),
+        value.getStopping());
   }
 
   public static HeldLeaseProto toProto(Heartbeat.HeldLease value) {

@@ -268,6 +268,8 @@ public final class MasterCodec {
             .setChunks(value.chunks())
             .setReplicas(value.replicas())
             .setUnderReplicated(value.underReplicated())
+            .setMisplacedChunks(value.misplaced().chunks())
+            .setMisplacedStripes(value.misplaced().stripes())
             .setStale(value.stale())
             .setDamaged(value.damaged())
             .setUnavailable(value.unavailable())
@@ -316,6 +318,7 @@ public final class MasterCodec {
         value.getNodesSilent(),
         value.getLimitedByServers(),
         ErasureCodec.toModel(value.getErasure()),
+        new AdminApi.Misplaced(value.getMisplacedChunks(), value.getMisplacedStripes()),
         value.hasFeatureLevel()
             ? Optional.of(new FeatureLevel(value.getFeatureLevel()))
             : Optional.empty(),

@@ -23,6 +23,9 @@ public final class SessionTable {
   /** The last registration of every disk that has reported a lineage, including replaced disks. */
   private final NavigableMap<DiskId, LastRegistration> disks = new TreeMap<>();
 
+  /** The wall-clock time of each clean stop, until the server registers again. */
+  private final NavigableMap<ServerId, Long> stops = new TreeMap<>();
+
   private final Reservations reservations = new Reservations();
   private final SpareTable spares = new SpareTable(reservations);
 
@@ -53,10 +56,22 @@ public final class SessionTable {
   }
 
   public void put(ServerEntry server) {
-    servers.put(server.server(), server);
+    ServerEntry old = servers.put(server.server(), server);
+    if (old != null && old.incarnation() != server.incarnation()) {
+      stops.remove(server.server());
+    }
+  }
+
+  public void stopped(ServerId server, long wallMillis) {
+    stops.put(server, wallMillis);
+  }
+
+  public Optional<Long> stoppedMillis(ServerId server) {
+    return Optional.ofNullable(stops.get(server));
   }
 
   public void remove(ServerId server) {
+    stops.remove(server);
     servers.remove(server);
   }
 
@@ -135,6 +150,16 @@ public final class SessionTable {
     sink.number(address.port());
   }
 
+  /** Follows {@link #write} from format 11 on. */
+  public void writeStops(StateSink sink) {
+    sink.number(stops.size());
+    stops.forEach(
+        (server, millis) -> {
+          sink.text(server.name());
+          sink.number(millis);
+        });
+  }
+
   private static ServerAddress readAddress(StateSource source) {
     return new ServerAddress(source.text(), (int) source.number());
   }
@@ -173,6 +198,9 @@ public final class SessionTable {
       table.reservations.readFrom(source);
     }
     table.spares.readFrom(source);
+    for (long left = source.format() >= 11 ? source.number() : 0; left > 0; left--) {
+      table.stopped(new ServerId(source.text()), source.number());
+    }
     return table;
   }
 

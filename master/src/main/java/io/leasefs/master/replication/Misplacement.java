@@ -1,0 +1,124 @@
+package io.leasefs.master.replication;
+
+import io.leasefs.common.model.ErasureScheme;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.placement.RackTopology;
+import io.leasefs.master.placement.SpaceReserve;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.Stripe;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.ReplicaPlacer;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Finds the sealed chunks that the loss of one rack would destroy although the cluster's racks
+ * allow better. A dead server counts until it is drained or removed.
+ */
+final class Misplacement {
+  /** A server gets no moves at first, because the rest of its rack may bring the replicas back. */
+  private static final int SETTLING_TTLS = 3;
+
+  private final RackTopology topology = new RackTopology();
+  private final LeaderContext context;
+  private final ReplicaPlacer placer;
+  private final ReplicaHealth health;
+  private final ServerWatcher servers;
+
+  Misplacement(
+      LeaderContext context, ReplicaPlacer placer, ReplicaHealth health, ServerWatcher servers) {
+    this.context = context;
+    this.placer = placer;
+    this.health = health;
+    this.servers = servers;
+  }
+
+  /** Returns whether chunks may have become misplaced, because the racks now allow more. */
+  boolean updateTopology() {
+    return topology.update(
+        context.servers.all().stream()
+            .filter(server -> !server.draining())
+            .map(Server::rack)
+            .toList());
+  }
+
+  /** The rack that a replica of the chunk should leave; empty unless the chunk is misplaced. */
+  Optional<String> rackToLeave(ChunkEntry entry) {
+    if (entry.seal().isEmpty() || !topology.allows(2, 1)) {
+      return Optional.empty();
+    }
+    return onlyRack(entry).filter(rack -> dependsOn(entry, rack) && !context.isDeleted(entry));
+  }
+
+  private boolean dependsOn(ChunkEntry entry, String rack) {
+    ErasureScheme scheme = scheme(entry).orElse(null);
+    if (scheme == null) {
+      return entry.active().members().size() > 1 && health.goal(entry) > 1;
+    }
+    return topology.allows(scheme.width(), scheme.parity())
+        && Collections.frequency(racksOfOtherMembers(entry), rack) >= scheme.parity();
+  }
+
+  /** Selects the racks on which another replica would correct the chunk's placement. */
+  Predicate<String> betterRacks(ChunkEntry entry) {
+    List<String> others = racksOfOtherMembers(entry);
+    int limit = scheme(entry).map(ErasureScheme::parity).orElse(1);
+    Optional<String> own = onlyRack(entry);
+    return rack -> !own.equals(Optional.of(rack)) && Collections.frequency(others, rack) < limit;
+  }
+
+  /** The servers on better racks that can take a replica now. */
+  List<Candidate> targets(ChunkEntry entry, long now) {
+    Set<ServerId> occupied = new HashSet<>(context.replicas.of(entry.handle()).keySet());
+    occupied.addAll(context.read(view -> view.stripes().excludedServers(entry)));
+    Predicate<String> isBetter = betterRacks(entry);
+    long settlingNanos = SETTLING_TTLS * context.settings.terms().ttlNanos();
+    return placer.candidates(occupied).stream()
+        .filter(one -> isBetter.test(one.rack()))
+        .filter(one -> SpaceReserve.BACKGROUND.room(one) >= entry.spec().capacityBytes())
+        .filter(one -> servers.liveNanos(one.server(), now) >= settlingNanos)
+        .toList();
+  }
+
+  /** The rack of each other member of the chunk's stripe that has only one. */
+  List<String> racksOfOtherMembers(ChunkEntry entry) {
+    return group(entry).stream()
+        .filter(member -> !member.handle().equals(entry.handle()))
+        .flatMap(member -> onlyRack(member).stream())
+        .toList();
+  }
+
+  /** The chunks that are placed together: the members of its stripe, or the chunk alone. */
+  List<ChunkEntry> group(ChunkEntry entry) {
+    return scheme(entry).isEmpty()
+        ? List.of(entry)
+        : context.read(view -> view.stripes().members(entry.handle()));
+  }
+
+  /** The data of a dissolving stripe is placed like replicas. */
+  private Optional<ErasureScheme> scheme(ChunkEntry entry) {
+    return context
+        .stripe(entry.handle())
+        .filter(stripe -> !stripe.dissolving())
+        .map(Stripe::scheme);
+  }
+
+  private Optional<String> onlyRack(ChunkEntry entry) {
+    String only = null;
+    for (Member member : entry.active().members()) {
+      String rack = placer.rack(member.server());
+      if (only != null && !only.equals(rack)) {
+        return Optional.empty();
+      }
+      only = rack;
+    }
+    return Optional.ofNullable(only);
+  }
+}

@@ -1,0 +1,136 @@
+package io.leasefs.master.replication;
+
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.gc.ReplicaDeleter;
+import io.leasefs.master.gc.ReplicaFacts;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.Participant;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.term.ChunkSet;
+import io.leasefs.master.term.LeaderContext;
+import java.util.Map;
+
+/**
+ * Makes the intact replicas of a returning server members again.
+ *
+ * <p>No delete command may be on its way to such a replica. A command ends with its session, so it
+ * is enough that the session began in this term, that this leader has sent none, and that it sends
+ * none until the log has decided.
+ *
+ * <p>A chunk's readmissions are finished before its excess is removed, so that a removed replica is
+ * not taken for one that has returned.
+ */
+final class Readmission {
+  /** Chunks in the full report of a new session that have not been examined yet. */
+  private final ChunkSet returned = new ChunkSet();
+
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+  private final ReplicaHealth health;
+  private final MembershipLog membership;
+  private final ReplicaDeleter deleter;
+  private final ReplicaFacts facts;
+
+  Readmission(
+      LeaderContext context,
+      Reconfigurator changes,
+      ReplicaHealth health,
+      MembershipLog membership,
+      ReplicaDeleter deleter) {
+    this.context = context;
+    this.changes = changes;
+    this.health = health;
+    this.membership = membership;
+    this.deleter = deleter;
+    this.facts = new ReplicaFacts(context);
+  }
+
+  void replicaChanged(ServerId id, ChunkHandle chunk) {
+    Server server = context.servers.find(id);
+    if (server != null && !server.reportedInFull() && hasNewSession(id)) {
+      returned.add(chunk);
+    }
+  }
+
+  void forget(ChunkHandle chunk) {
+    returned.remove(chunk);
+  }
+
+  /** Starts the next readmission, if any. Returns whether repair and collection must wait. */
+  boolean check(ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
+    ChunkHandle chunk = entry.handle();
+    if (!returned.contains(chunk)) {
+      return false;
+    }
+    if (accepts(entry)) {
+      if (membership.isBusy(chunk)) {
+        return true;
+      }
+      for (Map.Entry<ServerId, ReplicaReport> one : reports.entrySet()) {
+        if (isIntact(entry, one.getKey(), one.getValue()) && mayHold(entry, one.getKey())) {
+          readmit(entry, one.getKey(), one.getValue());
+          return true;
+        }
+      }
+    }
+    forget(chunk);
+    return false;
+  }
+
+  /** A chunk without redundancy keeps its replica, since the other may have unknown bad blocks. */
+  private boolean accepts(ChunkEntry entry) {
+    return entry.seal().isPresent()
+        && entry.pending().isEmpty()
+        && context.read(StateView::featureLevel).has(Feature.READMISSION)
+        && !context.isDeleted(entry)
+        && (health.goal(entry) > 1
+            || context.stripe(entry.handle()).isPresent()
+            || !facts.isHeldWhole(entry))
+        && changes.restored().reconcile(entry);
+  }
+
+  private boolean isIntact(ChunkEntry entry, ServerId server, ReplicaReport report) {
+    return facts.isOutside(entry, server, report)
+        && report.state() == ReplicaState.SEALED
+        && ReplicaFacts.isWhole(entry, report)
+        && report.accepted() == entry.active().version()
+        && report.committedSerial() >= entry.committedSerial()
+        && report.lengthBytes() == entry.seal().orElseThrow().lengthBytes();
+  }
+
+  /** A stalled server may be in the middle of a deletion. */
+  private boolean mayHold(ChunkEntry entry, ServerId server) {
+    return hasNewSession(server)
+        && !deleter.wasOrdered(server, entry.handle())
+        && !context.stalled(server)
+        && (!context.draining(server) || !facts.isHeldWhole(entry))
+        && entry.active().memberAt(server).isEmpty()
+        && entry.learnerAt(server).isEmpty()
+        && !context.read(view -> view.stripes().excludedServers(entry)).contains(server);
+  }
+
+  private boolean hasNewSession(ServerId server) {
+    return context.session(server).filter(id -> id.value() > context.startOrdinal).isPresent();
+  }
+
+  private void readmit(ChunkEntry entry, ServerId server, ReplicaReport report) {
+    ChunkHandle chunk = entry.handle();
+    Participant replica =
+        new Participant(
+            new Member(server, report.disk(), report.replica()),
+            context.incarnation(server).orElseThrow());
+    deleter.setSuspended(chunk, true);
+    membership.readmit(
+        new Operation.ReadmitReplica(
+            context.role().term(), chunk, entry.active().version(), replica),
+        () -> deleter.setSuspended(chunk, false));
+  }
+}

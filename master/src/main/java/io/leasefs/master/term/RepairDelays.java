@@ -1,0 +1,25 @@
+package io.leasefs.master.term;
+
+import io.leasefs.common.lease.LeaseTerms;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * How long repair waits for a chunkserver to return.
+ *
+ * @param crashNanos counts from the end of its session
+ * @param stopNanos counts from its clean stop; the other delay applies as well
+ */
+public record RepairDelays(long crashNanos, long stopNanos) {
+  public static final Duration DEFAULT_STOP = Duration.ofMinutes(10);
+  private static final int DEFAULT_CRASH_TTLS = 3;
+
+  public static RepairDelays defaults(LeaseTerms terms) {
+    return new RepairDelays(DEFAULT_CRASH_TTLS * terms.ttlNanos(), DEFAULT_STOP.toNanos());
+  }
+
+  /** What is left of the delay after a clean stop. A wrong wall clock can at most restart it. */
+  public long stopNanosLeft(long sinceStopMillis) {
+    return stopNanos - Math.clamp(TimeUnit.MILLISECONDS.toNanos(sinceStopMillis), 0, stopNanos);
+  }
+}
