@@ -96,7 +96,7 @@ public final class Meter {
   }
 
   /** Returns the machine's user, nice, system, irq, softirq and steal time since boot, or -1. */
-  private static double busySeconds() {
+  public static double busySeconds() {
     try {
       String[] columns = Files.readAllLines(Path.of("/proc/stat")).getFirst().split(" +", -1);
       return IntStream.of(1, 2, 3, 6, 7, 8).mapToLong(i -> Long.parseLong(columns[i])).sum()

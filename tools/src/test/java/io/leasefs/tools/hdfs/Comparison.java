@@ -30,11 +30,11 @@ final class Comparison {
 
   private static void run(Options options) throws IOException, InterruptedException {
     try (LeaseFsCluster leaseFs = new LeaseFsCluster(options);
-        HdfsCluster hdfs = new HdfsCluster(options)) {
-      Bench ours = bench(leaseFs.target(), options);
-      Bench theirs = bench(hdfs, options);
+        HdfsCluster hdfs = HdfsCluster.onLoopback(options)) {
+      Bench ours = bench(leaseFs.target());
+      Bench theirs = bench(hdfs.target());
       Table.printHeader();
-      for (String workload : options.workloads()) {
+      for (String workload : Options.list("workloads")) {
         // HDFS has neither record appends nor overwrites.
         String reference =
             switch (workload) {
@@ -43,16 +43,21 @@ final class Comparison {
               default -> workload;
             };
         for (Turns operation :
-            Turns.measure(1, options.runs(), round(ours, workload), round(theirs, reference))) {
+            Turns.measure(
+                1, Options.number("runs"), round(ours, workload), round(theirs, reference))) {
           Table.printRow(workload, reference, operation);
         }
       }
     }
   }
 
-  private static Bench bench(Target target, Options options) {
+  private static Bench bench(Target target) {
     return new Bench(
-        target, Meter.LOCAL, options.mebibytes(), options.operations(), options.files());
+        target,
+        Meter.LOCAL,
+        Options.number("size"),
+        Options.number("operations"),
+        Options.number("files"));
   }
 
   private static Turns.Round round(Bench bench, String workload) {

@@ -1,6 +1,6 @@
 /**
- * Starts LeaseFS and HDFS for the workloads of {@code leasefs bench}. {@code .ci/compare-hdfs}
- * compiles and runs this package, so that the build and the distribution do not depend on HDFS.
+ * Compares LeaseFS with HDFS. {@code .ci/compare-hdfs} and {@code .ci/gfs-figure} compile and run
+ * this package, so that the build and the distribution do not depend on HDFS.
  */
 @NullMarked
 package io.leasefs.tools.hdfs;
