@@ -23,6 +23,7 @@ import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.DataRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -50,6 +51,7 @@ final class ReadService {
   static final int BUFFER_BYTES = PART_BYTES + (128 << 10);
 
   private static final int BLOCK = 64 << 10;
+  private static final int MAX_PREFETCH_BYTES = 4 << 20;
 
   private final ReplicaTable table;
   private final VolumeSet volumes;
@@ -112,10 +114,12 @@ final class ReadService {
   boolean readDirect(DirectReads.ChunkRange range, DirectReads.RangeReply reply)
       throws IOException {
     ReplicaReport report = sealedReport(range);
-    return report != null
-        && !volumes.get(report.disk()).progress().isUnresponsive()
-        && sealedFiles.send(
-            volumes.get(report.disk()), range, () -> report.equals(sealedReport(range)), reply);
+    if (report == null || volumes.get(report.disk()).progress().isUnresponsive()) {
+      return false;
+    }
+    ChunkStore volume = volumes.get(report.disk());
+    reply.upcoming().ifPresent(ahead -> volume.prefetch(range.chunk(), ahead));
+    return sealedFiles.send(volume, range, () -> report.equals(sealedReport(range)), reply);
   }
 
   private @Nullable ReplicaReport sealedReport(DirectReads.ChunkRange range) {
@@ -182,7 +186,8 @@ final class ReadService {
       Sink<ReadPart> parts,
       CompletableFuture<ReadEnd> future) {
     long wanted = Math.min(request.lengthBytes(), extent.committedLength() - request.offset());
-    new Pump<>(
+    var pump =
+        new Pump<>(
             readers.of(volume),
             new Source(
                 content,
@@ -191,8 +196,24 @@ final class ReadService {
                 request.offset() + Math.max(0, wanted),
                 request.findsData()),
             parts,
-            future)
-        .start();
+            future);
+    if (!extent.sealed() || wanted <= DirectReads.MAX_SHORT_BYTES) {
+      pump.start();
+      return;
+    }
+    // The client may read the following parts from other replicas, so nothing more is loaded.
+    DataRange range =
+        new DataRange(request.offset(), request.offset() + Math.min(wanted, MAX_PREFETCH_BYTES));
+    readers
+        .inOrder(volume)
+        .execute(
+            () -> {
+              try {
+                volume.prefetch(request.chunk(), range);
+              } finally {
+                pump.start();
+              }
+            });
   }
 
   /** Reads a range of one chunk's committed bytes in parts. */

@@ -150,6 +150,17 @@ public final class FileReader implements AutoCloseable {
     sequential.seek(to);
   }
 
+  /**
+   * Ends read-ahead at this offset, for a caller that wants only a range. Reads beyond it still
+   * work. {@code Long.MAX_VALUE} removes the limit.
+   */
+  public synchronized void limitReadAhead(long end) {
+    if (end < 0) {
+      throw new IllegalArgumentException("negative position: " + end);
+    }
+    sequential.limit(end);
+  }
+
   /** Reads sequentially and returns the number of bytes read, or -1 at the end of the file. */
   public synchronized int read(ByteBuffer target) {
     checkOpen();

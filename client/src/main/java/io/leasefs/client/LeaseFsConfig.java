@@ -136,14 +136,14 @@ public record LeaseFsConfig(
     }
   }
 
-  /** Returns the defaults: a 30 s timeout, an 8 MiB write window and 4 MiB of read-ahead. */
+  /** Returns the defaults: a 30 s timeout, an 8 MiB write window and 16 MiB of read-ahead. */
   public static LeaseFsConfig of(List<ServerAddress> masters) {
     return new LeaseFsConfig(
         masters,
         Optional.empty(),
         Duration.ofSeconds(30),
         8L * Frame.MAX_PAYLOAD,
-        4,
+        16,
         ReadMode.DEFAULT,
         false,
         true);

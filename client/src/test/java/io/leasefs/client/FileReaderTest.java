@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -42,6 +43,7 @@ class FileReaderTest {
   private final FakeNetwork network = new FakeNetwork();
   private final Holder[] holders = {new Holder(1), new Holder(2), new Holder(3)};
   private final Master master = new Master();
+  private final AtomicLong requestedBytes = new AtomicLong();
   private final LeaseFs files =
       LeaseFs.connect(LeaseFsConfig.of("m1:9000").withTimeout(Duration.ofSeconds(5)), network);
 
@@ -136,6 +138,7 @@ class FileReaderTest {
     @Override
     public CompletableFuture<ReadEnd> read(ReadRequest request, Sink<ReadPart> parts) {
       reads.incrementAndGet();
+      requestedBytes.addAndGet(request.lengthBytes());
       if (failure.isPresent()) {
         return CompletableFuture.failedFuture(
             new LeaseFsException(failure.get(), "cs" + number + " fails"));
@@ -397,6 +400,18 @@ class FileReaderTest {
       assertThatThrownBy(() -> reader.readFully(content.length - 5, ByteBuffer.allocate(10)))
           .isInstanceOf(LeaseFsException.class)
           .hasMessageContaining("ends before");
+    }
+  }
+
+  @Test
+  void readAheadEndsAtItsLimitAndReadsGoOnBeyondIt() throws IOException {
+    int end = 2 * MIB + 77;
+    try (FileReader reader = open()) {
+      reader.limitReadAhead(end);
+      assertThat(reader.stream().readNBytes(end)).isEqualTo(Arrays.copyOf(content, end));
+      assertThat(requestedBytes).hasValue(end);
+      assertThat(reader.stream().readAllBytes())
+          .isEqualTo(Arrays.copyOfRange(content, end, content.length));
     }
   }
 }

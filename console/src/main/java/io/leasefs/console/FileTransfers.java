@@ -47,6 +47,7 @@ final class FileTransfers {
     try {
       FileReader reader = transfer.open(path);
       long length = Math.min(limit, reader.length());
+      reader.limitReadAhead(length);
       // Once the headers are sent, an unreadable file can no longer be explained.
       reader.readFully(0, ByteBuffer.allocate((int) Math.min(1, length)));
       InputStream content =

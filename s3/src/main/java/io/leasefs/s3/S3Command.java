@@ -33,8 +33,6 @@ import picocli.CommandLine.Option;
           leasefs s3 --listen 0.0.0.0:9000 --keys s3.keys --https-cert s3.crt --https-key s3.key
         """)
 public final class S3Command extends BaseCommand {
-  /** Lets the chunkserver read its disk while the gateway waits for the HTTP client. */
-  private static final int READ_AHEAD_MEBIBYTES = 16;
 
   @Option(
       names = "--listen",
@@ -125,7 +123,7 @@ public final class S3Command extends BaseCommand {
   private GatewayConfig config() throws IOException {
     Duration expiry = atLeastASecond("--upload-expiry", uploadExpiry);
     Duration day = atLeastASecond("--lifecycle-day", lifecycleDay);
-    LeaseFsConfig cluster = settings().clientConfig().withReadAheadParts(READ_AHEAD_MEBIBYTES);
+    LeaseFsConfig cluster = settings().clientConfig();
     if (timeoutNanos() > 0) {
       cluster = cluster.withTimeout(Duration.ofNanos(timeoutNanos()));
     }

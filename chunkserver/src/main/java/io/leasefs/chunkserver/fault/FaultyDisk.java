@@ -79,6 +79,11 @@ public final class FaultyDisk implements Disk {
   }
 
   @Override
+  public void prefetch(String name, long position, long count) {
+    inner.prefetch(name, position, count);
+  }
+
+  @Override
   public long completedRequests() {
     return faults.diskDelayNanos() > 0 ? 0 : inner.completedRequests();
   }

@@ -16,15 +16,23 @@ public final class DiskReaders {
   private static final int MIN_THREADS = 4;
 
   private final Map<DiskId, BoundedExecutor> executors = new HashMap<>();
+  private final Map<DiskId, BoundedExecutor> ordered = new HashMap<>();
 
   public DiskReaders(List<ChunkStore> volumes, int threads) {
     int each = Math.max(MIN_THREADS, threads / volumes.size());
     volumes.forEach(
         volume -> executors.put(volume.diskId(), new BoundedExecutor(volume.threads(), each)));
+    volumes.forEach(
+        volume -> ordered.put(volume.diskId(), new BoundedExecutor(volume.threads(), 1)));
   }
 
   public Executor of(ChunkStore volume) {
     return requireNonNull(executors.get(volume.diskId()));
+  }
+
+  /** Runs one task at a time, so that adjacent requests reach the disk in their order. */
+  public Executor inOrder(ChunkStore volume) {
+    return requireNonNull(ordered.get(volume.diskId()));
   }
 
   /** The error for a request that would queue behind a hanging call. */

@@ -30,6 +30,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
@@ -333,6 +334,11 @@ public final class ChunkStore {
   /** Opens a separate descriptor, so that a transfer blocked on a client does not delay others. */
   DiskFile openData(ChunkHandle handle) throws IOException {
     return with.disk().open(new ChunkNames(handle).data(), false);
+  }
+
+  /** Starts loading a range of a replica's data file into the page cache. May block. */
+  public void prefetch(ChunkHandle handle, DataRange range) {
+    with.disk().prefetch(new ChunkNames(handle).data(), range.start(), range.end() - range.start());
   }
 
   public synchronized List<Unreadable> unreadable() {

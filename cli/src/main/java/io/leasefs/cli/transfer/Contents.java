@@ -52,6 +52,7 @@ public final class Contents {
       FileReader reader, long offset, long length, OutputStream out, LongConsumer done)
       throws IOException {
     reader.seek(offset);
+    reader.limitReadAhead(offset + Math.clamp(length, 0, Long.MAX_VALUE - offset));
     byte[] piece = new byte[(int) Math.min(PIECE, Math.max(1, length))];
     long copied = 0;
     while (copied < length) {

@@ -69,6 +69,10 @@ public final class BoundedBufferPool {
     return loan;
   }
 
+  public boolean isMostlyFree() {
+    return 2 * lent() <= maxBuffers;
+  }
+
   public boolean isExhausted() {
     return lent() >= maxBuffers;
   }

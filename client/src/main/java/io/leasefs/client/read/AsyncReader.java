@@ -20,6 +20,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.peer.FailureDetector;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -128,6 +129,32 @@ public final class AsyncReader {
     return read.result;
   }
 
+  /** Like {@link #read(long, ByteBuffer)}, beginning at this server if it has a replica. */
+  CompletableFuture<Integer> readFrom(
+      @Nullable ServerAddress server, long position, ByteBuffer target) {
+    RangeRead read = new RangeRead(position, target, new ReadCancellation());
+    read.preferred = server;
+    read.go();
+    return read.result;
+  }
+
+  Source source() {
+    return source;
+  }
+
+  /**
+   * Returns the located, sealed chunk at an offset. It may be out of date, so it is only a hint.
+   */
+  @Nullable ChunkLayout knownSealedChunk(long at) {
+    return source
+        .cache()
+        .find(file, at, Long.MIN_VALUE)
+        .chunk()
+        .filter(
+            chunk -> chunk.withoutPlaceholder().seal().isPresent() && !chunk.locations().isEmpty())
+        .orElse(null);
+  }
+
   /** Returns a cursor for blocking direct reads of this file. */
   public DirectCursor directCursor(long maxReadAheadBytes) {
     return new DirectCursor(file, source, this::oldestUsable, maxReadAheadBytes);
@@ -178,6 +205,7 @@ public final class AsyncReader {
     private final ReadCancellation cancellation;
     private long notBefore = oldestUsable();
     private int failures;
+    private @Nullable ServerAddress preferred;
     private long progressAt = startedAt;
 
     RangeRead(long from, ByteBuffer target, ReadCancellation cancellation) {
@@ -230,7 +258,13 @@ public final class AsyncReader {
       Futures.onDone(
           source
               .reads()
-              .read(chunk.withoutPlaceholder(), at - chunk.fileOffset(), part, mode, cancellation),
+              .read(
+                  chunk.withoutPlaceholder(),
+                  at - chunk.fileOffset(),
+                  part,
+                  mode,
+                  cancellation,
+                  preferred),
           end -> {
             target.position(part.position());
             if (chunk.seal().isPresent() && part.hasRemaining()) {
@@ -366,6 +400,7 @@ public final class AsyncReader {
     /** Retries with a new layout after a pause, unless the failure is final or time has run out. */
     private void failed(LeaseFsException failure, Runnable then, CompletableFuture<?> answer) {
       failures++;
+      preferred = null;
       if (source.metadata() != null) {
         source.metadata().forget(path);
       }

@@ -11,6 +11,7 @@ import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.ChunkApi.Sink;
+import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.checksum.Zeros;
@@ -20,9 +21,11 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Location;
+import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -47,7 +50,7 @@ public final class ChunkReads {
   public ChunkReads(ClientEdges edges, MasterRouter router) {
     this.edges = edges;
     this.router = router;
-    this.selector = new ReplicaSelector(edges);
+    this.selector = new ReplicaSelector(edges, router);
     this.prefetched = new PrefetchedChunks(edges, selector);
   }
 
@@ -72,10 +75,24 @@ public final class ChunkReads {
       ByteBuffer target,
       ReadMode mode,
       ReadCancellation cancellation) {
+    return read(chunk, offset, target, mode, cancellation, null);
+  }
+
+  /** With a preferred server, begins there, tries its direct port, and hedges if it is slow. */
+  CompletableFuture<ReadEnd> read(
+      ChunkLayout chunk,
+      long offset,
+      ByteBuffer target,
+      ReadMode mode,
+      ReadCancellation cancellation,
+      @Nullable ServerAddress preferred) {
     if (chunk.isHole()) {
       return readHole(chunk.handle().holeBytes(), offset, target, cancellation);
     }
     Reading reading = new Reading(chunk, offset, target, mode, false, cancellation);
+    reading.isPart = preferred != null;
+    reading.beginAt(preferred);
+    reading.beginAt(selector.takeDirectFailure(chunk.handle()));
     reading.next();
     return reading.result;
   }
@@ -133,6 +150,10 @@ public final class ChunkReads {
     private final List<Attempt> running = new ArrayList<>();
 
     private boolean finished;
+
+    /** Whether this fills a part of a {@link ReadWindow}. */
+    private boolean isPart;
+
     private int turn;
     private final boolean bypassed;
     private int fallbacksUsed;
@@ -154,10 +175,16 @@ public final class ChunkReads {
       this.start = target.position();
       this.mode = mode;
       this.findsData = findsData;
-      this.candidates = selector.candidates(chunk, mode);
+      this.candidates = selector.candidates(chunk, mode, target.remaining());
       this.bypassed = selector.isBypassed(chunk);
       if (bypassed) {
         candidates.add(0, chunk.fallbacks().get(fallbacksUsed++));
+      }
+    }
+
+    void beginAt(@Nullable ServerAddress server) {
+      if (server != null && !bypassed && ReplicaSelector.anyReplicaServes(chunk, mode)) {
+        candidates.sort(Comparator.comparing(replica -> !replica.address().equals(server)));
       }
     }
 
@@ -269,13 +296,17 @@ public final class ChunkReads {
     /** A request to one replica. Data that arrives after it was abandoned is dropped. */
     private final class Attempt implements Sink<ReadPart> {
       private final Location location;
-      private final ReadRequest request;
+      private final long from = reached();
+      private final int wantedBytes = target.remaining();
       private final long begunAt = edges.clock().nanos();
       private final boolean fallback;
       private long heardAt = begunAt;
       private boolean left;
       private boolean heard;
       private long receivedBytes;
+      private long receivedBefore;
+      private long sampledAt = begunAt;
+      private int busyBefore;
       private final ChunkApi server;
       private volatile @Nullable Runnable closeTask;
       private Scheduler.Cancellable timer = () -> {};
@@ -284,31 +315,95 @@ public final class ChunkReads {
         this.location = location;
         this.fallback = chunk.fallbacks().contains(location);
         this.server = edges.network().chunkServer(location.address());
-        this.request =
-            new ReadRequest(
-                chunk.handle(),
-                chunk.configuration().version(),
-                chunk.seal(),
-                reached(),
-                target.remaining(),
-                mode,
-                findsData,
-                /* storedOnly= */ false,
-                fallback
-                    ? Optional.of(chunk.locations().get(0).member().server())
-                    : Optional.empty());
+        this.receivedBefore = server.receivedBytes();
+        selector.addLoad(location.address(), wantedBytes);
+        this.busyBefore = selector.busyServers();
       }
 
       void begin() {
-        CompletableFuture<ReadEnd> end;
         try {
           watch();
-          end = server.read(request, this);
+          CompletableFuture<Boolean> direct = readDirectly();
+          if (direct == null) {
+            readOverRpc();
+          } else {
+            Futures.onDone(direct, this::directReadEnded, this::failed);
+          }
         } catch (LeaseFsException refused) {
           failed(refused);
-          return;
         }
-        Futures.onDone(end, this::ended, this::failed);
+      }
+
+      private @Nullable CompletableFuture<Boolean> readDirectly() {
+        if (!isPart
+            || fallback
+            || mode == ReadMode.STRICT
+            || chunk.seal().isEmpty()
+            || wantedBytes < Frame.PIECE) {
+          return null;
+        }
+        var range =
+            new DirectReads.ChunkRange(
+                chunk.handle(), chunk.seal().get(), from, from + wantedBytes);
+        return edges
+            .network()
+            .directReads()
+            .readInBackground(location.address(), range, this::acceptVerified);
+      }
+
+      private void directReadEnded(boolean complete) {
+        if (complete) {
+          ended(
+              new ReadEnd(
+                  chunk.seal().orElseThrow().lengthBytes(), chunk.configuration().version(), true));
+        } else if (isOpen()) {
+          readOverRpc();
+        } else {
+          failed(cancelled());
+        }
+      }
+
+      private void readOverRpc() {
+        ReadRequest request;
+        synchronized (Reading.this) {
+          request =
+              new ReadRequest(
+                  chunk.handle(),
+                  chunk.configuration().version(),
+                  chunk.seal(),
+                  reached(),
+                  target.remaining(),
+                  mode,
+                  findsData,
+                  /* storedOnly= */ false,
+                  fallback
+                      ? Optional.of(chunk.locations().get(0).member().server())
+                      : Optional.empty());
+        }
+        try {
+          Futures.onDone(server.read(request, this), this::ended, this::failed);
+        } catch (LeaseFsException refused) {
+          failed(refused);
+        }
+      }
+
+      private boolean acceptVerified(ByteBuffer bytes) {
+        synchronized (Reading.this) {
+          int count = bytes.remaining();
+          synchronized (cancellation) {
+            if (left || cancellation.isCancelled()) {
+              return false;
+            }
+            target.put(bytes);
+          }
+          advanced(count);
+          return true;
+        }
+      }
+
+      private void advanced(long bytes) {
+        selector.hedges.earn(bytes);
+        win();
       }
 
       private void watch() {
@@ -328,18 +423,53 @@ public final class ChunkReads {
       private void hedgeIfSilent() {
         boolean hedge;
         synchronized (Reading.this) {
+          boolean silent = server.receivedBytes() == receivedBytes;
           hedge =
               !left
                   && equals(running.get(running.size() - 1))
-                  && server.receivedBytes() == receivedBytes
+                  && (silent || (isPart && isSlow()))
                   && ((turn < candidates.size() && selector.hedges.trySpend(target.remaining()))
-                      || (edges.clock().nanos() - heardAt >= ReplicaSelector.FALLBACK_NANOS
+                      || (silent
+                          && edges.clock().nanos() - heardAt >= ReplicaSelector.FALLBACK_NANOS
                           && addFallback()));
         }
         watch();
         if (hedge) {
           next();
         }
+      }
+
+      private boolean isSlow() {
+        if (edges.clock().nanos() - sampledAt < ReplicaSelector.SAMPLE_NANOS) {
+          return false;
+        }
+        recordRate();
+        return selector.isSlow(location, chunk, wantedBytes);
+      }
+
+      /**
+       * Counts the bytes of concurrent reads too. A first read also measures the handshake, so it
+       * is left out.
+       */
+      private void recordRate() {
+        long now = edges.clock().nanos();
+        boolean significant =
+            sampledAt == begunAt || now - sampledAt >= ReplicaSelector.SAMPLE_NANOS;
+        if (significant
+            && receivedBefore > 0
+            && !fallback
+            && !findsData
+            && chunk.seal().isPresent()) {
+          selector.recordRate(
+              location,
+              wantedBytes,
+              server.receivedBytes() - receivedBefore,
+              now - sampledAt,
+              busyBefore);
+        }
+        sampledAt = now;
+        receivedBefore = server.receivedBytes();
+        busyBefore = selector.busyServers();
       }
 
       @Override
@@ -358,6 +488,7 @@ public final class ChunkReads {
         left = true;
         timer.cancel();
         running.remove(this);
+        selector.addLoad(location.address(), -wantedBytes);
       }
 
       /** Ends the competing attempts. Their replicas remain candidates in case this one fails. */
@@ -401,8 +532,7 @@ public final class ChunkReads {
             badPiece = cancellation.isCancelled() ? -1 : take(part);
           }
           if (reached() > before) {
-            selector.hedges.earn(reached() - before);
-            win();
+            advanced(reached() - before);
             watch();
           }
         }
@@ -451,6 +581,7 @@ public final class ChunkReads {
           got = reached();
           missing = target.hasRemaining() && got < length;
           if (!missing) {
+            recordRate();
             win();
             leave();
             finished = true;

@@ -7,6 +7,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.Location;
 import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -28,11 +29,17 @@ public final class DirectCursor implements AutoCloseable {
   private final long maxReadAheadBytes;
   private @Nullable Transfer transfer;
   private @Nullable ChunkHandle declined;
+  private long declinedUntil;
   private long runStart;
+  private long preparedTo;
   private long position;
 
+  // What the transfer has received since its rate was last recorded.
+  private long sampleBytes;
+  private long sampleNanos;
+
   private record Transfer(
-      ChunkLayout chunk, ServerAddress server, long end, DirectReads.RangeReader reader) {}
+      ChunkLayout chunk, Location replica, long end, long bytes, DirectReads.RangeReader reader) {}
 
   DirectCursor(
       FileId file, AsyncReader.Source source, LongSupplier oldestUsable, long maxReadAheadBytes) {
@@ -47,7 +54,31 @@ public final class DirectCursor implements AutoCloseable {
   /** Whether a read at this offset is expected to succeed. */
   public boolean canRead(long at) {
     ChunkLayout chunk = sealedChunk(at);
-    return chunk != null && direct.isOffered(server(chunk));
+    return chunk != null && direct.isOffered(best(chunk, Long.MAX_VALUE).address());
+  }
+
+  boolean hasBuffered(int bytes) {
+    return transfer != null && transfer.reader().buffered() >= bytes;
+  }
+
+  /** Connects to the replicas of the chunk at this offset in the background. */
+  private void prepare(long at) {
+    ChunkLayout chunk = sealedChunk(at);
+    if (chunk != null) {
+      for (Location replica : chunk.locations()) {
+        boolean unused = direct.isOffered(replica.address());
+      }
+    }
+  }
+
+  /**
+   * Records bytes that the caller has read in another way, so that read-ahead does not start over.
+   */
+  void skip(long at, int bytes) {
+    if (at != position) {
+      runStart = at;
+    }
+    position = at + bytes;
   }
 
   /**
@@ -72,22 +103,29 @@ public final class DirectCursor implements AutoCloseable {
       position += copied;
       return copied;
     }
-    if (current == null || current.reader().buffered() < target.remaining()) {
+    boolean buffered = hasBuffered(target.remaining());
+    if (!buffered) {
       current = transferByCurrentLayout(limit);
     }
     if (current == null) {
       return 0;
     }
     int before = target.position();
+    long readAheadBytes = Math.min(maxReadAheadBytes, (at - runStart) / Frame.PIECE * Frame.PIECE);
+    ServerAddress server = current.replica().address();
     try {
-      current
-          .reader()
-          .read(target, Math.min(maxReadAheadBytes, (at - runStart) / Frame.PIECE * Frame.PIECE));
+      if (buffered) {
+        current.reader().read(target, 0);
+      } else {
+        receive(current, target, readAheadBytes);
+      }
     } catch (SocketTimeoutException slow) {
-      selector.abandoned(
-          current.server(), target.remaining() + Math.min(maxReadAheadBytes, at - runStart));
+      selector.abandoned(server, target.remaining() + readAheadBytes);
       decline(current.chunk());
+      // The server may only be busy.
+      declinedUntil = at + (target.position() - before) + ReadWindow.PART;
     } catch (IOException failed) {
+      selector.directReadFailed(current.chunk().handle(), server);
       decline(current.chunk());
     }
     int count = target.position() - before;
@@ -99,6 +137,55 @@ public final class DirectCursor implements AutoCloseable {
     return count;
   }
 
+  /** Reads until the target is full, the transfer ends, or its replica turns out to be slow. */
+  private void receive(Transfer current, ByteBuffer target, long readAheadBytes)
+      throws IOException {
+    ServerAddress server = current.replica().address();
+    long load = Math.min(current.bytes(), ReadWindow.PART);
+    long left = current.end() - position;
+    if (readAheadBytes >= ReadWindow.PART && preparedTo != current.end()) {
+      preparedTo = current.end();
+      prepare(position);
+      prepare(preparedTo);
+    }
+    selector.addLoad(server, load);
+    try {
+      while (transfer != null && left > 0 && target.hasRemaining()) {
+        long startedAt = source.edges().clock().nanos();
+        int room = target.remaining();
+        int buffered = current.reader().buffered();
+        current.reader().readFor(target, readAheadBytes, ReplicaSelector.SAMPLE_NANOS);
+        long nanos = source.edges().clock().nanos() - startedAt;
+        int count = room - target.remaining();
+        left -= count;
+        // This client's other reads from the server have had their share of its rate.
+        sampleBytes +=
+            (count + current.reader().buffered() - buffered) * selector.load(server) / load;
+        sampleNanos += nanos;
+        selector.recordDirectWait(nanos);
+        if (sampleNanos >= ReplicaSelector.SAMPLE_NANOS || left == 0) {
+          judge(current, left);
+        }
+      }
+    } finally {
+      selector.addLoad(server, -load);
+    }
+  }
+
+  private void judge(Transfer current, long leftBytes) {
+    // The end of a long transfer may have been waiting in the socket.
+    if (sampleNanos >= ReplicaSelector.SAMPLE_NANOS || sampleBytes >= current.bytes()) {
+      selector.recordRate(current.replica(), current.bytes(), sampleBytes, sampleNanos, 1);
+    }
+    sampleBytes = 0;
+    sampleNanos = 0;
+    if (leftBytes >= ReplicaSelector.LONG_READ_BYTES
+        && !selector.sources(current.chunk(), true).contains(current.replica())
+        && direct.isOffered(best(current.chunk(), leftBytes).address())) {
+      close();
+    }
+  }
+
   private int readPrefetched(ByteBuffer target) {
     PrefetchedChunks prefetched = source.reads().prefetched();
     ChunkLayout chunk = prefetched.isEmpty() ? null : sealedChunk(position);
@@ -107,20 +194,21 @@ public final class DirectCursor implements AutoCloseable {
 
   private @Nullable Transfer transferByCurrentLayout(long limit) {
     ChunkLayout chunk = Thread.currentThread().isInterrupted() ? null : sealedChunk(position);
-    if (transfer != null && transfer.chunk().equals(chunk)) {
+    if (transfer != null && transfer.chunk().equals(chunk) && transfer.end() <= limit) {
       return transfer;
     }
     close();
     if (chunk == null) {
       return null;
     }
-    ServerAddress server = server(chunk);
-    if (!direct.isOffered(server)) {
-      return null;
-    }
     ChunkSeal seal = chunk.seal().orElseThrow();
     long base = chunk.fileOffset();
     long end = Math.min(limit, base + seal.lengthBytes());
+    Location replica = best(chunk, end - position);
+    ServerAddress server = replica.address();
+    if (!direct.isOffered(server)) {
+      return null;
+    }
     DirectReads.RangeReader reader =
         direct.open(
             server,
@@ -129,7 +217,9 @@ public final class DirectCursor implements AutoCloseable {
     if (reader == null) {
       decline(chunk);
     } else {
-      transfer = new Transfer(chunk, server, end, reader);
+      transfer = new Transfer(chunk, replica, end, end - position, reader);
+      sampleBytes = 0;
+      sampleNanos = 0;
     }
     return transfer;
   }
@@ -141,17 +231,18 @@ public final class DirectCursor implements AutoCloseable {
             || chunk.withoutPlaceholder().seal().isEmpty()
             || chunk.locations().isEmpty()
             || selector.isBypassed(chunk)
-            || chunk.handle().equals(declined)
+            || (chunk.handle().equals(declined) && at < declinedUntil)
         ? null
         : chunk;
   }
 
-  private ServerAddress server(ChunkLayout chunk) {
-    return selector.candidates(chunk, ReadMode.DEFAULT).get(0).address();
+  private Location best(ChunkLayout chunk, long bytes) {
+    return selector.candidates(chunk, ReadMode.DEFAULT, bytes).get(0);
   }
 
   private void decline(ChunkLayout chunk) {
     declined = chunk.handle();
+    declinedUntil = Long.MAX_VALUE;
     close();
   }
 

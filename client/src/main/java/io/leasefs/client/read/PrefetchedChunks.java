@@ -1,12 +1,12 @@
 package io.leasefs.client.read;
 
 import io.leasefs.client.edge.ClientEdges;
-import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.DirectReads.ChunkRange;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.Location;
 import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -79,11 +79,12 @@ public final class PrefetchedChunks {
 
   /** Prefers a server that has a batch already, because batches are fetched one after another. */
   private ServerAddress server(ChunkLayout chunk, Map<ServerAddress, ?> batches) {
-    return chunk.locations().stream()
-        .map(location -> location.address())
+    List<Location> nearest = selector.sources(chunk, false);
+    return nearest.stream()
+        .map(Location::address)
         .filter(batches::containsKey)
         .findFirst()
-        .orElseGet(() -> selector.candidates(chunk, ReadMode.DEFAULT).get(0).address());
+        .orElse(nearest.get(0).address());
   }
 
   public synchronized boolean contains(ChunkLayout chunk) {

@@ -1,17 +1,23 @@
 package io.leasefs.client.read;
 
 import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.Frame;
 import io.leasefs.common.edge.Clock;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.peer.HedgeBudget;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /** Decides which replica a read tries first, and how long it waits for it. Thread-safe. */
 final class ReplicaSelector {
@@ -24,15 +30,45 @@ final class ReplicaSelector {
   /** A reconstruction costs several reads, so it waits for a longer silence than a hedge. */
   static final long FALLBACK_NANOS = 2 * MAX_HEDGE_NANOS;
 
+  /** The rate of an unfinished read is judged after this long. */
+  static final long SAMPLE_NANOS = 150_000_000L;
+
+  static final int LONG_READ_BYTES = 4 * Frame.PIECE;
+  private static final int MAX_DIRECT_FAILURES = 256;
+
+  private enum Standing {
+    NEEDED,
+    NORMAL,
+    SLOW,
+    AVOIDED
+  }
+
+  private record Rank(Location replica, Standing standing, int distance, long load) {}
+
+  private static final Comparator<Rank> ORDER =
+      Comparator.comparing(Rank::standing)
+          .thenComparingInt(Rank::distance)
+          .thenComparingLong(Rank::load);
+
   final HedgeBudget hedges = new HedgeBudget();
 
   private final Clock clock;
+  private final MasterRouter router;
+  private final Locality host;
   private final int salt;
   private final Map<ServerAddress, Long> avoidUntil = new ConcurrentHashMap<>();
   private final Map<ServerAddress, Long> bypassUntil = new ConcurrentHashMap<>();
   private final AtomicLong averageLatencyNanos = new AtomicLong();
+  private final Map<ServerAddress, Long> loads = new ConcurrentHashMap<>();
+  private final Map<ChunkHandle, ServerAddress> directFailures = new ConcurrentHashMap<>();
 
-  ReplicaSelector(ClientEdges edges) {
+  // Guarded by this.
+  private final ReadRates shortReads = new ReadRates(/* confirms= */ false);
+  private final ReadRates longReads = new ReadRates(/* confirms= */ true);
+
+  ReplicaSelector(ClientEdges edges, MasterRouter router) {
+    this.router = router;
+    this.host = edges.locality();
     this.clock = edges.clock();
     this.salt = edges.random().nextInt(1 << 16);
   }
@@ -42,28 +78,116 @@ final class ReplicaSelector {
     return chunk.seal().isPresent() || mode == ReadMode.STALE_OK;
   }
 
-  /** Orders the replicas: the primary first if it is needed, else spread by chunk and client. */
-  List<Location> candidates(ChunkLayout chunk, ReadMode mode) {
+  /**
+   * Orders the replicas for a read of this many bytes (protocol, section 7). Equal ones are spread
+   * by chunk and client.
+   */
+  List<Location> candidates(ChunkLayout chunk, ReadMode mode, long bytes) {
+    List<Location> ordered = new ArrayList<>();
+    rank(chunk, mode, bytes).forEach(rank -> ordered.add(rank.replica()));
+    return ordered;
+  }
+
+  /** Returns the replicas of a sealed chunk that one reader may use at once, best first. */
+  List<Location> sources(ChunkLayout chunk, boolean anyDistance) {
+    List<Rank> ranks = rank(chunk, ReadMode.DEFAULT, LONG_READ_BYTES);
+    Rank best = ranks.get(0);
+    return ranks.stream()
+        .filter(rank -> rank.standing() == best.standing())
+        .filter(rank -> anyDistance || rank.distance() == best.distance())
+        .map(Rank::replica)
+        .toList();
+  }
+
+  /** False if the best replica of a sealed chunk is on this host, or has to reconstruct it. */
+  boolean canSpread(ChunkLayout chunk) {
+    Rank best = rank(chunk, ReadMode.DEFAULT, LONG_READ_BYTES).get(0);
+    return best.distance() != Locality.SAME_HOST
+        && chunk.configuration().members().contains(best.replica().member());
+  }
+
+  private List<Rank> rank(ChunkLayout chunk, ReadMode mode, long bytes) {
     List<Location> all = chunk.locations();
-    List<Location> good = new ArrayList<>(all.size());
-    List<Location> late = new ArrayList<>();
-    int first = 0;
     boolean anywhere = anyReplicaServes(chunk, mode);
-    if (anywhere && !all.isEmpty()) {
-      first = (int) Math.floorMod(chunk.handle().value() + salt, (long) all.size());
-    }
+    long first = anywhere ? chunk.handle().value() + salt : 0;
+    Location primary = anywhere ? null : chunk.primary().orElse(null);
+    Locality locality = router.locality(all);
+    List<Rank> ranks = new ArrayList<>(all.size());
     long now = clock.nanos();
     for (int i = 0; i < all.size(); i++) {
-      Location location = all.get((first + i) % all.size());
-      Long until = avoidUntil.get(location.address());
-      boolean avoided = until != null && now < until;
-      (avoided ? late : good).add(location);
+      Location replica = all.get(Math.floorMod(first + i, all.size()));
+      Standing standing;
+      if (now < avoidUntil.getOrDefault(replica.address(), Long.MIN_VALUE)) {
+        standing = Standing.AVOIDED;
+      } else if (replica.equals(primary)) {
+        standing = Standing.NEEDED;
+      } else {
+        standing =
+            replica.slow() || isSlow(replica, chunk, bytes) ? Standing.SLOW : Standing.NORMAL;
+      }
+      // Short reads stay with the replica that has the chunk in its page cache.
+      ranks.add(
+          new Rank(
+              replica,
+              standing,
+              locality.distance(replica),
+              load(replica.address()) / LONG_READ_BYTES));
     }
-    if (!anywhere) {
-      chunk.primary().filter(good::remove).ifPresent(primary -> good.add(0, primary));
+    ranks.sort(ORDER);
+    return ranks;
+  }
+
+  synchronized boolean isSlow(Location replica, ChunkLayout chunk, long readBytes) {
+    return rates(readBytes).isSlow(replica.address(), chunk.locations(), clock.nanos());
+  }
+
+  /** Records what a server has sent to this client during a read of {@code readBytes}. */
+  synchronized void recordRate(
+      Location replica, long readBytes, long bytes, long nanos, int busyBefore) {
+    rates(readBytes)
+        .record(
+            replica.address(),
+            host.isHostOf(replica.address()),
+            Math.max(Frame.PIECE, bytes),
+            nanos,
+            Math.max(busyBefore, busyServers()),
+            clock.nanos());
+  }
+
+  /** Latency dominates short reads, so they are not compared with long ones. */
+  private ReadRates rates(long readBytes) {
+    return readBytes < LONG_READ_BYTES ? shortReads : longReads;
+  }
+
+  /** Adds to the bytes that this client awaits from a server. */
+  void addLoad(ServerAddress server, long bytes) {
+    if (bytes != 0) {
+      loads.merge(server, bytes, (before, added) -> before + added == 0 ? null : before + added);
     }
-    good.addAll(late);
-    return good;
+  }
+
+  long totalLoad() {
+    return loads.values().stream().mapToLong(bytes -> bytes).sum();
+  }
+
+  int busyServers() {
+    return loads.size();
+  }
+
+  long load(ServerAddress server) {
+    return loads.getOrDefault(server, 0L);
+  }
+
+  /** Makes the next read of the chunk ask the same server, which then reports any corruption. */
+  void directReadFailed(ChunkHandle chunk, ServerAddress server) {
+    if (directFailures.size() >= MAX_DIRECT_FAILURES) {
+      directFailures.clear();
+    }
+    directFailures.put(chunk, server);
+  }
+
+  @Nullable ServerAddress takeDirectFailure(ChunkHandle chunk) {
+    return directFailures.remove(chunk);
   }
 
   /** Records that a fallback has served what the chunk's own server did not. */
@@ -85,6 +209,15 @@ final class ReplicaSelector {
   /** Records how long a replica took to send its first bytes. */
   void recordLatency(long nanos) {
     averageLatencyNanos.updateAndGet(average -> average + (nanos - average) / 8);
+  }
+
+  /**
+   * Records the duration of a direct read. Most find their bytes in the socket, so a long one
+   * counts for more.
+   */
+  void recordDirectWait(long nanos) {
+    averageLatencyNanos.updateAndGet(
+        average -> average + (nanos - average) / (nanos > average ? 2 : 16));
   }
 
   /** Grows with the usual latency, so that an overloaded cluster does not get every read twice. */

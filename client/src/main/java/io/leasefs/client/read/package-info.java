@@ -1,6 +1,6 @@
 /**
- * Reads files. {@code AsyncReader} and {@code ChunkReads} never block; read-ahead, direct reads,
- * lengths and checksums are built on them.
+ * Reads files. {@code AsyncReader}, {@code ChunkReads} and {@code ReadWindow} never block; direct
+ * reads, lengths and checksums are built on them.
  */
 @NullMarked
 package io.leasefs.client.read;

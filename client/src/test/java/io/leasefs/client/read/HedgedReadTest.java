@@ -19,6 +19,7 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
@@ -162,5 +163,27 @@ class HedgedReadTest {
     reads.selector().hedges.earn(20 << 20);
     time.pass(101 * MS);
     assertThat(asked).hasSize(2);
+  }
+
+  @Test
+  void longReadsInProgressSendTheNextOneToAnotherReplica() {
+    ChunkLayout chunk =
+        Layouts.chunk(
+            0, 0, 1 << 20, 1, 0, List.of(1, 2), Optional.of(new ChunkSeal(2, 1 << 20, 0)));
+    for (int bytes : List.of(4, 1 << 20, 1 << 20)) {
+      assertThat(
+              reads.read(
+                  chunk, 0, ByteBuffer.allocate(bytes), ReadMode.DEFAULT, new ReadCancellation()))
+          .isNotDone();
+    }
+    assertThat(asked).extracting(Asked::server).containsExactly(1, 1, 2);
+  }
+
+  @Test
+  void readAfterAFailedDirectReadAsksTheSameReplicaOnce() {
+    reads.selector().directReadFailed(new ChunkHandle(100), Layouts.address(2));
+    assertThat(read()).isNotDone();
+    assertThat(read()).isNotDone();
+    assertThat(asked).extracting(Asked::server).containsExactly(2, 1);
   }
 }

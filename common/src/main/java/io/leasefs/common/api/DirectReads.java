@@ -4,12 +4,15 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 public interface DirectReads {
   /** The longest range in a batch. */
   int MAX_BATCHED_BYTES = Frame.PIECE;
+
+  /** A range of up to this length gains nothing from being prefetched. */
+  int MAX_SHORT_BYTES = 4 * Frame.PIECE;
 
   /** Offers no direct reads. */
   DirectReads NONE =
@@ -63,6 +69,17 @@ public interface DirectReads {
       BiConsumer<ChunkRange, byte[]> receiver)
       throws IOException {}
 
+  /**
+   * Reads a range of up to 1 MiB on another thread. Returns null if the server offers no direct
+   * reads. The future completes with whether all of the range was passed on.
+   *
+   * @param receiver gets the verified bytes in order, and returns false to end the read
+   */
+  default @Nullable CompletableFuture<Boolean> readInBackground(
+      ServerAddress server, ChunkRange range, Predicate<ByteBuffer> receiver) {
+    return null;
+  }
+
   /** Returns a view that sends an access token with each request, as secure mode requires. */
   default DirectReads withAccessTokens(AccessTokens tokens) {
     return this;
@@ -84,6 +101,14 @@ public interface DirectReads {
      */
     void read(ByteBuffer target, long readAheadBytes) throws IOException;
 
+    /**
+     * Like {@link #read}, but may return early once it has copied some bytes and this long has
+     * passed.
+     */
+    default void readFor(ByteBuffer target, long readAheadBytes, long nanos) throws IOException {
+      read(target, readAheadBytes);
+    }
+
     /** Returns how many bytes can be read without I/O. */
     int buffered();
 
@@ -99,6 +124,14 @@ public interface DirectReads {
 
   /** Sends a requested range, with one checksum per 64 KiB counted from its start. */
   interface RangeReply {
+    /**
+     * Returns a range of this chunk that the client has requested, and that the disk should load
+     * now.
+     */
+    default Optional<DataRange> upcoming() {
+      return Optional.empty();
+    }
+
     void send(Checksums checksums, ByteBuffer bytes) throws IOException;
 
     /** Sends the range from a file that holds the whole chunk. */

@@ -58,6 +58,12 @@ public interface Disk {
     return 0;
   }
 
+  /**
+   * Starts loading a range of a file into the page cache, as one long request to the device. It is
+   * only a hint, so it reports no failure. It may block.
+   */
+  default void prefetch(String name, long position, long count) {}
+
   /** The free space in bytes. */
   long freeBytes() throws IOException;
 

@@ -16,8 +16,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +32,9 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
 
   private static final int MAX_SERVERS = 4_096;
 
+  /** After this long, the read continues over gRPC, where the failure detector decides. */
+  private static final long BACKGROUND_SILENCE_NANOS = 2_000_000_000L;
+
   private static final AccessTokens NO_TOKENS = chunk -> CompletableFuture.completedFuture("");
 
   private final Channels channels;
@@ -38,6 +43,7 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
       BufferPool.direct(DirectReadConnection.BUFFER_BYTES, MAX_CONNECTIONS);
   private final Map<ServerAddress, Negotiation> negotiations = new ConcurrentHashMap<>();
   private final ConnectionPool<DirectOffer, DirectReadConnection> pool;
+  private final BackgroundReads background = new BackgroundReads(this::lend);
 
   public DirectReadClient(Channels channels, Function<ServerAddress, RemoteChunkServer> servers) {
     this.channels = channels;
@@ -87,6 +93,29 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   }
 
   @Override
+  public @Nullable CompletableFuture<Boolean> readInBackground(
+      ServerAddress server, ChunkRange range, Predicate<ByteBuffer> receiver) {
+    return isOffered(server) ? background.start(server, range, NO_TOKENS, receiver) : null;
+  }
+
+  private void lend(ServerAddress server, ChunkRange first, Transfer transfer) throws IOException {
+    try (Loan loan = open(server, first, NO_TOKENS, BACKGROUND_SILENCE_NANOS)) {
+      if (loan != null) {
+        LongAdder received = servers.apply(server).calls().receivedBytes();
+        loan.use(
+            connection -> {
+              connection.onProgress(
+                  bytes -> {
+                    received.add(bytes);
+                    loan.slot.markUsed();
+                  });
+              transfer.run(connection);
+            });
+      }
+    }
+  }
+
+  @Override
   public DirectReads withAccessTokens(AccessTokens tokens) {
     return new DirectReads() {
       @Override
@@ -107,6 +136,12 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
           BiConsumer<ChunkRange, byte[]> receiver)
           throws IOException {
         DirectReadClient.this.readBatch(server, ranges, tokens, timeoutNanos, receiver);
+      }
+
+      @Override
+      public @Nullable CompletableFuture<Boolean> readInBackground(
+          ServerAddress server, ChunkRange range, Predicate<ByteBuffer> receiver) {
+        return isOffered(server) ? background.start(server, range, tokens, receiver) : null;
       }
 
       @Override
@@ -157,10 +192,11 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   /** Must be called before the channels are closed. */
   @Override
   public void close() {
+    background.close();
     pool.close();
   }
 
-  private interface Transfer {
+  interface Transfer {
     void run(DirectReadConnection connection) throws IOException;
   }
 
@@ -189,7 +225,12 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
 
     @Override
     public void read(ByteBuffer target, long readAheadBytes) throws IOException {
-      use(connection -> connection.read(range, tokens, target, readAheadBytes));
+      readFor(target, readAheadBytes, Long.MAX_VALUE);
+    }
+
+    @Override
+    public void readFor(ByteBuffer target, long readAheadBytes, long nanos) throws IOException {
+      use(connection -> connection.read(range, tokens, target, readAheadBytes, nanos));
     }
 
     void use(Transfer transfer) throws IOException {

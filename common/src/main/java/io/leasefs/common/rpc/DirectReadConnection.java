@@ -24,6 +24,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +67,7 @@ public final class DirectReadConnection implements ConnectionPool.Member {
   /** The lengths of requests whose replies have not begun. */
   private final ArrayDeque<Integer> awaited = new ArrayDeque<>();
 
+  private LongConsumer progress = bytes -> {};
   private long timeoutNanos;
   private long deadline;
   private int nextPiece;
@@ -162,7 +164,14 @@ public final class DirectReadConnection implements ConnectionPool.Member {
   /** See {@link io.leasefs.common.api.DirectReads.RangeReader#read}. */
   public void read(ChunkRange range, AccessTokens tokens, ByteBuffer target, long readAheadBytes)
       throws IOException {
+    read(range, tokens, target, readAheadBytes, Long.MAX_VALUE);
+  }
+
+  void read(
+      ChunkRange range, AccessTokens tokens, ByteBuffer target, long readAheadBytes, long nanos)
+      throws IOException {
     long end = Math.min(range.end(), Math.max(position, range.offset()) + target.remaining());
+    long startedAt = end > verifiedTo ? System.nanoTime() : 0;
     while (position < end) {
       if (position == verifiedTo) {
         request(range, tokens, end, readAheadBytes);
@@ -173,6 +182,9 @@ public final class DirectReadConnection implements ConnectionPool.Member {
       target.put(received.slice(received.position() + skipped, count - skipped));
       received.position(received.position() + count);
       position += count;
+      if (position < end && System.nanoTime() - startedAt >= nanos) {
+        return;
+      }
     }
   }
 
@@ -200,6 +212,42 @@ public final class DirectReadConnection implements ConnectionPool.Member {
       position = verifiedTo;
       receiver.accept(range, content);
     }
+  }
+
+  /** Requests the blocks of a range, after those requested before. Follows {@link #begin}. */
+  void requestBlocks(ChunkRange range, AccessTokens tokens) throws IOException {
+    long end = Math.min(range.seal().lengthBytes(), roundUp(range.end()));
+    for (long at = range.offset() / BLOCK * BLOCK; at < end; at += DirectReadFormat.MAX_LENGTH) {
+      send(
+          new ChunkRange(
+              range.chunk(), range.seal(), at, Math.min(end, at + DirectReadFormat.MAX_LENGTH)),
+          tokens);
+    }
+  }
+
+  /** Turns to the oldest range of {@link #requestBlocks}. */
+  void expect(ChunkRange range) {
+    position = range.offset() / BLOCK * BLOCK;
+    verifiedTo = position;
+    replyEnd = position;
+    requestedTo = range.end();
+  }
+
+  /** Returns the next verified bytes of the expected range. They are valid until the next call. */
+  ByteBuffer nextPiece(ChunkRange range) throws IOException {
+    receivePiece();
+    progress.accept(buffered());
+    int skipped = (int) Math.max(0, range.offset() - position);
+    int count = (int) (Math.min(range.end(), verifiedTo) - position);
+    ByteBuffer piece = received.slice(received.position() + skipped, count - skipped);
+    received.position(received.position() + buffered());
+    position = verifiedTo;
+    return piece;
+  }
+
+  /** Reports the bytes of {@link #nextPiece}. Whatever arrives within a block counts as one. */
+  void onProgress(LongConsumer listener) {
+    progress = listener;
   }
 
   int buffered() {
@@ -282,6 +330,7 @@ public final class DirectReadConnection implements ConnectionPool.Member {
       throw new SocketTimeoutException("the server is silent");
     }
     if (selector.select(key -> {}, millis(nanos)) > 0) {
+      progress.accept(1);
       deadline = Math.max(deadline, System.nanoTime() + timeoutNanos);
     }
   }

@@ -26,6 +26,9 @@ public final class OpenObject implements AutoCloseable {
 
   /** Returns a range as a body. Closing the body closes this. */
   public S3Response.Body body(ByteRange range) {
+    if (reader != null) {
+      reader.limitReadAhead(range.offset() + range.length());
+    }
     return new S3Response.Body() {
       private long position = range.offset();
 

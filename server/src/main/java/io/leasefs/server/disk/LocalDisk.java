@@ -43,6 +43,7 @@ public final class LocalDisk implements Disk {
   private final Path root;
   private final boolean directWrites;
   private final DataFileSystems fileSystems;
+  private final Prefetcher prefetcher = new Prefetcher();
 
   /** Creates the root directory if it is missing. */
   public LocalDisk(Path root) throws IOException {
@@ -166,6 +167,11 @@ public final class LocalDisk implements Disk {
   @Override
   public boolean forceAllReportsErrors() {
     return fileSystems.syncReportsErrors();
+  }
+
+  @Override
+  public void prefetch(String name, long position, long count) {
+    prefetcher.prefetch(path(name), position, count);
   }
 
   @Override

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 /** The calls of Linux that the JDK does not offer. */
 final class SystemCalls {
   private static final int O_CLOEXEC = 0x80000;
+  private static final int POSIX_FADV_WILLNEED = 3;
 
   private static final Linker.Option ERRNO = Linker.Option.captureCallState("errno");
   private static final MemoryLayout STATE = Linker.Option.captureStateLayout();
@@ -33,6 +34,16 @@ final class SystemCalls {
       function("syncfs", FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT), ERRNO);
   private static final MethodHandle CLOSE =
       function("close", FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
+
+  private static final MethodHandle FADVISE =
+      function(
+          "posix_fadvise",
+          FunctionDescriptor.of(
+              ValueLayout.JAVA_INT,
+              ValueLayout.JAVA_INT,
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_INT));
 
   private SystemCalls() {}
 
@@ -63,6 +74,13 @@ final class SystemCalls {
             "fallocate",
             (_, state) ->
                 (int) Rare.FALLOCATE.invokeExact(state, descriptor, mode, position, count));
+  }
+
+  static void adviseWillNeed(int descriptor, long position, long count) throws IOException {
+    var _ =
+        call(
+            "posix_fadvise",
+            (_, _) -> (int) FADVISE.invokeExact(descriptor, position, count, POSIX_FADV_WILLNEED));
   }
 
   /** Linked at the first use instead of at start-up. */

@@ -304,4 +304,40 @@ class DirectReadTest {
                 offer.toBuilder().setCalledIp(ByteString.copyFrom(ip)).build(), dialed))
         .isFalse();
   }
+
+  private CompletableFuture<Boolean> readInBackground(int from, ByteBuffer target) {
+    return Objects.requireNonNull(
+        client.readInBackground(
+            address,
+            range(from, from + target.remaining()),
+            bytes -> {
+              target.put(bytes);
+              return true;
+            }));
+  }
+
+  @Test
+  void backgroundReadsDeliverAnyRangesAndStopBeforeACorruptBlock() throws IOException {
+    Random random = new Random(3);
+    List<Runnable> checks = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      int from = random.nextInt(LENGTH) & -(1 << random.nextInt(22));
+      ByteBuffer target = ByteBuffer.allocate(Math.min(LENGTH - from, 1 << random.nextInt(15, 21)));
+      CompletableFuture<Boolean> read = readInBackground(from, target);
+      checks.add(
+          () -> {
+            assertThat(read.join()).isTrue();
+            assertThat(target.flip()).isEqualTo(ByteBuffer.wrap(content, from, target.capacity()));
+          });
+    }
+    checks.forEach(Runnable::run);
+    assertReads(5, 100_000, 1_000, 0);
+
+    byte[] corrupt = content.clone();
+    corrupt[Frame.PIECE + 5] ^= 1;
+    provider = (range, reply) -> send(corrupt, range, reply);
+    ByteBuffer target = ByteBuffer.allocate(3 * Frame.PIECE);
+    assertThat(readInBackground(0, target).join()).isFalse();
+    assertThat(target.position()).isEqualTo(Frame.PIECE);
+  }
 }

@@ -110,7 +110,7 @@ final class BulkClient {
     rules.reads(bytes);
     ByteBuffer found = ByteBuffer.allocate(bytes);
     return AsyncReader.open(path, stack.source, stack.safeReadMode())
-        .thenCompose(reader -> reader.read(offset, found))
+        .thenCompose(reader -> ClientStack.scan(reader, offset, found))
         .thenRun(
             () -> {
               if (!found.flip().equals(content(path, offset, bytes))) {
@@ -143,6 +143,15 @@ final class BulkClient {
 
   private static ByteBuffer content(FilePath path, int offset, int bytes) {
     int shift = Math.floorMod(path.text().hashCode(), CONTENT_SHIFTS);
-    return ByteBuffer.wrap(CONTENT).slice(shift + offset, bytes);
+    if (offset + bytes <= MAX_FILE_BYTES) {
+      return ByteBuffer.wrap(CONTENT).slice(shift + offset, bytes);
+    }
+    // A longer file repeats the content.
+    ByteBuffer all = ByteBuffer.allocate(bytes);
+    while (all.hasRemaining()) {
+      int from = (shift + offset + all.position()) % CONTENT.length;
+      all.put(CONTENT, from, Math.min(all.remaining(), CONTENT.length - from));
+    }
+    return all.flip();
   }
 }

@@ -17,6 +17,7 @@ import io.leasefs.client.mutation.WriteLimits;
 import io.leasefs.client.overwrite.AsyncEditor;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.read.ChunkReads;
+import io.leasefs.client.read.ReadWindow;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
@@ -182,8 +183,29 @@ public final class ClientStack {
         .thenCompose(
             length -> {
               ByteBuffer content = ByteBuffer.allocate(Math.toIntExact(length));
-              return reader.read(0, content).thenApply(_ -> content.flip());
+              return scan(reader, 0, content).thenApply(_ -> content.flip());
             });
+  }
+
+  /**
+   * Fills the target from an offset, unless the file ends first, with the read-ahead of a stream.
+   */
+  static CompletableFuture<Void> scan(AsyncReader reader, long offset, ByteBuffer target) {
+    var pool = new BoundedBufferPool(Frame.MAX_PAYLOAD, 32L * Frame.MAX_PAYLOAD, false);
+    ReadWindow window = new ReadWindow(reader, pool, 16, _ -> false);
+    window.seek(offset);
+    window.limit(offset + target.remaining());
+    return fill(window, target).whenComplete((_, _) -> window.release());
+  }
+
+  private static CompletableFuture<Void> fill(ReadWindow window, ByteBuffer target) {
+    if (!target.hasRemaining()) {
+      return CompletableFuture.allOf();
+    }
+    return window
+        .fetch(target.remaining())
+        .thenCompose(
+            _ -> window.take(target) < 0 ? CompletableFuture.allOf() : fill(window, target));
   }
 
   CompletableFuture<FileStatus> mkdirs(FilePath path) {

@@ -3,6 +3,7 @@ package io.leasefs.chunkserver.store.directory;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.TransferTarget;
+import io.leasefs.common.edge.TransientDiskException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -76,6 +77,15 @@ final class WatchedDisk implements Disk {
   @Override
   public boolean forceAllReportsErrors() {
     return disk.forceAllReportsErrors();
+  }
+
+  @Override
+  public void prefetch(String name, long position, long count) {
+    try (var _ = progress.beginCall()) {
+      disk.prefetch(name, position, count);
+    } catch (TransientDiskException unresponsive) {
+      // The read that follows is refused too.
+    }
   }
 
   @Override

@@ -100,6 +100,13 @@ public final class FramedSocket implements PacketReader.Source {
     return received.flip();
   }
 
+  /** Whether the next frame has begun to arrive. The socket must block. */
+  public boolean hasInput() throws IOException {
+    return received.hasRemaining()
+        || (tls != null && tls.hasInput())
+        || socket.socket().getInputStream().available() > 0;
+  }
+
   /** Sends a frame. */
   public void send(ByteBuffer frame) throws IOException {
     if (tls == null) {

@@ -57,6 +57,11 @@ public final class TlsChannel implements AutoCloseable {
     incoming.clear().put(first).flip();
   }
 
+  /** Whether bytes have been received that are not decrypted yet. */
+  public boolean hasInput() {
+    return incoming.hasRemaining();
+  }
+
   /** Starts the handshake, which {@link #read} or {@link #finishHandshake} continues. */
   public void beginHandshake() throws SSLException {
     engine.beginHandshake();

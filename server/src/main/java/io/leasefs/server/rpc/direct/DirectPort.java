@@ -10,6 +10,7 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.data.DataFormat;
 import io.leasefs.common.rpc.data.DirectReadFormat;
@@ -31,6 +32,7 @@ import java.nio.channels.SocketChannel;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
@@ -264,13 +266,14 @@ public final class DirectPort implements AutoCloseable {
               : security.transport(socket, token, this::disconnect)) {
         socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
         transport.open(first);
+        RequestQueue requests = new RequestQueue(transport);
         while (true) {
           deadline = System.nanoTime() + IDLE_NANOS;
           idleSince = clock.getAsLong();
           serving = false;
-          DirectReadTransport.Request request = transport.next();
+          DirectReadTransport.Request request = requests.next();
           serving = true;
-          Reply reply = new Reply(transport, request.range());
+          Reply reply = new Reply(transport, request.range(), requests.upcoming());
           if (!request.allowed() || !provider.serve(request.range(), reply)) {
             reply.refuse();
           }
@@ -300,11 +303,19 @@ public final class DirectPort implements AutoCloseable {
     private final DirectReadTransport transport;
     private final long offset;
     private final int length;
+    private final Optional<DataRange> upcoming;
 
-    Reply(DirectReadTransport transport, DirectReads.ChunkRange range) {
+    Reply(
+        DirectReadTransport transport, DirectReads.ChunkRange range, Optional<DataRange> upcoming) {
+      this.upcoming = upcoming;
       this.transport = transport;
       this.offset = range.offset();
       this.length = (int) (range.end() - offset);
+    }
+
+    @Override
+    public Optional<DataRange> upcoming() {
+      return upcoming;
     }
 
     void refuse() throws IOException {

@@ -19,6 +19,9 @@ interface DirectReadTransport extends AutoCloseable {
    */
   Request next() throws IOException;
 
+  /** Whether another request has begun to arrive. */
+  boolean hasNext() throws IOException;
+
   void send(ByteBuffer header, ByteBuffer bytes) throws IOException;
 
   void send(ByteBuffer header, DiskFile file, long offset, int length) throws IOException;

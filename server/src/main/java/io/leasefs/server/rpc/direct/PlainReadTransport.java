@@ -27,6 +27,11 @@ final class PlainReadTransport implements DirectReadTransport {
   }
 
   @Override
+  public boolean hasNext() throws IOException {
+    return frames.hasInput();
+  }
+
+  @Override
   public Request next() throws IOException {
     return new Request(
         DirectReadFormat.getRequest(frames.receive(DirectReadFormat.REQUEST_BYTES), token), true);

@@ -54,6 +54,11 @@ final class SecureReadTransport implements DirectReadTransport {
   }
 
   @Override
+  public boolean hasNext() throws IOException {
+    return frames.hasInput();
+  }
+
+  @Override
   public Request next() throws IOException {
     ByteBuffer request = frames.receive(DirectReadFormat.SECURE_REQUEST_BYTES);
     ChunkRange range = DirectReadFormat.getRequest(request, token);
