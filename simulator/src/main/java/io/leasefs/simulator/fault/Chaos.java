@@ -155,10 +155,30 @@ public final class Chaos {
 
   private void stallDisk(ChunkNode node) {
     SimulatedProcess process = node.host().process();
-    if (process != null) {
+    if (process != null && node == world.chunkServers().unlucky() && loop.random().nextBoolean()) {
+      hangDisk(node, process);
+    } else if (process != null) {
       loop.note("STALL of the disk of " + node.host());
       process.stallDisk(loop.random().nextInt(2_500) * MILLI);
     }
+  }
+
+  /** The disk does nothing more until the operator restarts its server. */
+  private void hangDisk(ChunkNode node, SimulatedProcess process) {
+    loop.note("HANG of the disk of " + node.host());
+    process.hangDisk();
+    schedule.undo(
+        () -> {
+          if (process.isAlive() && swarm.losesAcknowledged()) {
+            world.disks().timeOut(node);
+          }
+          schedule.undo(
+              () -> {
+                if (process.isAlive()) {
+                  processes.kill(node);
+                }
+              });
+        });
   }
 
   private void fillAnyDisk() {

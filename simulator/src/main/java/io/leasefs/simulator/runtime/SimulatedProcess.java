@@ -40,6 +40,8 @@ public final class SimulatedProcess implements Clock, Scheduler, RandomSource {
   /** The true time until which the disk is stalled. */
   private long stalledUntil;
 
+  private boolean diskHangs;
+
   SimulatedProcess(Host host, Object purpose) {
     this.host = host;
     this.loop = host.loop();
@@ -143,6 +145,9 @@ public final class SimulatedProcess implements Clock, Scheduler, RandomSource {
   public Executor diskPool() {
     return task -> {
       loop.pass(host, PausePoint.BEFORE_HAND_ON, "to", DISK);
+      if (diskHangs) {
+        return;
+      }
       Random random = loop.random();
       long late =
           random.nextInt(30) == 0
@@ -155,6 +160,15 @@ public final class SimulatedProcess implements Clock, Scheduler, RandomSource {
 
   public DiskQueue diskQueue() {
     return diskQueue;
+  }
+
+  /** From now on, no new disk task of this process runs. */
+  public void hangDisk() {
+    diskHangs = true;
+  }
+
+  public boolean diskHangs() {
+    return diskHangs;
   }
 
   /** Stalls the disk for the given time. */

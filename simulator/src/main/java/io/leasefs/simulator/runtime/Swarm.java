@@ -95,7 +95,7 @@ public record Swarm(
     SLOW,
     /** The leader steps down, and a leader is elected in a later term. */
     STEP_DOWN,
-    /** A disk stalls for a while. */
+    /** A disk stalls for a while, or hangs until its server restarts. */
     DISK_STALL,
     /** An operator drains a chunkserver, and cancels the drain later. */
     DRAIN,

@@ -1,9 +1,12 @@
 package io.leasefs.simulator.world;
 
+import static java.util.Objects.requireNonNull;
+
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.rules.DiskSnapshot;
 import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -76,9 +79,21 @@ public final class DiskFaults {
     node.disk.setTotalBytes(ChunkNode.DISK_BYTES);
   }
 
-  /** A data directory that has failed returns only when the operator restarts its server. */
+  /** Takes a hanging disk out of service, as a timeout that is longer than any run would. */
+  public void timeOut(ChunkNode node) {
+    loop.note("TIMEOUT of the disk of " + node.host);
+    requireNonNull(node.health).fail("it does not respond");
+    checks.forces.excuse(node.id);
+    checks.acknowledgements.forgets(node.id);
+  }
+
+  /**
+   * A data directory that has failed or hangs returns only when the operator restarts its server.
+   */
   public void stopIfFailed(ChunkNode node) {
-    if (node.health != null && node.health.failure().isPresent()) {
+    SimulatedProcess process = node.host.process();
+    if ((process != null && process.diskHangs())
+        || (node.health != null && node.health.failure().isPresent())) {
       machines.kill(node.host);
     }
   }
