@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -177,9 +178,20 @@ public final class Torture {
       tell("wrong clocks: " + clocks + "; wall clocks are off by up to a day");
     }
     try (RaftLinks links = new RaftLinks();
-        MiniCluster cluster = MiniCluster.start(links.connect(config))) {
+        MiniCluster cluster = MiniCluster.start(links.connect(withSecondDisks(config)))) {
       return keepUnlessPassed(cluster, () -> runOn(cluster, links, directPort));
     }
+  }
+
+  private static MiniConfig withSecondDisks(MiniConfig config) {
+    Map<String, List<String>> flags = new HashMap<>(config.ownFlags());
+    for (int i = 1; i <= NODES; i++) {
+      String name = "cs" + i;
+      List<String> own = new ArrayList<>(flags.getOrDefault(name, List.of()));
+      own.addAll(List.of("--extra-data", config.folder().resolve(name + "-disk2").toString()));
+      flags.put(name, own);
+    }
+    return config.withOwnFlags(flags);
   }
 
   /** The part of a run that needs the cluster. */
