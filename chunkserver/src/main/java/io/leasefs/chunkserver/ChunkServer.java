@@ -317,6 +317,9 @@ public final class ChunkServer implements ChunkApi {
       for (VolumeMonitor monitor : monitors) {
         monitor.tick(() -> session.post(new SessionEvent.Disks(diskReports())));
       }
+      volumes.all().stream()
+          .filter(volume -> volume.progress().isUnresponsive())
+          .forEach(volume -> copier.abandon(volume.diskId()));
       edges.disk.execute(retirer::tick);
       peers.closeIdle();
       clients.tick();

@@ -159,6 +159,7 @@ public final class ChunkServerMain {
   private static final long MASTER_TIMEOUT_NANOS = 10_000_000_000L;
 
   private static final long STOP_SECONDS = 8;
+  private static final long BLOCKED_NANOS = 250_000_000;
 
   private ChunkServerMain() {}
 
@@ -249,6 +250,7 @@ public final class ChunkServerMain {
             ServerKeys.clock(config, SystemClock.holder()),
             new SecureRandomSource(),
             startThreads(process, directories));
+    replaceBlockedThreads(host.threads());
     Storage storage = openStorage(process, host, directories, known);
     EventLog events = openEvents(process, host, storage.directories().getFirst());
     process.startAudit(storage.directories().getFirst().lock().path());
@@ -310,6 +312,12 @@ public final class ChunkServerMain {
         untilStop(process, "heartbeat thread", new ThreadPool("heartbeat", 1)),
         untilStop(process, "event loops", new EventLoops("network", EVENT_LOOPS)),
         untilStop(process, "data loops", new DataLoops("data", EVENT_LOOPS)));
+  }
+
+  /** A hanging disk soon refuses new calls, which limits the shared threads that it can block. */
+  private static void replaceBlockedThreads(Threads threads) {
+    threads.chunk().replaceBlockedThreads();
+    threads.timer().after(BLOCKED_NANOS, () -> replaceBlockedThreads(threads));
   }
 
   private static <T extends AutoCloseable> T untilStop(

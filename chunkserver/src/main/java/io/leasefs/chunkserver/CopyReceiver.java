@@ -1,6 +1,7 @@
 package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.copy.CopyTarget;
+import io.leasefs.chunkserver.pack.PackEntry;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.store.ChunkInstall;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -140,7 +142,7 @@ final class CopyReceiver implements CopyTarget.Factory {
 
     @Override
     public CompletableFuture<?> finish(Snapshot state) {
-      // The fsyncs can take seconds, and other chunks share this chunk's executor.
+      // The fsyncs can take seconds, so they run on the disk's threads.
       ReplicaReport old = replaced;
       CompletableFuture<Void> vacated =
           old == null
@@ -178,7 +180,9 @@ final class CopyReceiver implements CopyTarget.Factory {
     }
 
     private void adoptUnlessDeleted(StoredChunk stored) {
-      if (volume.chunk(command.chunk()).isPresent()) {
+      if (table.hasDeleted(command.chunk(), stored.replica())) {
+        table.delete(command.chunk(), stored.replica());
+      } else if (volume.chunk(command.chunk()).isPresent()) {
         table.adopt(volume, stored);
       }
     }
@@ -231,9 +235,6 @@ final class CopyReceiver implements CopyTarget.Factory {
 
     @Override
     public CompletableFuture<?> finish(Snapshot state) throws IOException {
-      if (replaced != null) {
-        deleteReplaced(replaced);
-      }
       WholeChunk whole =
           new WholeChunk(
               command.spec(),
@@ -241,15 +242,38 @@ final class CopyReceiver implements CopyTarget.Factory {
               command.version(),
               state,
               content.duplicate().flip());
+      Executor executor = table.stripe(command.chunk());
+      ReplicaReport old = replaced;
       // Reported on the chunk's executor, so that the report cannot overtake a later change.
-      return volume
-          .storeWhole(List.of(whole), true)
-          .thenRunAsync(
-              () ->
-                  Optional.ofNullable(table.report(command.chunk()))
-                      .map(HeartbeatUpdate.Changed::new)
-                      .ifPresent(updates),
-              table.stripe(command.chunk()));
+      return old == null
+          ? volume
+              .storeWhole(List.of(whole), true)
+              .thenRunAsync(this::reportUnlessDeleted, executor)
+          : volume.stageWhole(whole).thenAcceptAsync(entry -> replace(old, entry), executor);
+    }
+
+    private void replace(ReplicaReport old, PackEntry durable) {
+      try {
+        deleteReplaced(old);
+      } catch (LeaseFsException e) {
+        volume.discard(durable);
+        throw e;
+      }
+      volume.publish(durable);
+      reportUnlessDeleted();
+    }
+
+    private void reportUnlessDeleted() {
+      ReplicaId replica = command.learner().replica();
+      if (table.hasDeleted(command.chunk(), replica)) {
+        table.delete(command.chunk(), replica);
+        // A full report may have listed it meanwhile.
+        updates.accept(new HeartbeatUpdate.Gone(command.chunk(), replica));
+      } else {
+        Optional.ofNullable(table.report(command.chunk()))
+            .map(HeartbeatUpdate.Changed::new)
+            .ifPresent(updates);
+      }
     }
 
     @Override

@@ -13,7 +13,6 @@ import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.PeerMessage;
-import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.edge.TransientDiskException;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -28,7 +27,6 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -46,18 +44,16 @@ import org.slf4j.LoggerFactory;
  * <p>Only open, damaged and recently changed replicas have a {@link ReplicaLoop} in memory. For any
  * other, {@link #find} loads one from the pack store, as a restart would.
  *
- * <p>Each chunk belongs to one of a fixed number of serial executors, its {@link #stripe}. Methods
- * that find, create or delete a replica run there and may block on the disk.
+ * <p>Each chunk has a serial executor, its {@link #stripe}. Methods that find, create or delete a
+ * replica run there and may block on the disk.
  */
 final class ReplicaTable {
   private static final Logger logger = LoggerFactory.getLogger(ReplicaTable.class);
 
-  private static final int STRIPES = 256;
-
   private final ReplicaLoop.Context context;
   private final ServerId self;
   private final VolumeSet volumes;
-  private final List<Executor> stripes = new ArrayList<>();
+  private final ChunkExecutors executors;
   private final Tombstones tombstones = new Tombstones();
 
   /**
@@ -79,14 +75,11 @@ final class ReplicaTable {
     this.context = context;
     this.self = context.self();
     this.volumes = volumes;
-    for (int i = 0; i < STRIPES; i++) {
-      stripes.add(new SerialExecutor(pool));
-    }
+    this.executors = new ChunkExecutors(pool);
   }
 
   Executor stripe(ChunkHandle chunk) {
-    long mixed = chunk.value() * 0x9E3779B97F4A7C15L;
-    return stripes.get((int) (mixed >>> 56) % STRIPES);
+    return task -> executors.execute(chunk, task);
   }
 
   /**

@@ -48,6 +48,7 @@ final class VolumeMonitor {
     this.settings = settings;
     this.scrubs = new ScrubLoop(context, volume, settings, this::corruptionFound);
     this.stalled = volume.report(table.terms().stallNanos()).stalled();
+    volume.onBadSector(table::corruptionFound);
     for (ChunkStore.Unreadable lost : volume.unreadable()) {
       logger.error("chunk cannot be read chunk={} reason=\"{}\"", lost.handle(), lost.why());
       record(EventKind.REPLICA_DAMAGED, Optional.of(lost.handle()), Map.of("why", lost.why()));

@@ -56,9 +56,12 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three servers, a scripted master and no network: the whole shell on one deterministic loop. */
 class ChunkServerTest {
@@ -341,6 +344,84 @@ class ChunkServerTest {
     assertThat(storeWhole("first")).isCompletedExceptionally();
     assertThat(diskOf(CS1).names()).noneMatch(name -> name.startsWith("packs/"));
     assertThat(server(CS1).flightBytes()).isZero();
+  }
+
+  /** Runs the task inside the next such disk call, which lasts until the task ends. */
+  private CompletableFuture<Void> during(
+      ServerId id, SimulatedDisk.Operation wanted, String suffix, Runnable task) {
+    CompletableFuture<Void> began = new CompletableFuture<>();
+    diskOf(id)
+        .setHook(
+            (operation, name) -> {
+              if (operation == wanted && name.endsWith(suffix) && began.complete(null)) {
+                task.run();
+              }
+            });
+    return began;
+  }
+
+  @Test
+  void aPackedReplicaStaysIfItsReplacementCannotBeSynced() {
+    var _ = sealAndPack();
+    Optional<ChunkSeal> seal = server(CS1).copy(CHUNK).orElseThrow().core().report().seal();
+    seal(2, CS1);
+    recover(2, CS1);
+    var _ = started(2, 1);
+    var failed =
+        during(
+            CS2, SimulatedDisk.Operation.FORCE, ".pack", () -> diskOf(CS2).failForces(".pack", 1));
+
+    master.order(CS2, copyOrder(2, CS1, CS2, seal));
+    time.pass(3_000);
+
+    assertThat(failed).isCompleted();
+    assertThat(read(CS2, 1, ReadMode.STALE_OK)).isEqualTo("sealed;");
+    master.order(CS2, copyOrder(2, CS1, CS2, seal, new ReplicaId(51)));
+    awaitReport(Heartbeat.ReplicaState.SEALED, new ReplicaId(51));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {".data", ".pack"})
+  void aCopyThatIsDeletedDuringItsFsyncIsNotKept(String file) {
+    var _ = sealAndPack();
+    Optional<ChunkSeal> seal = server(CS1).copy(CHUNK).orElseThrow().core().report().seal();
+    var deleted =
+        during(
+            CS3,
+            SimulatedDisk.Operation.FORCE,
+            file,
+            () -> {
+              master.order(CS3, new Heartbeat.DeleteCommand(CHUNK, new ReplicaId(50), 1));
+              time.pass(500);
+            });
+
+    master.order(CS3, copyOrder(1, CS1, CS3, seal.filter(_ -> file.equals(".pack"))));
+    time.pass(2_000);
+
+    assertThat(deleted).isCompleted();
+    assertThat(server(CS3).standing().chunks()).isZero();
+  }
+
+  @Test
+  void aHangingCreationHoldsUpNoOtherChunk() {
+    var hung =
+        during(
+            CS1,
+            SimulatedDisk.Operation.WRITE,
+            ".journal",
+            () -> {
+              var others =
+                  LongStream.range(2_000, 3_000)
+                      .mapToObj(handle -> server(CS1).inspect(new ChunkHandle(handle), false))
+                      .toList();
+              time.pass(10);
+              assertThat(others).allMatch(CompletableFuture::isDone);
+            });
+
+    master.grant(CS1, grant(1, 0, CS1, CS2));
+    time.pass(100);
+
+    assertThat(hung).isCompleted();
   }
 
   /** Starts a read that stays in its first disk call while the task runs. */

@@ -8,6 +8,7 @@ import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -103,6 +104,18 @@ public final class ChunkCopier {
       if (++job.unconfirmedSeconds == WITHDRAWN_SECONDS) {
         cancel(job);
       }
+    }
+  }
+
+  /** Cancels the copies to a hanging disk, and lets others run without waiting for their end. */
+  public synchronized void abandon(DiskId disk) {
+    List<CopyJob> hanging =
+        jobs.values().stream().filter(job -> job.command.learner().disk().equals(disk)).toList();
+    hanging.forEach(this::cancel);
+    for (CopyJob job : hanging) {
+      with.throttle.endStep(job, 0);
+      queueOf(job.command).finished(job);
+      startNext(queueOf(job.command));
     }
   }
 

@@ -2,12 +2,15 @@ package io.leasefs.chunkserver.pack;
 
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFullException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.server.disk.Errno;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +45,13 @@ final class PackCompactor {
   /** Set when a write finds no space, as under a quota, and cleared when the pack is finished. */
   private boolean outOfSpace;
 
+  /**
+   * Whether a record of the current pack could not be read. It stays there until it is repaired.
+   */
+  private boolean skippedRecord;
+
+  private volatile BiConsumer<ChunkHandle, String> badSectors = (_, _) -> {};
+
   PackCompactor(Disk disk, PackSet packs, SealedIndex index) {
     this.disk = disk;
     this.packs = packs;
@@ -54,8 +64,16 @@ final class PackCompactor {
     return compactions.get();
   }
 
+  void onBadSector(BiConsumer<ChunkHandle, String> listener) {
+    badSectors = listener;
+  }
+
   /** Moves some records, and returns whether the current pack has more. */
   boolean step(long now) {
+    if (skippedRecord && remaining.isEmpty()) {
+      skippedRecord = false;
+      pausedUntil = now + RETRY_NANOS;
+    }
     if (now < pausedUntil) {
       return false;
     }
@@ -90,7 +108,7 @@ final class PackCompactor {
         packs.trim(remaining.getLast().pack());
       }
       moveSome();
-      compactions.addAndGet(remaining.isEmpty() ? 1 : 0);
+      compactions.addAndGet(remaining.isEmpty() && !skippedRecord ? 1 : 0);
     }
     outOfSpace &= !remaining.isEmpty();
     return !remaining.isEmpty();
@@ -108,10 +126,20 @@ final class PackCompactor {
     last.forEach(_ -> remaining.removeLast());
   }
 
-  private void move(List<PackEntry> originals) throws IOException {
+  private void move(List<PackEntry> live) throws IOException {
+    List<PackEntry> originals = new ArrayList<>();
     List<PackRecord> records = new ArrayList<>();
-    for (PackEntry entry : originals) {
-      records.add(packs.packOf(entry).readRecord(entry));
+    for (PackEntry entry : live) {
+      try {
+        records.add(packs.packOf(entry).readRecord(entry));
+        originals.add(entry);
+      } catch (IOException e) {
+        if (!Errno.EIO.caused(e)) {
+          throw e;
+        }
+        skippedRecord = true;
+        badSectors.accept(entry.handle(), String.valueOf(e.getMessage()));
+      }
     }
     if (records.isEmpty()) {
       return;

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -89,6 +90,11 @@ public final class PackStore {
 
   public long count() {
     return index.size();
+  }
+
+  /** Sets who is told of a record that compaction cannot read, and why. */
+  public void onBadSector(BiConsumer<ChunkHandle, String> listener) {
+    compactor.onBadSector(listener);
   }
 
   /** The number of packs compacted since startup. */

@@ -44,6 +44,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -121,6 +122,7 @@ public final class ChunkStore {
   private final ReplicaFiles files;
   private final PackStore packs;
   private final Flusher flusher;
+  private final ScrubRecord scrubRecord;
   private final Executor threads;
   private volatile long quarantinedFiles;
 
@@ -140,6 +142,7 @@ public final class ChunkStore {
     this.packs =
         new PackStore(
             with.disk(), openFiles::lazy, with.executor(), with.queues(), with.clock()::nanos);
+    this.scrubRecord = new ScrubRecord(with.disk(), with.clock());
     this.flusher =
         new Flusher(openFiles, packs, this::chunks, given.executor(), with.clock().nanos());
   }
@@ -196,7 +199,15 @@ public final class ChunkStore {
   }
 
   ScrubRecord scrubRecord() {
-    return new ScrubRecord(with.disk(), with.clock());
+    return scrubRecord;
+  }
+
+  /** Sets who is told of a replica that compaction cannot read. The listener must not block. */
+  public void onBadSector(BiConsumer<ReplicaContent, String> listener) {
+    packs.onBadSector(
+        (chunk, reason) ->
+            Optional.ofNullable(sealed(chunk))
+                .ifPresent(replica -> listener.accept(replica, reason)));
   }
 
   public Incarnation incarnation() {
@@ -250,6 +261,7 @@ public final class ChunkStore {
       chunks().forEach(StoredChunk::close);
       return;
     }
+    scrubRecord.save();
     try {
       openFiles.forceAll();
     } catch (IOException e) {
@@ -427,6 +439,19 @@ public final class ChunkStore {
               release(handles);
             })
         .thenApply(this::reports);
+  }
+
+  /** Durably writes a replica beside an existing one. The caller publishes or discards it. */
+  public CompletableFuture<PackEntry> stageWhole(WholeChunk chunk) throws IOException {
+    health.throwIfFailed();
+    return packs
+        .append(List.of(chunk.toRecord(member(chunk.replica()))), true)
+        .thenApply(List::getFirst);
+  }
+
+  /** Makes a staged record the chunk's replica. */
+  public void publish(PackEntry entry) {
+    packs.publish(entry);
   }
 
   private interface Creation<T> {

@@ -8,12 +8,13 @@ import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.ChunkHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The scrubber's progress, in the file {@code scrub}. It is written without an fsync, because
- * losing it only repeats work. One thread changes it, and any may read it.
+ * losing it only repeats work. One thread changes it, and any may read or save it.
  */
 final class ScrubRecord {
   private static final Logger LOG = LoggerFactory.getLogger(ScrubRecord.class);
@@ -23,6 +24,7 @@ final class ScrubRecord {
   private final Disk disk;
   private final Clock clock;
   private volatile boolean completed;
+  private volatile @Nullable ChunkHandle position;
 
   /** When the last round ended, or else the first began; 0 before that. */
   private volatile long sinceMillis;
@@ -51,7 +53,16 @@ final class ScrubRecord {
     return new ChunkHandle(0);
   }
 
-  void save(ChunkHandle verified) {
+  void advance(ChunkHandle verified) {
+    position = verified;
+  }
+
+  /** Writes the position, if there is one. */
+  synchronized void save() {
+    ChunkHandle verified = position;
+    if (verified == null) {
+      return;
+    }
     if (sinceMillis == 0) {
       sinceMillis = clock.wallMillis();
     }
@@ -68,7 +79,8 @@ final class ScrubRecord {
   void roundEnded() {
     sinceMillis = clock.wallMillis();
     completed = true;
-    save(new ChunkHandle(0));
+    advance(new ChunkHandle(0));
+    save();
   }
 
   boolean hasCompleted() {

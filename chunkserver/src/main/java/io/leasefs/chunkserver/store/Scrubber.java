@@ -30,6 +30,9 @@ public final class Scrubber {
   private static final long MAX_QUIET_NANOS = 10_000_000_000L;
   private static final long SECOND = 1_000_000_000L;
 
+  /** A crash repeats this much work. A clean stop saves the position too. */
+  private static final long SAVE_NANOS = 60 * SECOND;
+
   /**
    * A corrupt replica.
    *
@@ -90,9 +93,10 @@ public final class Scrubber {
       bytes += Math.max(MIN_COST_BYTES, verifySome(requireNonNull(current)));
     }
     if (bytes > 0) {
+      record.advance(current == null ? cursor : new ChunkHandle(cursor.value() - 1));
       if (now >= saveAt) {
-        saveAt = now + SECOND;
-        record.save(current == null ? cursor : new ChunkHandle(cursor.value() - 1));
+        saveAt = now + SAVE_NANOS;
+        record.save();
       }
       return bytes * SECOND / bytesPerSecond.getAsLong();
     }

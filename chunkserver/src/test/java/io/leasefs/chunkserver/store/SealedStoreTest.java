@@ -412,4 +412,38 @@ class SealedStoreTest {
     assertThat(Scrubber.rateFor(20_000_000_000_000L, 0, period)).isEqualTo(16_534_392);
     assertThat(Scrubber.rateFor(1 << 30, 16, period)).isEqualTo(4 << 20);
   }
+
+  @Test
+  void theScrubPositionIsSavedRarelyAndAtACleanStop() throws IOException {
+    put(chunks(1, 200, 100), true);
+    List<String> operations = recordOperations();
+    Scrubber scrubber = new Scrubber(store, () -> 1 << 20, 1, (_, _) -> {});
+    for (int step = 0; step < 3; step++) {
+      var _ = scrubber.step(TimeUnit.SECONDS.toNanos(10L * step)); // 64 replicas
+    }
+    assertThat(operations).containsOnlyOnce("WRITE scrub");
+
+    store.stopClean();
+    restart(true);
+
+    assertThat(store.scrubRecord().load()).isEqualTo(new ChunkHandle(192));
+  }
+
+  @Test
+  void compactionReportsABadSectorAndMovesTheOtherRecords() throws IOException {
+    put(chunks(1, 40, 60_000), true);
+    maintain();
+    List<ChunkHandle> reported = new ArrayList<>();
+    store.onBadSector((replica, _) -> reported.add(replica.handle()));
+    fixture.disk.breakSector(PACK, 30_000);
+
+    delete(chunks(4, 40, 60_000));
+    maintain();
+
+    assertThat(reported).containsExactly(FIRST);
+    var _ = store.activate(first()); // as block repair does
+    maintain();
+    assertThat(fixture.disk.exists(PACK)).isFalse();
+    assertHolds(store, chunks(2, 3, 60_000));
+  }
 }

@@ -1,5 +1,8 @@
 package io.leasefs.server.threads;
 
+import java.util.Collections;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -16,11 +19,18 @@ import org.slf4j.LoggerFactory;
 public final class ThreadPool implements Executor, AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(ThreadPool.class);
 
+  private static final int MAX_GROWTH = 128;
+
   private final String name;
   private final ThreadPoolExecutor executor;
+  private final int threads;
+
+  /** For each busy thread, whether its task was already running at the last check. */
+  private final Map<Thread, Boolean> busy = new ConcurrentHashMap<>();
 
   public ThreadPool(String name, int threads) {
     this.name = name;
+    this.threads = threads;
     executor =
         new ThreadPoolExecutor(
             threads,
@@ -42,11 +52,31 @@ public final class ThreadPool implements Executor, AutoCloseable {
     }
   }
 
+  /**
+   * Adds a thread for each one that has been in the same task since the last call, up to a limit.
+   * They exit once they are no longer needed.
+   */
+  public void replaceBlockedThreads() {
+    int blocked = Collections.frequency(busy.values(), true);
+    busy.replaceAll((_, _) -> true);
+    int size = Math.min(threads + blocked, threads * MAX_GROWTH);
+    if (size > executor.getCorePoolSize()) {
+      executor.setMaximumPoolSize(size);
+      executor.setCorePoolSize(size);
+    } else if (size < executor.getCorePoolSize()) {
+      executor.setCorePoolSize(size);
+      executor.setMaximumPoolSize(size);
+    }
+  }
+
   private void run(Runnable task) {
+    busy.put(Thread.currentThread(), false);
     try {
       task.run();
     } catch (RuntimeException bug) {
       logger.error("task failed pool={}", name, bug);
+    } finally {
+      busy.remove(Thread.currentThread());
     }
   }
 
