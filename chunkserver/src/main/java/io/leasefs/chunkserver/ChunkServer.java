@@ -25,6 +25,7 @@ import io.leasefs.chunkserver.session.SessionCore;
 import io.leasefs.chunkserver.session.SessionEvent;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.volume.DiskChanges;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.FrameStream;
@@ -36,7 +37,7 @@ import io.leasefs.common.api.ChunkApi.ReplicaStatus;
 import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.DirectReads;
-import io.leasefs.common.api.DiskDetails;
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.ProbeAnswer;
@@ -163,7 +164,8 @@ public final class ChunkServer implements ChunkApi {
   private final ReplicaQueries queries;
   private final SmallChunkReceiver smallChunks;
   private final ReplicaRetirer retirer;
-  private final List<VolumeMonitor> monitors;
+  private final VolumeMonitors monitors;
+  private final DiskChanges diskChanges;
   private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
   private final CompletableFuture<LeaseFsException> refused = new CompletableFuture<>();
 
@@ -254,6 +256,7 @@ public final class ChunkServer implements ChunkApi {
             this::joined,
             refused::complete,
             stopped::complete);
+    Executor sessionFiles = new SerialExecutor(edges.disk);
     session =
         new MasterSession(
             config.name(),
@@ -272,7 +275,7 @@ public final class ChunkServer implements ChunkApi {
             record,
             volumes,
             edges.heartbeats,
-            new SerialExecutor(edges.disk),
+            sessionFiles,
             edges.scheduler,
             edges.clock,
             edges.random,
@@ -297,9 +300,12 @@ public final class ChunkServer implements ChunkApi {
     smallChunks = new SmallChunkReceiver(table, volumes, frames, edges.clock, this::reportToMaster);
     retirer = new ReplicaRetirer(table, this::reportToMaster);
     monitors =
-        volumes.all().stream()
-            .map(volume -> new VolumeMonitor(context, volume, table, repair, config.disks()))
-            .toList();
+        new VolumeMonitors(
+            volumes,
+            table,
+            volume -> new VolumeMonitor(context, volume, volumes, table, repair, config.disks()),
+            session::post);
+    diskChanges = new DiskChanges(volumes, record, sessionFiles, edges.disk, monitors);
   }
 
   /**
@@ -308,15 +314,13 @@ public final class ChunkServer implements ChunkApi {
    * @param endpoints the addresses to advertise
    */
   public void start(Endpoints endpoints) {
-    session.post(new SessionEvent.Start(endpoints, diskReports()));
+    session.post(new SessionEvent.Start(endpoints, monitors.reports()));
     maintain();
   }
 
   private void maintain() {
     if (!stopping) {
-      for (VolumeMonitor monitor : monitors) {
-        monitor.tick(() -> session.post(new SessionEvent.Disks(diskReports())));
-      }
+      monitors.tick();
       volumes.all().stream()
           .filter(volume -> volume.progress().isUnresponsive())
           .forEach(volume -> copier.abandon(volume.diskId()));
@@ -336,31 +340,12 @@ public final class ChunkServer implements ChunkApi {
     return new Copies.Report(progressing, clients.isRecent(), throttle.rate(), peers.rates());
   }
 
-  private List<Heartbeat.DiskReport> diskReports() {
-    List<Heartbeat.DiskReport> reports = new ArrayList<>();
-    monitors.forEach(monitor -> reports.add(monitor.report()));
-    List<DiskId> opened = volumes.diskIds();
-    config
-        .disks()
-        .paths()
-        .forEach(
-            (disk, path) -> {
-              if (!opened.contains(disk)) {
-                DiskDetails details =
-                    new DiskDetails(
-                        path, "missing or broken at start", false, 0, 0, false, 0, false);
-                reports.add(new Heartbeat.DiskReport(disk, 0, 0, true, false, details));
-              }
-            });
-    return reports;
-  }
-
   /** Called on the session's executor after each registration. */
   private void joined(SessionId id, LeaseTerms terms) {
     boolean first = !table.isServing();
     table.registered(id, terms);
     if (first && !stopping && config.disks().scrubsContinuously()) {
-      monitors.forEach(monitor -> monitor.scrubs().resume());
+      monitors.startScrubbing();
     }
   }
 
@@ -381,7 +366,7 @@ public final class ChunkServer implements ChunkApi {
   public CompletableFuture<Boolean> stop() {
     stopping = true;
     retirer.stop();
-    monitors.forEach(VolumeMonitor::stop);
+    monitors.all().forEach(VolumeMonitor::stop);
     edges.scheduler.after(STOP_NANOS, () -> stopped.complete(false));
     AtomicInteger busy = new AtomicInteger(1);
     for (ReplicaLoop loop : table.all()) {
@@ -515,7 +500,7 @@ public final class ChunkServer implements ChunkApi {
       return CompletableFuture.failedFuture(
           new LeaseFsException(ErrorCode.UNREACHABLE, config.name() + " is starting or stopping"));
     }
-    for (VolumeMonitor monitor : monitors) {
+    for (VolumeMonitor monitor : monitors.all()) {
       Heartbeat.DiskReport report = monitor.report();
       if (report.disk().equals(disk) && !report.failed()) {
         monitor.scrubs().startOver();
@@ -524,6 +509,15 @@ public final class ChunkServer implements ChunkApi {
     }
     return CompletableFuture.failedFuture(
         new LeaseFsException(ErrorCode.NOT_FOUND, config.name() + " has no working disk " + disk));
+  }
+
+  @Override
+  public CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
+    return acceptsWrites()
+        ? diskChanges.apply(change, disk)
+        : CompletableFuture.failedFuture(
+            new LeaseFsException(
+                ErrorCode.UNREACHABLE, config.name() + " is starting or stopping"));
   }
 
   /** Completes with an error for the operator if the masters permanently reject this server. */

@@ -48,8 +48,7 @@ public record ChunkServerConfig(
             Optional.of(bytesPerSecond),
             disks.scrubPeriodNanos(),
             roundNanos,
-            disks.timeoutSeconds(),
-            disks.paths()));
+            disks.timeoutSeconds()));
   }
 
   public ChunkServerConfig withDisks(DiskSettings settings) {

@@ -3,6 +3,8 @@ package io.leasefs.chunkserver;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.io.Closer;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyDisk;
 import io.leasefs.chunkserver.fault.ProcessFaults;
@@ -12,10 +14,12 @@ import io.leasefs.chunkserver.session.KeyReceiver;
 import io.leasefs.chunkserver.session.RevocationUpdater;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.directory.DiskCall;
 import io.leasefs.chunkserver.store.directory.WholeFile;
 import io.leasefs.chunkserver.volume.DataDirectories;
-import io.leasefs.chunkserver.volume.DetachedWriter;
+import io.leasefs.chunkserver.volume.DetachedCaller;
 import io.leasefs.chunkserver.volume.KnownDisks;
+import io.leasefs.chunkserver.volume.VolumeHost;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.config.DataSize;
 import io.leasefs.common.config.DurationText;
@@ -23,8 +27,10 @@ import io.leasefs.common.config.LocalPaths;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.peer.LagAwareScheduler;
@@ -63,8 +69,10 @@ import io.leasefs.server.start.ServerProcess;
 import io.leasefs.server.threads.SecureRandomSource;
 import io.leasefs.server.threads.ThreadPool;
 import io.leasefs.server.threads.TimerThread;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,8 +81,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
@@ -159,6 +172,10 @@ public final class ChunkServerMain {
   private static final long MASTER_TIMEOUT_NANOS = 10_000_000_000L;
 
   private static final long STOP_SECONDS = 8;
+
+  /** A removed disk that takes longer is closed in the background. */
+  private static final long CLOSE_SECONDS = 2;
+
   private static final long BLOCKED_NANOS = 250_000_000;
 
   private ChunkServerMain() {}
@@ -208,7 +225,7 @@ public final class ChunkServerMain {
   /** The thread pools and event loops. */
   private record Threads(
       TimerThread timer,
-      Map<Directory, ThreadPool> disks,
+      List<ThreadPool> disks,
       ThreadPool background,
       ThreadPool chunk,
       ThreadPool heartbeat,
@@ -232,15 +249,18 @@ public final class ChunkServerMain {
                 new Faults(process.own().map(own -> new ProcessFaults(own::kill, own::freeze))))
             : Optional.empty();
     List<Path> paths = dataPaths(config);
-    KnownDisks known = readKnownDisks(paths);
+    // An added directory may have a newer list than the configured ones.
+    KnownDisks known = readKnownDisks(withAdded(paths, readKnownDisks(paths, paths)), paths);
     List<Path> present =
         known.withoutMissing(
-            paths,
+            withAdded(paths, known),
             ChunkServerMain::absolute,
             DataDirectory::isUnused,
             config.find(REPLACE_DISK).orElse(List.of()));
-    Collection<Directory> directories =
-        DataDirectories.openEach(present, path -> lock(process, name, path, faults)).values();
+    // Also the directories that are added later stay locked until everything else has stopped.
+    Closer locks = untilStop(process, "data directories", Closer.create());
+    DataDirectories.Step<Path, Directory> locker = path -> lock(process, locks, name, path, faults);
+    Collection<Directory> directories = DataDirectories.openEach(present, locker).values();
 
     PayloadPool.allocateLargeFrom(new HugePages(PayloadPool.LARGE_BYTES));
     Host host =
@@ -249,9 +269,11 @@ public final class ChunkServerMain {
             Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip(),
             ServerKeys.clock(config, SystemClock.holder()),
             new SecureRandomSource(),
-            startThreads(process, directories));
+            startThreads(process));
     replaceBlockedThreads(host.threads());
-    Storage storage = openStorage(process, host, directories, known);
+    Storage storage =
+        openStorage(
+            new LocalVolumes(process, host, locker, directories.size()), host, directories, known);
     EventLog events = openEvents(process, host, storage.directories().getFirst());
     process.startAudit(storage.directories().getFirst().lock().path());
 
@@ -260,7 +282,7 @@ public final class ChunkServerMain {
         new ChunkServer(
             ChunkServerConfig.of(name, config.get(RACK), host.bootId(), config.get(MASTER))
                 .acceptingOldImage(config.get(ACCEPT_OLD_IMAGE))
-                .withDisks(diskSettings(config, known)),
+                .withDisks(diskSettings(config)),
             edges(process, host, storage.record(), tokens),
             storage.volumes(),
             storage.record(),
@@ -270,13 +292,12 @@ public final class ChunkServerMain {
     serve(process, host, server, listen(process, host, server, storage, tokens));
   }
 
-  private static DiskSettings diskSettings(Config config, KnownDisks known) {
+  private static DiskSettings diskSettings(Config config) {
     return new DiskSettings(
         config.find(SCRUB_RATE).map(DataSize::bytes),
         config.get(SCRUB_PERIOD).toNanos(),
         config.get(SCRUB_EVERY).toNanos(),
-        config.get(DISK_TIMEOUT).toSeconds(),
-        known.paths());
+        config.get(DISK_TIMEOUT).toSeconds());
   }
 
   private static Duration scrubPeriod(String text) {
@@ -295,15 +316,10 @@ public final class ChunkServerMain {
     return timeout;
   }
 
-  private static Threads startThreads(ServerProcess process, Collection<Directory> directories) {
+  private static Threads startThreads(ServerProcess process) {
     TimerThread timer = untilStop(process, "timer", new TimerThread("timer"));
-    int each = Math.max(MIN_THREADS_PER_DISK, DISK_THREADS / directories.size());
-    Map<Directory, ThreadPool> disks = new LinkedHashMap<>();
-    for (Directory directory : directories) {
-      disks.put(
-          directory,
-          untilStop(process, "disk threads", new ThreadPool("disk-" + disks.size(), each)));
-    }
+    List<ThreadPool> disks = new CopyOnWriteArrayList<>();
+    process.onStop("disk threads", () -> disks.forEach(ThreadPool::close));
     return new Threads(
         timer,
         disks,
@@ -327,31 +343,130 @@ public final class ChunkServerMain {
   }
 
   private static Storage openStorage(
-      ServerProcess process, Host host, Collection<Directory> directories, KnownDisks known)
-      throws IOException {
+      LocalVolumes machine, Host host, Collection<Directory> directories, KnownDisks before) {
     ServerRecord record = DataDirectories.open(names(directories), _ -> serverRecord(directories));
-    int openFiles = Math.ceilDiv(DescriptorBudget.openFiles(), directories.size());
-    Map<Directory, ChunkStore> stores =
-        DataDirectories.openEach(
-            directories, directory -> openStore(process, surroundings(host, directory, openFiles)));
+    Map<Directory, ChunkStore> stores = DataDirectories.openEach(directories, machine::openStore);
+    KnownDisks known = withOpened(before, stores);
     VolumeSet volumes =
         DataDirectories.open(
             names(stores.keySet()),
-            _ -> new VolumeSet(List.copyOf(stores.values()), host.random()));
+            _ -> new VolumeSet(List.copyOf(stores.values()), known, machine, host.random()));
     writeKnownDisks(known, stores);
-    if (stores.size() > 1) {
-      record.writeThrough(
-          stores.values().stream()
-              .<ServerRecord.FileReplacer>map(
-                  store -> new DetachedWriter(store.progress(), store.threads())::replace)
-              .toList());
-    }
     return new Storage(record, volumes, List.copyOf(stores.keySet()));
   }
 
+  /** Opens and closes data directories. */
+  private static final class LocalVolumes implements VolumeHost {
+    private record Opened(Directory directory, DetachedCaller caller) {}
+
+    private final Host host;
+    private final DataDirectories.Step<Path, Directory> locker;
+    private final int disksAtStart;
+    private final Map<ChunkStore, Opened> opened = new ConcurrentHashMap<>();
+
+    LocalVolumes(
+        ServerProcess process,
+        Host host,
+        DataDirectories.Step<Path, Directory> locker,
+        int disksAtStart) {
+      this.host = host;
+      this.locker = locker;
+      this.disksAtStart = disksAtStart;
+      process.onStop("stores", this::stopAll);
+    }
+
+    ChunkStore openStore(Directory directory) throws IOException {
+      List<ThreadPool> pools = host.threads().disks();
+      ThreadPool threads =
+          new ThreadPool(
+              "disk-" + pools.size(), Math.max(MIN_THREADS_PER_DISK, DISK_THREADS / disksAtStart));
+      pools.add(threads);
+      int openFiles =
+          Math.ceilDiv(DescriptorBudget.openFiles(), Math.max(disksAtStart, opened.size() + 1));
+      ChunkStore store = ChunkStore.open(surroundings(host, directory, threads, openFiles));
+      opened.put(store, new Opened(directory, new DetachedCaller(store.progress(), threads)));
+      keepSpare(directory.disk());
+      return store;
+    }
+
+    @Override
+    public ChunkStore open(String name) throws IOException {
+      Path path = parseAbsolute(name);
+      requireNoOverlap(
+          path, opened.values().stream().map(one -> one.directory.lock().path()).toList());
+      Directory directory;
+      try {
+        directory = locker.open(path);
+      } catch (LeaseFsException e) {
+        throw e.hinting(
+            "name an empty directory on a mounted disk, which the server's user can write");
+      }
+      try {
+        return openStore(directory);
+      } catch (IOException | LeaseFsException e) {
+        directory.release();
+        throw e;
+      }
+    }
+
+    @Override
+    public void close(ChunkStore volume) throws IOException {
+      Opened one = requireNonNull(opened.remove(volume));
+      FutureTask<Boolean> closing =
+          new FutureTask<>(
+              () -> {
+                try {
+                  volume.stopClean();
+                } finally {
+                  one.directory.release();
+                }
+                return true;
+              });
+      volume.threads().execute(closing);
+      try {
+        var _ = Uninterruptibles.getUninterruptibly(closing, CLOSE_SECONDS, TimeUnit.SECONDS);
+      } catch (ExecutionException | TimeoutException e) {
+        throw new IOException(e);
+      }
+    }
+
+    @Override
+    public void raiseFormat(ChunkStore volume, FeatureLevel level) throws IOException {
+      requireNonNull(opened.get(volume)).directory.lock().raiseFormat(level);
+    }
+
+    @Override
+    public void call(ChunkStore volume, DiskCall call) throws IOException {
+      if (opened.size() == 1) {
+        call.run();
+      } else {
+        requireNonNull(opened.get(volume)).caller.call(call);
+      }
+    }
+
+    private void stopAll() throws IOException {
+      try (Closer closer = Closer.create()) {
+        opened.keySet().forEach(store -> closer.<Closeable>register(store::stopClean));
+      }
+    }
+  }
+
+  private static Path parseAbsolute(String name) {
+    try {
+      Path path = Path.of(name);
+      if (absolute(path).equals(name)
+          && name.chars().noneMatch(Character::isISOControl)
+          && name.matches(".+")) {
+        return path;
+      }
+    } catch (InvalidPathException e) {
+      // reported below
+    }
+    throw invalid("the path of a disk must be absolute, without '.', '..' or control characters");
+  }
+
   private static ChunkStore.Dependencies surroundings(
-      Host host, Directory directory, int openFiles) {
-    ThreadPool threads = requireNonNull(host.threads().disks().get(directory));
+      Host host, Directory directory, ThreadPool threads, int openFiles) {
     return new ChunkStore.Dependencies(
         directory.disk(),
         host.name(),
@@ -510,7 +625,12 @@ public final class ChunkServerMain {
   }
 
   /** A locked data directory; {@code disk} is {@code local} with any injected faults. */
-  private record Directory(DataDirectory lock, Disk local, Disk disk) {
+  private record Directory(DataDirectory lock, LocalDisk local, Disk disk) {
+    void release() throws IOException {
+      lock.close();
+      local.release();
+    }
+
     @Override
     public String toString() {
       return lock.path().toString();
@@ -524,18 +644,31 @@ public final class ChunkServerMain {
   private static List<Path> dataPaths(Config config) {
     List<Path> paths = new ArrayList<>(List.of(config.get(ServerKeys.DATA)));
     for (Path extra : config.find(EXTRA_DATA).orElse(List.of())) {
-      for (Path other : paths) {
-        Path a = withoutLinks(extra.toAbsolutePath());
-        Path b = withoutLinks(other.toAbsolutePath());
-        if (a.startsWith(b) || b.startsWith(a)) {
-          throw invalid(
-              "the data directories " + other + " and " + extra + " overlap",
-              "name each directory once, and none inside another");
-        }
-      }
+      requireNoOverlap(extra, paths);
       paths.add(extra);
     }
     return paths;
+  }
+
+  private static List<Path> withAdded(List<Path> configured, KnownDisks known) {
+    // The settings may have come to name an added directory by another path.
+    List<Path> real = configured.stream().map(path -> withoutLinks(path.toAbsolutePath())).toList();
+    return Stream.concat(
+            configured.stream(),
+            known.added().stream().map(Path::of).filter(path -> !real.contains(withoutLinks(path))))
+        .toList();
+  }
+
+  private static void requireNoOverlap(Path extra, List<Path> paths) {
+    for (Path other : paths) {
+      Path a = withoutLinks(extra.toAbsolutePath());
+      Path b = withoutLinks(other.toAbsolutePath());
+      if (a.startsWith(b) || b.startsWith(a)) {
+        throw invalid(
+            "the data directories " + other + " and " + extra + " overlap",
+            "name each directory once, and none inside another");
+      }
+    }
   }
 
   /** Resolves the symbolic links in the part of an absolute path that exists. */
@@ -548,7 +681,7 @@ public final class ChunkServerMain {
     }
   }
 
-  private static KnownDisks readKnownDisks(List<Path> paths) {
+  private static KnownDisks readKnownDisks(List<Path> paths, List<Path> configured) {
     List<String> copies = new ArrayList<>();
     for (Path path : paths) {
       Path file = path.resolve(KnownDisks.FILE);
@@ -560,12 +693,18 @@ public final class ChunkServerMain {
         logger.warn("list of disks cannot be read file={} error={}", file, e.toString());
       }
     }
-    return new KnownDisks(copies, paths.stream().map(ChunkServerMain::absolute).toList());
+    return new KnownDisks(copies, configured.stream().map(ChunkServerMain::absolute).toList());
+  }
+
+  private static KnownDisks withOpened(KnownDisks before, Map<Directory, ChunkStore> stores) {
+    KnownDisks known = before;
+    for (var one : stores.entrySet()) {
+      known = known.opened(absolute(one.getKey().lock().path()), one.getValue().diskId());
+    }
+    return known;
   }
 
   private static void writeKnownDisks(KnownDisks known, Map<Directory, ChunkStore> stores) {
-    stores.forEach(
-        (directory, store) -> known.opened(absolute(directory.lock().path()), store.diskId()));
     for (Directory directory : stores.keySet()) {
       try {
         known.write(directory.disk());
@@ -585,22 +724,15 @@ public final class ChunkServerMain {
   }
 
   private static Directory lock(
-      ServerProcess process, ServerId name, Path path, Optional<Faults> faults) throws IOException {
+      ServerProcess process, Closer locks, ServerId name, Path path, Optional<Faults> faults)
+      throws IOException {
     DataDirectory lock =
         DataDirectory.open(
             path, "chunkserver", name.name(), process.config().find(ServerKeys.CLUSTER_ID));
-    process.onStop("data directory", lock);
-    Disk local = new LocalDisk(lock.path(), !process.config().get(CACHE_WRITES));
+    locks.<Closeable>register(lock::close);
+    LocalDisk local = new LocalDisk(lock.path(), !process.config().get(CACHE_WRITES));
     return new Directory(
         lock, local, faults.isEmpty() ? local : new FaultyDisk(local, faults.get(), new Pause()));
-  }
-
-  private static ChunkStore openStore(ServerProcess process, ChunkStore.Dependencies with)
-      throws IOException {
-    ChunkStore store = ChunkStore.open(with);
-    process.onStop("store", store::stopClean);
-    keepSpare(with.disk());
-    return store;
   }
 
   /**
@@ -620,12 +752,7 @@ public final class ChunkServerMain {
    * any.
    */
   private static ServerRecord serverRecord(Collection<Directory> directories) throws IOException {
-    ServerRecord record =
-        ServerRecord.open(
-            directories.stream().map(Directory::disk).toList(),
-            directories.stream()
-                .<ServerRecord.DirectoryFormat>map(one -> one.lock()::raiseFormat)
-                .toList());
+    ServerRecord record = ServerRecord.open(directories.stream().map(Directory::disk).toList());
     for (Directory directory : directories) {
       if (record.clusterId().isEmpty() && directory.lock().cluster().isPresent()) {
         record.storeCluster(directory.lock().cluster().get());

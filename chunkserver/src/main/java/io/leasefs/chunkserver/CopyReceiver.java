@@ -249,7 +249,10 @@ final class CopyReceiver implements CopyTarget.Factory {
           ? volume
               .storeWhole(List.of(whole), true)
               .thenRunAsync(this::reportUnlessDeleted, executor)
-          : volume.stageWhole(whole).thenAcceptAsync(entry -> replace(old, entry), executor);
+          : volume
+              .stageWhole(whole)
+              .thenAcceptAsync(entry -> replace(old, entry), executor)
+              .whenComplete((_, _) -> volume.endStaging(command.chunk()));
     }
 
     private void replace(ReplicaReport old, PackEntry durable) {

@@ -1,7 +1,5 @@
 package io.leasefs.chunkserver;
 
-import io.leasefs.common.model.DiskId;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -12,17 +10,14 @@ import java.util.concurrent.TimeUnit;
  * @param scrubPeriodNanos the time that a round may take, which sets the rate unless that is fixed
  * @param scrubRoundNanos the minimum time between the starts of two rounds
  * @param timeoutSeconds how long a disk may hang before it is taken out of service; 0 for no limit
- * @param paths the directory of each disk, including those that could not be opened
  */
 public record DiskSettings(
     Optional<Long> scrubBytesPerSecond,
     long scrubPeriodNanos,
     long scrubRoundNanos,
-    long timeoutSeconds,
-    Map<DiskId, String> paths) {
+    long timeoutSeconds) {
   static final DiskSettings DEFAULT =
-      new DiskSettings(
-          Optional.empty(), TimeUnit.DAYS.toNanos(14), TimeUnit.HOURS.toNanos(1), 120, Map.of());
+      new DiskSettings(Optional.empty(), TimeUnit.DAYS.toNanos(14), TimeUnit.HOURS.toNanos(1), 120);
 
   boolean scrubsContinuously() {
     return scrubBytesPerSecond.map(rate -> rate > 0).orElse(true);

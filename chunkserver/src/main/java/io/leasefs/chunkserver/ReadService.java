@@ -24,6 +24,7 @@ import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DataRange;
+import io.leasefs.common.model.DiskId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -61,7 +62,7 @@ final class ReadService {
   private final SealedFiles sealedFiles = new SealedFiles();
 
   /** The reads in progress on each disk; under the empty key, those of unknown chunks. */
-  private final Map<Optional<ChunkStore>, AtomicInteger> openReads = new ConcurrentHashMap<>();
+  private final Map<Optional<DiskId>, AtomicInteger> openReads = new ConcurrentHashMap<>();
 
   ReadService(
       ReplicaTable table, VolumeSet volumes, DiskReaders readers, BufferPool buffers, int maxOpen) {
@@ -82,7 +83,8 @@ final class ReadService {
       return CompletableFuture.failedFuture(DiskReaders.unresponsive(volume));
     }
     AtomicInteger open =
-        openReads.computeIfAbsent(Optional.ofNullable(volume), _ -> new AtomicInteger());
+        openReads.computeIfAbsent(
+            Optional.ofNullable(volume).map(ChunkStore::diskId), _ -> new AtomicInteger());
     if (open.incrementAndGet() > maxOpen) {
       open.decrementAndGet();
       return CompletableFuture.failedFuture(

@@ -34,7 +34,7 @@ final class ReplicaRepair {
 
   /** Fetches a replica's corrupt blocks from other replicas. Runs on the chunk's executor. */
   void repairBlocks(Heartbeat.RepairCommand command, ReplicaLoop loop) {
-    if (!loop.core().isRepairable() || !loop.core().self().equals(command.member())) {
+    if (!loop.core().isRepairable() || !loop.core().self().isSameReplica(command.member())) {
       return;
     }
     try {

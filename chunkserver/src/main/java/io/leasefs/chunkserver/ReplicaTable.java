@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver;
 
+import io.leasefs.chunkserver.pack.PackEntry;
 import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.session.HeartbeatUpdate;
@@ -382,6 +383,42 @@ final class ReplicaTable {
     loop.close();
   }
 
+  /** Replaces a replica by its copy on another disk; false if it has changed or is in use. */
+  boolean completeMove(SealedReplica original, ChunkStore target, PackEntry copy) {
+    ChunkHandle chunk = original.handle();
+    SealedReplica current = unloaded(chunk);
+    if (current == null || original.isMovedOrDeleted() || target.health().failure().isPresent()) {
+      return false;
+    }
+    ChunkStore source = volumes.get(original.report().disk());
+    // If the target fails, a late message must not create the replica again on its first disk.
+    tombstones.add(chunk, ReplicaReport.UNKNOWN);
+    synchronized (this) {
+      target.publish(copy);
+    }
+    deleteFrom(source, chunk);
+    context.news().accept(new HeartbeatUpdate.Changed(copy.summary().report(target.diskId())));
+    return true;
+  }
+
+  /** Unloads the replicas of a failed disk that was removed. Thread-safe. */
+  void unloadAll(ChunkStore volume) {
+    for (ReplicaLoop loop : all()) {
+      if (loop.volume() == volume) {
+        loop.between(
+            () -> {
+              if (!loop.isClosed()) {
+                loop.step(new ReplicaEvent.DiskFailed("the disk was removed"));
+                unload(loop);
+                context
+                    .news()
+                    .accept(new HeartbeatUpdate.Gone(loop.handle(), loop.report().replica()));
+              }
+            });
+      }
+    }
+  }
+
   boolean hasDeleted(ChunkHandle chunk, ReplicaId replica) {
     return tombstones.covers(chunk, replica);
   }
@@ -414,10 +451,14 @@ final class ReplicaTable {
       unload(loop);
     }
     ChunkStore volume = volumes.holding(chunk);
+    if (volume != null) {
+      deleteFrom(volume, chunk);
+    }
+  }
+
+  private static void deleteFrom(ChunkStore volume, ChunkHandle chunk) {
     try {
-      if (volume != null) {
-        volume.delete(chunk);
-      }
+      volume.delete(chunk);
     } catch (IOException e) {
       logger.error("chunk cannot be deleted chunk={} reason=\"{}\"", chunk, e.toString());
     }

@@ -4,9 +4,11 @@ import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.Scrubber;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.EventKind;
 import java.util.Map;
 import java.util.Optional;
@@ -27,6 +29,8 @@ final class VolumeMonitor {
   private final ReplicaRepair repair;
   private final DiskSettings settings;
   private final ScrubLoop scrubs;
+  private final VolumeSet volumes;
+  private final VolumeDrainer drainer;
   private final AtomicBoolean checking = new AtomicBoolean();
   private final AtomicBoolean knownFailed = new AtomicBoolean();
   private volatile boolean stalled;
@@ -38,6 +42,7 @@ final class VolumeMonitor {
   VolumeMonitor(
       ReplicaLoop.Context context,
       ChunkStore volume,
+      VolumeSet volumes,
       ReplicaTable table,
       ReplicaRepair repair,
       DiskSettings settings) {
@@ -46,6 +51,8 @@ final class VolumeMonitor {
     this.table = table;
     this.repair = repair;
     this.settings = settings;
+    this.volumes = volumes;
+    this.drainer = new VolumeDrainer(volume, volumes, table);
     this.scrubs = new ScrubLoop(context, volume, settings, this::corruptionFound);
     this.stalled = volume.report(table.terms().stallNanos()).stalled();
     volume.onBadSector(table::corruptionFound);
@@ -63,14 +70,20 @@ final class VolumeMonitor {
         .lastReport(
             stalled,
             new DiskDetails(
-                settings.paths().getOrDefault(volume.diskId(), ""),
+                volumes.known().pathOf(volume.diskId()),
                 failure.orElse(""),
                 volume.progress().isUnresponsive(),
                 failure.isPresent() ? 0 : volume.count(),
                 volume.quarantinedFiles(),
                 scrubs.scrubber().hasCompleted(),
                 scrubs.scrubber().ageSeconds(),
-                scrubs.isInRound()));
+                scrubs.isInRound(),
+                volumes.isDraining(volume),
+                drainer.isBlocked()));
+  }
+
+  DiskId diskId() {
+    return volume.diskId();
   }
 
   ScrubLoop scrubs() {
@@ -106,11 +119,13 @@ final class VolumeMonitor {
   void stop() {
     stopped = true;
     scrubs.stop();
+    drainer.stop();
   }
 
   private void check() {
-    if (!knownFailed.get()) {
+    if (!knownFailed.get() && !stopped) {
       volume.maintain();
+      drainer.tick();
       stalled = volume.report(table.terms().stallNanos()).stalled();
       volume.health().failure().ifPresentOrElse(this::failed, this::checkSpace);
     }

@@ -12,6 +12,7 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.DiskTotals;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
@@ -471,6 +472,13 @@ class ChunkServerTest {
         });
     assertThat(DiskTotals.of(master.disks(CS1))).isEqualTo(new DiskTotals(1, 1, 0, 0, 0));
     assertThat(events).filteredOn(event -> event.kind() == EventKind.DISK_FAILED).hasSize(1);
+  }
+
+  @Test
+  void disksCannotBeChangedBeforeTheFeatureLevelAllowsIt() {
+    CompletableFuture<Void> added = server(CS1).changeDisk(DiskChange.ADD, "/disk2");
+    time.settle();
+    assertThat(added.exceptionNow()).hasMessageContaining("feature level");
   }
 
   @Test

@@ -1,12 +1,9 @@
 package io.leasefs.chunkserver.read;
 
-import static java.util.Objects.requireNonNull;
-
+import com.google.common.collect.MapMaker;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.DiskId;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
@@ -15,24 +12,23 @@ import java.util.concurrent.Executor;
 public final class DiskReaders {
   private static final int MIN_THREADS = 4;
 
-  private final Map<DiskId, BoundedExecutor> executors = new HashMap<>();
-  private final Map<DiskId, BoundedExecutor> ordered = new HashMap<>();
+  private final Map<ChunkStore, BoundedExecutor> ordered = new MapMaker().weakKeys().makeMap();
+  private final Map<ChunkStore, BoundedExecutor> executors = new MapMaker().weakKeys().makeMap();
+  private final int threadsPerDisk;
 
+  /** A disk that is added later gets as many threads as each of these. */
   public DiskReaders(List<ChunkStore> volumes, int threads) {
-    int each = Math.max(MIN_THREADS, threads / volumes.size());
-    volumes.forEach(
-        volume -> executors.put(volume.diskId(), new BoundedExecutor(volume.threads(), each)));
-    volumes.forEach(
-        volume -> ordered.put(volume.diskId(), new BoundedExecutor(volume.threads(), 1)));
+    threadsPerDisk = Math.max(MIN_THREADS, threads / volumes.size());
   }
 
   public Executor of(ChunkStore volume) {
-    return requireNonNull(executors.get(volume.diskId()));
+    return executors.computeIfAbsent(
+        volume, _ -> new BoundedExecutor(volume.threads(), threadsPerDisk));
   }
 
   /** Runs one task at a time, so that adjacent requests reach the disk in their order. */
   public Executor inOrder(ChunkStore volume) {
-    return requireNonNull(ordered.get(volume.diskId()));
+    return ordered.computeIfAbsent(volume, _ -> new BoundedExecutor(volume.threads(), 1));
   }
 
   /** The error for a request that would queue behind a hanging call. */

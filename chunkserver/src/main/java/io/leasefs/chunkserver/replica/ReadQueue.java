@@ -205,7 +205,7 @@ final class ReadQueue {
   }
 
   private int positionIn(PeerMessage.PromiseQuery query) {
-    return query.chain().indexOf(replica.self);
+    return replica.positionIn(query.chain());
   }
 
   private void answerPromise(ServerId to, long version, long number, boolean standing) {

@@ -375,4 +375,14 @@ final class Replica {
   long durableVersion() {
     return log.versionAt(disk.durableSerial());
   }
+
+  /** This replica's index in a chain, or -1. */
+  int positionIn(List<Member> chain) {
+    for (int i = 0; i < chain.size(); i++) {
+      if (chain.get(i).isSameReplica(self)) {
+        return i;
+      }
+    }
+    return -1;
+  }
 }

@@ -230,7 +230,7 @@ public final class ReplicaCore {
         || version != replica.durableVersion()
         || !replica.healthy()
         || members.isEmpty()
-        || !members.get(0).equals(replica.self)) {
+        || !members.get(0).isSameReplica(replica.self)) {
       replica.emit(
           new ReplicaAction.ReleaseLease(new Heartbeat.LeaseName(replica.handle(), version)));
       return;
@@ -507,7 +507,7 @@ public final class ReplicaCore {
 
   private void forward(ServerId from, PeerMessage.Forward forward) {
     long version = forward.mutation().version();
-    int position = forward.chain().indexOf(replica.self);
+    int position = replica.positionIn(forward.chain());
     if (!replica.actsIn(version) || position < 1 || primary != null) {
       sendHealth(from, version);
       return;

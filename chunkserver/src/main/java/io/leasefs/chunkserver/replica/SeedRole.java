@@ -108,7 +108,7 @@ final class SeedRole {
     for (Heartbeat.Target each : wanted) {
       Member member = each.member();
       Target known = targets.get(member.server());
-      if (member.equals(replica.self) || (known != null && known.member.equals(member))) {
+      if (member.isSameReplica(replica.self) || (known != null && known.member.equals(member))) {
         continue;
       }
       Target target = new Target(member);

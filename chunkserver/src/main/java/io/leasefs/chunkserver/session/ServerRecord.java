@@ -54,19 +54,18 @@ public final class ServerRecord {
   }
 
   private List<FileReplacer> disks;
-  private final List<DirectoryFormat> formats;
+  private List<DirectoryFormat> formats = List.of();
   private volatile FeatureLevel featureLevel = FeatureLevel.INITIAL;
   private long term;
   private volatile String clusterId = "";
   private long ordinal;
   private boolean onAllDisks;
 
-  private ServerRecord(List<Disk> disks, List<DirectoryFormat> formats) {
+  private ServerRecord(List<Disk> disks) {
     this.disks =
         disks.stream()
             .<FileReplacer>map(disk -> (name, content) -> WholeFile.replace(disk, name, content))
             .toList();
-    this.formats = List.copyOf(formats);
   }
 
   /**
@@ -83,13 +82,8 @@ public final class ServerRecord {
    * clusters.
    */
   public static ServerRecord open(List<Disk> disks) throws IOException {
-    return open(disks, List.of());
-  }
 
-  /** Like {@link #open(List)}, for directories whose formats follow the feature level. */
-  public static ServerRecord open(List<Disk> disks, List<DirectoryFormat> formats)
-      throws IOException {
-    ServerRecord record = new ServerRecord(disks, formats);
+    ServerRecord record = new ServerRecord(disks);
     int copies = 0;
     Exception failure = null;
     for (Disk disk : disks) {
@@ -147,8 +141,16 @@ public final class ServerRecord {
   }
 
   /** Writes the copies through these from now on, one for each directory in service. */
-  public void writeThrough(List<FileReplacer> replacers) {
+  public void writeThrough(List<FileReplacer> replacers, List<DirectoryFormat> newFormats) {
     disks = List.copyOf(replacers);
+    formats = List.copyOf(newFormats);
+  }
+
+  /** Writes a copy to a directory that is being added; throws WRONG_CLUSTER if it has another's. */
+  public void copyTo(Disk disk) throws IOException {
+    ServerRecord copy = open(disk);
+    copy.belongsTo(clusterId);
+    copy.write(term, clusterId, ordinal);
   }
 
   public long term() {

@@ -14,7 +14,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.List;
 
 /**
  * A replica that is being copied to this disk: first the data, in order, then its snapshot. There
@@ -99,7 +98,7 @@ public final class ChunkInstall {
 
   /** Reserves the chunk for a staged replica, once the old one is deleted. */
   public void claim() throws IOException {
-    store.reserve(List.of(header.spec().handle()));
+    store.reserveStaged(header.spec().handle());
     claimed = true;
   }
 
@@ -130,6 +129,9 @@ public final class ChunkInstall {
     }
     StoredChunk chunk = store.installed(header, promised, snapshot, table, learner);
     closed = true; // set last, so that abandon() cleans up after a failure above
+    if (staged) {
+      store.endStaging(header.spec().handle());
+    }
     return chunk;
   }
 
@@ -137,12 +139,18 @@ public final class ChunkInstall {
   public void abandon() throws IOException {
     if (!closed) {
       closed = true;
-      data.close();
-      if (claimed) {
-        store.dropInstall(header.spec().handle());
-      }
-      if (staged) {
-        files.deleteStaged(header.spec().handle());
+      try {
+        data.close();
+        if (claimed) {
+          store.dropInstall(header.spec().handle());
+        }
+        if (staged) {
+          files.deleteStaged(header.spec().handle());
+        }
+      } finally {
+        if (staged) {
+          store.endStaging(header.spec().handle());
+        }
       }
     }
   }

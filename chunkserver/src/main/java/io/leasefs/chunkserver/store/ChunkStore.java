@@ -131,6 +131,11 @@ public final class ChunkStore {
   private final TreeMap<ChunkHandle, String> unreadable = new TreeMap<>();
   private final Set<ChunkHandle> reserved = new HashSet<>();
 
+  /** The chunks that are being written here while their replica is still elsewhere. */
+  private final Set<ChunkHandle> staged = new HashSet<>();
+
+  private boolean refusesNew;
+
   private ChunkStore(Dependencies given) throws IOException {
     this.progress = new DiskProgress(given.disk(), given.clock());
     this.threads = given.executor();
@@ -196,6 +201,25 @@ public final class ChunkStore {
   /** The number of data files that had no journal or pack record at start. */
   public long quarantinedFiles() {
     return quarantinedFiles;
+  }
+
+  /** Deletes those files. */
+  public void deleteQuarantined() throws IOException {
+    files.deleteQuarantined();
+    flusher.filesDeleted();
+    quarantinedFiles = 0;
+  }
+
+  /**
+   * If the store has no replica and is receiving none, makes it refuse new ones and returns true.
+   */
+  public synchronized boolean refuseNewIfEmpty() {
+    refusesNew = count() == 0 && reserved.isEmpty() && staged.isEmpty();
+    return refusesNew;
+  }
+
+  public synchronized void acceptNew() {
+    refusesNew = false;
   }
 
   ScrubRecord scrubRecord() {
@@ -317,7 +341,7 @@ public final class ChunkStore {
             || isUnreadable(handle)
             || health.failure().isPresent()
         ? null
-        : new SealedReplica(packs, openFiles, member(entry.summary().replica()), entry);
+        : viewOf(entry);
   }
 
   /** Lists up to {@code limit} replicas of the pack store with handles above the given one. */
@@ -405,9 +429,46 @@ public final class ChunkStore {
 
   /** Begins receiving a replica beside an existing one; see {@link ChunkInstall#claim}. */
   public ChunkInstall stage(ChunkSpec spec, ReplicaId replica) throws IOException {
+    beginStaging(spec.handle());
+    try {
+      return new ChunkInstall(
+          this, files, new JournalHeader(spec, member(replica)), /* staged= */ true);
+    } catch (IOException e) {
+      endStaging(spec.handle());
+      throw e;
+    }
+  }
+
+  /** Begins moving a replica here from another disk. Does not block. */
+  public ReplicaMove moveFrom(ChunkStore source, SealedReplica replica) throws IOException {
+    synchronized (this) {
+      requireAbsent(replica.handle());
+      beginStaging(replica.handle());
+    }
+    return new ReplicaMove(replica, source, source.files, this, files);
+  }
+
+  private synchronized void beginStaging(ChunkHandle handle) throws IOException {
+    requireAccepted(handle);
+    staged.add(handle);
+  }
+
+  public synchronized void endStaging(ChunkHandle handle) {
+    staged.remove(handle);
+  }
+
+  synchronized void reserveStaged(ChunkHandle handle) throws IOException {
     health.throwIfFailed();
-    return new ChunkInstall(
-        this, files, new JournalHeader(spec, member(replica)), /* staged= */ true);
+    requireAbsent(handle);
+    reserved.add(handle);
+  }
+
+  CompletableFuture<PackEntry> appendDurably(PackRecord replica) {
+    return packs.append(List.of(replica), true).thenApply(List::getFirst);
+  }
+
+  SealedReplica viewOf(PackEntry entry) {
+    return new SealedReplica(packs, openFiles, member(entry.summary().replica()), entry);
   }
 
   /**
@@ -441,12 +502,13 @@ public final class ChunkStore {
         .thenApply(this::reports);
   }
 
-  /** Durably writes a replica beside an existing one. The caller publishes or discards it. */
+  /**
+   * Durably writes a replica beside an existing one. The caller publishes or discards it, and in
+   * any case {@linkplain #endStaging ends the staging}.
+   */
   public CompletableFuture<PackEntry> stageWhole(WholeChunk chunk) throws IOException {
-    health.throwIfFailed();
-    return packs
-        .append(List.of(chunk.toRecord(member(chunk.replica()))), true)
-        .thenApply(List::getFirst);
+    beginStaging(chunk.spec().handle());
+    return appendDurably(chunk.toRecord(member(chunk.replica())));
   }
 
   /** Makes a staged record the chunk's replica. */
@@ -497,15 +559,29 @@ public final class ChunkStore {
     }
   }
 
-  synchronized void reserve(List<ChunkHandle> handles) throws IOException {
-    health.throwIfFailed();
+  private synchronized void reserve(List<ChunkHandle> handles) throws IOException {
     for (ChunkHandle handle : handles) {
-      if (contains(handle)) {
-        throw new LeaseFsException(
-            ErrorCode.ALREADY_EXISTS, "chunk " + handle + " is on disk " + diskId() + " already");
-      }
+      requireAccepted(handle);
+      requireAbsent(handle);
     }
     reserved.addAll(handles);
+  }
+
+  private void requireAccepted(ChunkHandle handle) throws IOException {
+    health.throwIfFailed();
+    if (refusesNew) {
+      throw new IOException("disk " + diskId() + " is being removed");
+    }
+    if (staged.contains(handle)) {
+      throw new IOException("chunk " + handle + " is being written to disk " + diskId());
+    }
+  }
+
+  private void requireAbsent(ChunkHandle handle) {
+    if (contains(handle)) {
+      throw new LeaseFsException(
+          ErrorCode.ALREADY_EXISTS, "chunk " + handle + " is on disk " + diskId() + " already");
+    }
   }
 
   private synchronized void release(List<ChunkHandle> handles) {

@@ -91,8 +91,28 @@ final class ReplicaFiles {
 
   /** Creates the empty data file of a copy, with a marker that lets start-up delete it. */
   DiskFile beginCopy(ChunkHandle handle) throws IOException {
-    disk.open(new ChunkNames(handle).copying(), true).close();
+    markCopying(handle);
     return createData(handle);
+  }
+
+  void markCopying(ChunkHandle handle) throws IOException {
+    disk.open(new ChunkNames(handle).copying(), true).close();
+  }
+
+  /** Makes the deletion of the chunk's earlier files durable. */
+  void forceDirectory(ChunkHandle handle) throws IOException {
+    disk.forceFolder(new ChunkNames(handle).folder());
+  }
+
+  void deleteQuarantined() throws IOException {
+    for (int index = 0; index < StartupScan.DIRECTORIES; index++) {
+      String directory = ChunkNames.folder(index);
+      for (String name : disk.list(directory)) {
+        if (name.endsWith(ChunkNames.ORPHAN)) {
+          disk.delete(directory + "/" + name);
+        }
+      }
+    }
   }
 
   /** Removes the marker, which is durable once the replica has its journal. */

@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
 final class StartupScan {
   private static final Logger LOG = LoggerFactory.getLogger(StartupScan.class);
 
-  private static final int DIRECTORIES = 256;
+  static final int DIRECTORIES = 256;
   private static final int PAGE = 4096;
 
   final Map<ChunkHandle, StoredChunk> recovered = new ConcurrentSkipListMap<>();
@@ -97,7 +97,8 @@ final class StartupScan {
     if (orphans.get() > 0) {
       LOG.warn(
           "data files without a journal or pack record are quarantined disk={} files={}"
-              + " hint=\"if packs are missing, put them back and restart this server\"",
+              + " hint=\"if packs are missing, put them back and restart this server;"
+              + " otherwise run 'leasefs disk purge'\"",
           record.state().id(),
           orphans);
     }

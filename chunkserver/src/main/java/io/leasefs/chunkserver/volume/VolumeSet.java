@@ -4,6 +4,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.chunkserver.session.IncarnationStore;
 import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.chunkserver.store.directory.Incarnation;
 import io.leasefs.common.edge.RandomSource;
@@ -14,19 +15,23 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Lineage;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The data directories (volumes) of a server. They hold at most one replica of a chunk between
- * them, and each stores the server's incarnation, so that any of them can be lost. Thread-safe.
+ * them, and each stores the server's incarnation, so that any of them can be lost. Lookups are
+ * thread-safe. Changes block on the disks, and the caller serializes them.
  */
 public final class VolumeSet implements IncarnationStore {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeSet.class);
@@ -35,16 +40,35 @@ public final class VolumeSet implements IncarnationStore {
     void apply(ChunkStore volume) throws IOException;
   }
 
-  private final List<ChunkStore> volumes;
+  /** How new a replica is. One that was moved between disks has the same id on both. */
+  private record Age(long replica, long promised, long serial, boolean hasJournal) {
+    static final Comparator<Age> OLDEST_FIRST =
+        Comparator.comparingLong(Age::replica)
+            .thenComparingLong(Age::promised)
+            .thenComparingLong(Age::serial)
+            .thenComparing(Age::hasJournal);
+  }
+
+  private final VolumeHost host;
   private final RandomSource random;
   private volatile Incarnation incarnation;
+  private volatile List<ChunkStore> volumes;
+  private volatile KnownDisks known;
+
+  /** Combines volumes that operators cannot change. */
+  public VolumeSet(List<ChunkStore> volumes, RandomSource random) throws IOException {
+    this(volumes, new KnownDisks(List.of(), List.of()), VolumeHost.FIXED, random);
+  }
 
   /**
    * Combines volumes that have just been opened. A volume that missed a registration with the
    * master was either absent or restored from an older image, so its open replicas are marked as
    * failed.
    */
-  public VolumeSet(List<ChunkStore> volumes, RandomSource random) throws IOException {
+  public VolumeSet(List<ChunkStore> volumes, KnownDisks known, VolumeHost host, RandomSource random)
+      throws IOException {
+    this.known = known;
+    this.host = host;
     this.volumes = List.copyOf(volumes);
     this.random = random;
     if (Set.copyOf(diskIds()).size() < volumes.size()) {
@@ -73,7 +97,7 @@ public final class VolumeSet implements IncarnationStore {
 
   /**
    * Deletes the replicas that another volume has in a newer or equal copy. A chunk may have been
-   * copied there while this volume was out of service.
+   * copied there while this volume was out of service, or a crash may have interrupted its move.
    */
   private void removeDuplicates(ChunkStore volume) throws IOException {
     for (ChunkStore.Unreadable lost : volume.unreadable()) {
@@ -90,22 +114,95 @@ public final class VolumeSet implements IncarnationStore {
     for (ChunkStore other : volumes) {
       if (other != volume
           && other.contains(chunk)
-          && replicaId(other, chunk) >= replicaId(volume, chunk)) {
+          && Age.OLDEST_FIRST.compare(age(other, chunk), age(volume, chunk)) >= 0) {
         volume.delete(chunk);
         return;
       }
     }
   }
 
-  /**
-   * Returns the id of the volume's replica. Later replicas have higher ids, and an unreadable one
-   * has 0.
-   */
-  private static long replicaId(ChunkStore volume, ChunkHandle chunk) {
+  /** Later replicas have higher ids, and an unreadable one is the oldest. */
+  private static Age age(ChunkStore volume, ChunkHandle chunk) {
     SealedReplica sealed = volume.sealed(chunk);
     return sealed != null
-        ? sealed.replica().value()
-        : volume.chunk(chunk).map(open -> open.replica().value()).orElse(0L);
+        ? new Age(
+            sealed.replica().value(), sealed.report().promised(), sealed.committedSerial(), false)
+        : volume
+            .chunk(chunk)
+            .map(StoredChunk::image)
+            .map(
+                image ->
+                    new Age(
+                        image.self().replica().value(),
+                        image.promised(),
+                        image.snapshot().serial() + image.tail().size(),
+                        true))
+            .orElse(new Age(0, 0, 0, false));
+  }
+
+  public VolumeHost host() {
+    return host;
+  }
+
+  public KnownDisks known() {
+    return known;
+  }
+
+  public boolean isDraining(ChunkStore volume) {
+    return known.has(volume.diskId(), KnownDisks.Mark.DRAINING);
+  }
+
+  /** The volumes that have not failed. */
+  public List<ChunkStore> working() {
+    return volumes.stream().filter(volume -> volume.health().failure().isEmpty()).toList();
+  }
+
+  /** Durably adds a volume that has no replicas. */
+  void add(String path, ChunkStore volume) throws IOException {
+    KnownDisks next =
+        known.opened(path, volume.diskId()).with(volume.diskId(), KnownDisks.Mark.ADDED);
+    host.call(volume, () -> volume.storeIncarnation(incarnation));
+    change(next, Stream.concat(volumes.stream(), Stream.of(volume)).toList());
+  }
+
+  void remove(DiskId disk) throws IOException {
+    change(
+        known.with(disk, KnownDisks.Mark.REMOVED),
+        volumes.stream().filter(volume -> !volume.diskId().equals(disk)).toList());
+  }
+
+  /** Takes effect once a configured directory has the list, because a start looks there first. */
+  void change(KnownDisks next, List<ChunkStore> nextVolumes) throws IOException {
+    Map<Boolean, List<ChunkStore>> byConfigured =
+        nextVolumes.stream()
+            .filter(volume -> volume.health().failure().isEmpty())
+            .collect(Collectors.partitioningBy(volume -> next.isConfigured(volume.diskId())));
+    List<ChunkStore> configured = byConfigured.getOrDefault(true, List.of());
+    if (configured.isEmpty()) {
+      throw invalid(
+          "the server needs a working directory of its settings, where it records its other disks",
+          "list another disk in 'extra-data', and restart it");
+    }
+    List<IOException> failures = write(next, configured);
+    if (failures.size() == configured.size()) {
+      throw failures.getFirst();
+    }
+    var _ = write(next, byConfigured.getOrDefault(false, List.of()));
+    volumes = nextVolumes;
+    known = next;
+  }
+
+  private List<IOException> write(KnownDisks list, List<ChunkStore> targets) {
+    List<IOException> failures = new ArrayList<>();
+    for (ChunkStore volume : targets) {
+      try {
+        host.call(volume, () -> list.write(volume.progress().watchedDisk()));
+      } catch (IOException e) {
+        LOG.warn("list of disks cannot be written disk={} error={}", volume.diskId(), e.toString());
+        failures.add(e);
+      }
+    }
+    return failures;
   }
 
   public List<ChunkStore> all() {
@@ -185,19 +282,19 @@ public final class VolumeSet implements IncarnationStore {
   }
 
   /**
-   * Applies a change to all volumes in service. One that fails permanently while another succeeds
-   * is taken out of service; any other error is thrown, and the caller may try again.
+   * Applies a change to all volumes in service. One that hangs or fails permanently while another
+   * succeeds is taken out of service; any other error is thrown, and the caller may try again.
    */
   private void onEachWorking(Change change) throws IOException {
-    List<ChunkStore> working =
-        volumes.stream().filter(volume -> volume.health().failure().isEmpty()).toList();
+    List<ChunkStore> working = working();
     Map<ChunkStore, IOException> failures = new LinkedHashMap<>();
     for (ChunkStore volume : working) {
       try {
-        change.apply(volume);
-      } catch (TransientDiskException e) {
-        throw e;
+        host.call(volume, () -> change.apply(volume));
       } catch (IOException e) {
+        if (e instanceof TransientDiskException && !volume.progress().isUnresponsive()) {
+          throw e;
+        }
         failures.put(volume, e);
       }
     }

@@ -81,12 +81,14 @@ class ServerRecordTest {
         _ -> {
           throw new IOException("broken");
         };
-    ServerRecord record = ServerRecord.open(List.of(), List.of(broken));
+    ServerRecord record = ServerRecord.open(List.of());
+    record.writeThrough(List.of(), List.of(broken));
     assertThatThrownBy(() -> record.storeFeatureLevel(FeatureLevel.NEWEST)).hasMessage("broken");
     assertThat(record.featureLevel()).isEqualTo(FeatureLevel.INITIAL);
 
     List<FeatureLevel> raised = new ArrayList<>();
-    ServerRecord other = ServerRecord.open(List.of(), List.of(broken, raised::add));
+    ServerRecord other = ServerRecord.open(List.of());
+    other.writeThrough(List.of(), List.of(broken, raised::add));
     other.storeFeatureLevel(FeatureLevel.NEWEST);
     assertThat(raised).containsExactly(FeatureLevel.NEWEST);
     assertThat(other.featureLevel()).isEqualTo(FeatureLevel.NEWEST);

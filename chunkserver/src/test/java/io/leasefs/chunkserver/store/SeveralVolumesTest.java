@@ -7,19 +7,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
+import io.leasefs.chunkserver.store.directory.DiskProgress;
 import io.leasefs.chunkserver.store.directory.Incarnation;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Heartbeat.Certainty;
+import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ReplicaId;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SeveralVolumesTest {
   private static final ChunkHandle OPEN = new ChunkHandle(1);
+  private static final ChunkHandle MOVED = new ChunkHandle(2);
 
   private final Random random = new Random(3);
   private final StoreFixture first = new StoreFixture(1);
@@ -90,5 +97,110 @@ class SeveralVolumesTest {
     var _ = register(first);
     second.disk.restore(first.disk.image());
     assertThatThrownBy(() -> start(first, second)).hasMessageContaining("copy of another");
+  }
+
+  private VolumeSet withSealed(WholeChunk chunk) throws IOException {
+    first.disk.wipe();
+    second.disk.wipe();
+    VolumeSet volumes = register(first, second);
+    ChunkStore source = volumes.all().getFirst();
+    StoredChunk stored = Samples.install(source, chunk, 1);
+    var packed = source.pack(stored, stored.image());
+    first.runAll();
+    source.retire(stored, packed.resultNow());
+    return volumes;
+  }
+
+  /** Returns whether the chunk was copied to the second disk. The original stays. */
+  private boolean copy(VolumeSet volumes) throws IOException {
+    ChunkStore source = volumes.all().getFirst();
+    ChunkStore target = volumes.all().getLast();
+    ReplicaMove move = target.moveFrom(source, Objects.requireNonNull(source.sealed(MOVED)));
+    assertThat(target.refuseNewIfEmpty()).isFalse();
+    var published = move.copy().thenAccept(target::publish);
+    while (!published.isDone()) {
+      assertThat(first.runOne() || second.runOne()).isTrue();
+    }
+    move.end(!published.isCompletedExceptionally());
+    return !published.isCompletedExceptionally();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {100, 300_000})
+  void aPowerCutAtAnyStepOfAMoveLeavesOneIntactReplica(int length) throws IOException {
+    WholeChunk chunk = chunk(MOVED.value(), length);
+    boolean crashed = true;
+    for (int run = 0; crashed; run++) {
+      VolumeSet before = withSealed(chunk);
+      second.disk.dieAfter(run / 2);
+      if (copy(before)) {
+        before.all().getFirst().delete(MOVED);
+      }
+      crashed = second.disk.isDead();
+      first.cutPower();
+      second.cutPower();
+
+      VolumeSet after = start(first, second);
+
+      assertThat(after.replicaCount()).isEqualTo(1);
+      assertHolds(Objects.requireNonNull(after.holding(MOVED)), List.of(chunk));
+    }
+  }
+
+  @Test
+  void aMoveWhoseWriteIsLostFails() throws IOException {
+    VolumeSet volumes = withSealed(chunk(MOVED.value(), 300_000));
+    second.disk.loseWrites(".data", 1);
+
+    assertThat(copy(volumes)).isFalse();
+    assertThat(second.disk.names()).noneMatch(name -> name.startsWith("chunks/"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void ofAMovedReplicaTheCopyWithTheHigherPromiseStays(int newer) throws IOException {
+    List<ChunkStore> before = register(first, second).all();
+    var _ = Samples.install(before.get(newer), chunk(MOVED.value(), 10), 5);
+    var _ = Samples.install(before.get(1 - newer), chunk(MOVED.value(), 10), 1);
+
+    List<ChunkStore> after = start(first, second).all();
+
+    assertThat(after)
+        .filteredOn(volume -> volume.contains(MOVED))
+        .containsExactly(after.get(newer));
+  }
+
+  @Test
+  void registrationLeavesOutAHangingVolume() throws IOException {
+    VolumeSet volumes = register(first, second);
+    DiskProgress hanging = volumes.all().getFirst().progress();
+
+    hanging.run(
+        () -> {
+          while (!hanging.isUnresponsive()) {
+            var _ = hanging.checkForHang();
+          }
+          assertThat(volumes.raiseIncarnation(1))
+              .isEqualTo(volumes.all().getLast().incarnation().number());
+        });
+
+    assertThat(volumes.working()).containsExactly(volumes.all().getLast());
+  }
+
+  @Test
+  void onlyQuarantinedFilesArePurged() throws IOException {
+    WholeChunk kept = chunk(MOVED.value(), 300_000);
+    var _ = withSealed(kept);
+    try (DiskFile file = first.disk.open("chunks/09/9.data", true)) {
+      file.write(ByteBuffer.allocate(10), 0);
+    }
+    ChunkStore store = start(first, second).all().getFirst();
+    assertThat(store.quarantinedFiles()).isEqualTo(1);
+
+    store.deleteQuarantined();
+
+    assertThat(store.quarantinedFiles()).isZero();
+    assertThat(first.disk.list("chunks/09")).isEmpty();
+    assertHolds(store, List.of(kept));
   }
 }

@@ -3,12 +3,15 @@ package io.leasefs.cli.admin;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.command.Waiting;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.error.ErrorCode;
@@ -18,12 +21,21 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs disk ls|scrub}. */
+/** {@code leasefs disk ls|add|drain|undrain|rm|scrub|purge}. */
 @Command(
-    description = "List and scrub the disks of chunkservers.",
-    subcommands = {DiskCommand.Ls.class, DiskCommand.Scrub.class},
+    description = "List, add, drain, remove and scrub the disks of chunkservers.",
+    subcommands = {
+      DiskCommand.Ls.class,
+      DiskCommand.Add.class,
+      DiskCommand.Drain.class,
+      DiskCommand.Undrain.class,
+      DiskCommand.Rm.class,
+      DiskCommand.Scrub.class,
+      DiskCommand.Purge.class
+    },
     footer =
         """
 
@@ -38,8 +50,9 @@ final class DiskCommand extends CommandGroup {
       footer =
           """
 
-          A disk is 'ok', 'full', 'stalled', 'unresponsive' (a call hangs), 'failed' (out of
-          service) or 'unknown' (its node is down). '-o wide' shows why a disk has failed.
+          A disk is 'ok', 'full', 'stalled', 'draining', 'drained', 'unresponsive' (a call
+          hangs), 'failed' (out of service) or 'unknown' (its node is down). '-o wide' shows why
+          a disk has failed.
 
           Examples:
             leasefs disk ls
@@ -73,6 +86,16 @@ final class DiskCommand extends CommandGroup {
         node.diskReports().forEach(disk -> add(listing, node, disk));
       }
       listing.finish();
+      long quarantined =
+          nodes.stream()
+              .flatMap(node -> node.diskReports().stream())
+              .mapToLong(disk -> disk.details().quarantinedFiles())
+              .sum();
+      if (quarantined > 0) {
+        warn(
+            Quantities.count(quarantined, "data file is", "data files are")
+                + " quarantined; see '-o wide' and 'leasefs disk purge --help'");
+      }
       return ExitCode.DONE;
     }
 
@@ -131,6 +154,9 @@ final class DiskCommand extends CommandGroup {
       if (disk.details().unresponsive()) {
         return "unresponsive";
       }
+      if (disk.details().draining()) {
+        return disk.details().replicas() == 0 ? "drained" : "draining";
+      }
       return disk.stalled() ? "stalled" : disk.full() ? "full" : "ok";
     }
   }
@@ -186,6 +212,174 @@ final class DiskCommand extends CommandGroup {
       return wanted == null
           || wanted.equals(disk.disk().text())
           || wanted.equals(disk.details().path());
+    }
+  }
+
+  /** A command that changes one disk. */
+  abstract static class Change extends BaseCommand {
+    @Parameters(index = "0", paramLabel = "NODE", description = "Name of the node.")
+    String name = "";
+
+    @Parameters(
+        index = "1",
+        paramLabel = "DISK",
+        description = "Absolute path on the node, or the id of an existing disk.")
+    private String given = "";
+
+    String disk() {
+      return given.replaceFirst("(?<=.)/+$", "");
+    }
+
+    void send(DiskChange change) {
+      await(
+          client().chunkServer(NodeCommand.find(this, name).address()).changeDisk(change, disk()));
+    }
+
+    int done(String state) {
+      out()
+          .answer(
+              Json.object("node", name, "disk", disk(), "state", state),
+              Printable.of(disk()) + " of " + name + ": " + state);
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
+      name = "add",
+      description = "Add an empty directory to a running chunkserver.",
+      footer =
+          """
+
+          The node records it on its other disks. List it in 'extra-data' too, so that the
+          node finds it even if those are lost.
+
+          Examples:
+            leasefs disk add cs1 /disk2/leasefs
+            leasefs disk ls cs1
+          """)
+  static final class Add extends Change {
+    @Override
+    protected int run() {
+      send(DiskChange.ADD);
+      return done("added");
+    }
+  }
+
+  @Command(
+      name = "drain",
+      description = "Move all replicas off a disk.",
+      footer =
+          """
+
+          They move to the node's other disks or, if those have no room, to other nodes. A
+          chunk that is being written moves once it is full or its file is closed.
+
+          Examples:
+            leasefs disk drain cs1 /disk2/leasefs
+            leasefs disk drain cs1 /disk2/leasefs --wait
+          """)
+  static final class Drain extends Change {
+    @Option(names = "--wait", description = "Wait until the disk is empty.")
+    private boolean wait;
+
+    @Override
+    protected int run() {
+      send(DiskChange.DRAIN);
+      if (!wait) {
+        return done("draining");
+      }
+      Waiting waiting = waiting(disk() + " of " + name + " to be drained");
+      waiting.until(
+          () -> {
+            DiskDetails details = details();
+            waiting.reportRemaining(details.replicas());
+            return details.draining() && details.replicas() == 0;
+          },
+          () -> ", " + Quantities.count(details().replicas(), "replica", "replicas") + " left",
+          "close the files that are being written, or add space; draining continues");
+      return done("drained");
+    }
+
+    private DiskDetails details() {
+      for (DiskReport report : NodeCommand.find(this, name).diskReports()) {
+        if (disk().equals(report.disk().text()) || disk().equals(report.details().path())) {
+          if (report.failed()) {
+            throw new LeaseFsException(
+                ErrorCode.NOT_FOUND, disk() + " has failed during the drain", "see 'leasefs fsck'");
+          }
+          return report.details();
+        }
+      }
+      return DiskDetails.UNKNOWN;
+    }
+  }
+
+  @Command(
+      name = "undrain",
+      description = "Let a disk take replicas again.",
+      footer =
+          """
+
+          Examples:
+            leasefs disk undrain cs1 /disk2/leasefs
+            leasefs disk ls cs1
+          """)
+  static final class Undrain extends Change {
+    @Override
+    protected int run() {
+      send(DiskChange.UNDRAIN);
+      return done("undrained");
+    }
+  }
+
+  @Command(
+      name = "rm",
+      description = "Remove a drained or failed disk from a running chunkserver.",
+      footer =
+          """
+
+          No file is deleted. The node skips the directory even if its settings list it.
+
+          Examples:
+            leasefs disk drain cs1 /disk2/leasefs --wait
+            leasefs disk rm cs1 /disk2/leasefs --yes
+          """)
+  static final class Rm extends Change {
+    @Override
+    protected int run() {
+      confirm("remove " + disk() + " from " + name);
+      send(DiskChange.REMOVE);
+      return done("removed");
+    }
+  }
+
+  @Command(
+      name = "purge",
+      description = "Delete the quarantined data files of a disk.",
+      footer =
+          """
+
+          These files had no journal or pack record when the node started. The command is
+          refused while any chunk lacks replicas, because they may hold its data.
+
+          Examples:
+            leasefs disk ls cs1 -o wide
+            leasefs disk purge cs1 /disk2/leasefs --yes
+          """)
+  static final class Purge extends Change {
+    @Override
+    protected int run() {
+      confirm("delete the quarantined files of " + disk() + " on " + name + " permanently");
+      AdminApi.ClusterStatus status = await(client().admin().status());
+      if (!status.reportsIn()
+          || status.underReplicated() + status.damaged() + status.unavailable() > 0) {
+        throw new LeaseFsException(
+            ErrorCode.NOT_EMPTY,
+            "some chunks may lack replicas, and the quarantined files may hold their data",
+            "try again once 'leasefs fsck' is clean");
+      }
+      send(DiskChange.PURGE);
+      return done("purging");
     }
   }
 

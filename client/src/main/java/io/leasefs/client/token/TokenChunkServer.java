@@ -6,6 +6,7 @@ import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkTokens.Access;
 import io.leasefs.common.api.ChunkTokens.Request;
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
@@ -91,6 +92,11 @@ record TokenChunkServer(ChunkApi server, TokenCache tokens, ClientEdges edges) i
   @Override
   public CompletableFuture<Void> scrub(DiskId disk) {
     return server.scrub(disk);
+  }
+
+  @Override
+  public CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
+    return server.changeDisk(change, disk);
   }
 
   private <T> CompletableFuture<T> call(

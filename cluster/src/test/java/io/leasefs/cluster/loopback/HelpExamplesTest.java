@@ -38,11 +38,14 @@ import picocli.CommandLine.Model.CommandSpec;
 @Tag("nightly")
 @Timeout(120)
 class HelpExamplesTest {
-  /** These start or signal whole processes. They are parsed here and run by their own tests. */
+  /**
+   * These start or signal whole processes, or need a disk. They are parsed here and run by their
+   * own tests.
+   */
   private static final Pattern PARSED_ONLY =
       Pattern.compile(
           "(mini|master|chunkserver|mount|s3|demo|torture|bench|simulate)( .*)?|fault (kill|freeze) .*--yes"
-              + "|masters (add|rm) .*");
+              + "|masters (add|rm) .*|disk (add|drain|undrain|rm|purge) .*");
 
   private static final String PRELUDE =
       """

@@ -88,7 +88,7 @@ class OwnershipTest {
       AcceptMixedFiles ClientLeases SetErasurePolicy ErasurePolicies Reconstruction
       DeleteQuarantined CacheHolders Rebalance MoveLease AddMaster RemoveMaster TransferLeader
       CreateBackup ReadBackup ListRevoked SetRevoked Register Heartbeat Peer Copy ServerEvents Fault
-      Scrub
+      Scrub ChangeDisk
       GetStatistics GetCopyRate SetCopyRate FinalizeUpgrade
       """;
 

@@ -82,7 +82,7 @@ class RpcAccessTest {
       uacm ChunkService Read Sync Probe
       ua-m ChunkService Mutate Inspect StoreChunks
       --c- ChunkService Peer Copy
-      -a-m ChunkService ServerEvents Fault Scrub
+      -a-m ChunkService ServerEvents Fault Scrub ChangeDisk
       -a-m StatisticsService GetStatistics
       uacm DirectReadService Offer
       uacm DirectReadService OfferData

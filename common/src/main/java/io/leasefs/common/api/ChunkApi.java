@@ -301,6 +301,15 @@ public interface ChunkApi {
   }
 
   /**
+   * Changes a disk durably.
+   *
+   * @param disk its absolute path on the server or, unless it is being added, its id
+   */
+  default CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("changeDisk"));
+  }
+
+  /**
    * Stores sealed replicas under reserved handles, each as durably as its spec demands. Never
    * overwrites a replica. After a failure, any of them may have been stored.
    */

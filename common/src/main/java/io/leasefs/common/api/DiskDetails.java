@@ -9,6 +9,8 @@ package io.leasefs.common.api;
  * @param quarantinedFiles data files that had no journal or pack record at start
  * @param scrubbed whether a scrub has ever completed
  * @param scrubAgeSeconds since the last scrub ended, or else since the first one began
+ * @param draining whether its server is moving its replicas to its other disks
+ * @param drainBlocked whether the remaining replicas have to go to other servers
  */
 public record DiskDetails(
     String path,
@@ -18,7 +20,14 @@ public record DiskDetails(
     long quarantinedFiles,
     boolean scrubbed,
     long scrubAgeSeconds,
-    boolean scrubbing) {
+    boolean scrubbing,
+    boolean draining,
+    boolean drainBlocked) {
   /** An older server reports no details. */
-  public static final DiskDetails UNKNOWN = new DiskDetails("", "", false, 0, 0, false, 0, false);
+  public static final DiskDetails UNKNOWN = unopened("", "");
+
+  /** The details of a disk that could not be opened. */
+  public static DiskDetails unopened(String path, String failure) {
+    return new DiskDetails(path, failure, false, 0, 0, false, 0, false, false, false);
+  }
 }

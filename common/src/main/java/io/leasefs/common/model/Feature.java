@@ -11,6 +11,7 @@ public enum Feature {
   STORED_LEVEL(2, "storing the level in checkpoints and data directories"),
   CLEAN_STOPS(2, "logging clean stops"),
   READMISSION(2, "readmitting replicas"),
+  DISK_CHANGES(2, "adding, draining and removing disks"),
   PARTIAL_COPIES(2, "copies that lack blocks");
 
   private final int level;

@@ -1,6 +1,7 @@
 package io.leasefs.common.peer;
 
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.ProbeAnswer;
@@ -96,6 +97,11 @@ record MonitoredChunkServer(FailureDetector detector, ServerAddress address, Chu
   @Override
   public CompletableFuture<Void> scrub(DiskId disk) {
     return server.scrub(disk);
+  }
+
+  @Override
+  public CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
+    return server.changeDisk(change, disk);
   }
 
   @Override

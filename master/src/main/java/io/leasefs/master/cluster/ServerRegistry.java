@@ -52,6 +52,11 @@ public final class ServerRegistry {
     private Optional<Long> stoppedMillis = Optional.empty();
     private boolean reportedInFull;
     private List<DiskReport> disks = List.of();
+    private List<DiskId> blockedDrains = List.of();
+
+    /** Empty until its current incarnation has sent a heartbeat. */
+    private List<DiskId> reportedDiskIds = List.of();
+
     private Set<ChunkHandle> copying = Set.of();
     private boolean servesClients;
     private Optional<Release> release = Optional.empty();
@@ -175,7 +180,7 @@ public final class ServerRegistry {
       List<DiskReport> usable = new ArrayList<>(disks.size());
       long maxFree = 0;
       for (DiskReport disk : disks) {
-        if (!disk.full() && !disk.stalled() && hasDisk(disk.disk())) {
+        if (!disk.full() && !disk.stalled() && !disk.details().draining() && hasDisk(disk.disk())) {
           usable.add(disk);
           maxFree = Math.max(maxFree, disk.freeBytes());
         }
@@ -198,9 +203,18 @@ public final class ServerRegistry {
       return turns.get(Math.floorMod(placements, turns.size()));
     }
 
-    /** Whether the server registered with this disk. */
+    /** The disks that the server has now, which may differ from those that it registered with. */
+    public List<DiskId> diskIds() {
+      return reportedDiskIds.isEmpty() ? logged.disks() : reportedDiskIds;
+    }
+
     public boolean hasDisk(DiskId disk) {
-      return logged.disks().contains(disk);
+      return diskIds().contains(disk);
+    }
+
+    /** The draining disks whose replicas have to go to other servers. */
+    public List<DiskId> blockedDrains() {
+      return blockedDrains;
     }
 
     /** False for a disk that the server no longer has or has reported as failed. */
@@ -275,6 +289,7 @@ public final class ServerRegistry {
       server.connected = false;
       server.everConnected = false;
       server.stoppedMillis = Optional.empty();
+      server.reportedDiskIds = List.of();
       server.release = Optional.empty();
       server.lastContactNanos = now;
     }
@@ -348,6 +363,16 @@ public final class ServerRegistry {
       server.lastContactNanos = Math.max(server.lastContactNanos, receivedNanos);
       if (!disks.isEmpty()) {
         server.disks = List.copyOf(disks);
+        server.reportedDiskIds =
+            disks.stream()
+                .filter(disk -> !disk.failed() || server.hasDisk(disk.disk()))
+                .map(DiskReport::disk)
+                .toList();
+        server.blockedDrains =
+            disks.stream()
+                .filter(disk -> disk.details().drainBlocked())
+                .map(DiskReport::disk)
+                .toList();
       }
     }
   }

@@ -80,7 +80,7 @@ final class BlockRepair {
   boolean isRepairable(ChunkEntry entry, Member member) {
     Server server = context.servers.find(member.server());
     return server != null
-        && server.diskUsable(member.disk())
+        && server.diskUsable(context.diskOf(entry.handle(), member))
         && !context.suspect(member.server())
         && isThere(entry, member)
         && context

@@ -64,7 +64,7 @@ public final class ReplicaHealth {
           || report.accepted() > entry.active().version()
           || (report.accepted() < entry.active().version()
               && context.replicas.accepted(entry.handle(), member) < entry.active().version())
-          || context.draining(member.server())) {
+          || context.isLeaving(entry, member)) {
         return false;
       }
     }
@@ -173,7 +173,7 @@ public final class ReplicaHealth {
           context.replicas.accepted(entry.handle(), member) >= entry.active().version();
       return memberReport.isPresent() && started ? Health.BEHIND : Health.DAMAGED;
     }
-    return context.draining(server) ? Health.DRAINING : Health.GOOD;
+    return context.isLeaving(entry, member) ? Health.DRAINING : Health.GOOD;
   }
 
   /** Whether the member is reachable and confirmed to be good, with no grace period. */

@@ -1,10 +1,12 @@
 package io.leasefs.master.replication;
 
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.RepairDelays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -18,6 +20,7 @@ final class ServerWatcher {
   private final Map<ServerId, Condition> conditions = new HashMap<>();
   private final Map<ServerId, Outage> outages = new HashMap<>();
   private final Map<ServerId, Long> liveSince = new HashMap<>();
+  private final Map<ServerId, List<DiskId>> blockedDrains = new HashMap<>();
   private boolean reported;
   private final LeaderContext context;
   private final CheckQueue queue;
@@ -33,6 +36,7 @@ final class ServerWatcher {
     boolean changed = conditions.keySet().removeIf(id -> context.servers.find(id) == null);
     outages.keySet().retainAll(conditions.keySet());
     liveSince.keySet().retainAll(conditions.keySet());
+    blockedDrains.keySet().retainAll(conditions.keySet());
     for (Server server : context.servers.all()) {
       ServerId id = server.id();
       boolean live = context.session(id).isPresent();
@@ -52,6 +56,10 @@ final class ServerWatcher {
       if (before != null && current.draining() && !before.draining()) {
         queue.addAllAt(id);
       }
+      if (!blockedDrains.getOrDefault(id, List.of()).containsAll(server.blockedDrains())) {
+        queue.addAllAt(id);
+      }
+      blockedDrains.put(id, server.blockedDrains());
     }
     if (changed || reported) {
       reported = false;

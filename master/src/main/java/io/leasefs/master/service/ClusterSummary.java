@@ -113,7 +113,7 @@ final class ClusterSummary {
               context.replicas.countAt(server.id()),
               server.freeBytes(),
               server.totalBytes(),
-              server.logged().disks(),
+              server.diskIds(),
               server.release().orElse(Release.UNKNOWN),
               server.disks()));
     }

@@ -5,6 +5,7 @@ import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
@@ -90,7 +91,8 @@ final class CopyPlacer {
   private List<Placement> choose(ChunkEntry source, int least, int goal, Set<ServerId> avoided) {
     List<Placement> places = new ArrayList<>();
     Set<ServerId> taken = new HashSet<>(avoided);
-    for (Member member : sources(source)) {
+    for (Member original : sources(source)) {
+      Member member = onDiskForCopy(source, original);
       ServerId server = member.server();
       if (hasRoom(member, source.loggedLength().orElse(0)) && taken.add(server)) {
         places.add(
@@ -112,6 +114,19 @@ final class CopyPlacer {
       places.add(placer.place(other.get()));
     }
     return places;
+  }
+
+  /** A copy goes to the disk of its original, unless that is being drained or is gone. */
+  private Member onDiskForCopy(ChunkEntry source, Member member) {
+    DiskId disk = context.diskOf(source.handle(), member);
+    Server server = context.servers.find(member.server());
+    DiskReport other =
+        server == null
+                || server.disks().stream()
+                    .anyMatch(one -> one.disk().equals(disk) && !one.details().draining())
+            ? null
+            : server.nextDisk();
+    return new Member(member.server(), other == null ? disk : other.disk(), member.replica());
   }
 
   private boolean hasRoom(Member member, long bytes) {

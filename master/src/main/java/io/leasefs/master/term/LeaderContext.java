@@ -6,6 +6,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
@@ -135,7 +136,27 @@ public final class LeaderContext implements Reconfiguration.Servers {
    * Whether the copy or block repair of this replica makes progress. Older servers never say so.
    */
   public boolean isCopying(ChunkHandle chunk, Member target) {
-    return !suspect(target.server()) && servers.isCopying(target.server(), target.disk(), chunk);
+    return !suspect(target.server())
+        && servers.isCopying(target.server(), diskOf(chunk, target), chunk);
+  }
+
+  /** The disk that has the replica now. The log does not record moves within a server. */
+  public DiskId diskOf(ChunkHandle chunk, Member member) {
+    return replicas
+        .find(chunk, member.server())
+        .filter(report -> report.replica().equals(member.replica()))
+        .map(report -> report.disk())
+        .orElse(member.disk());
+  }
+
+  /** Whether the replica has to leave its server, because that or its disk is being drained. */
+  public boolean isLeaving(ChunkEntry entry, Member member) {
+    Server server = servers.find(member.server());
+    return server == null
+        || server.draining()
+        || (entry.isSealed()
+            && !server.blockedDrains().isEmpty()
+            && server.blockedDrains().contains(diskOf(entry.handle(), member)));
   }
 
   /** Whether this is the only voting master. */

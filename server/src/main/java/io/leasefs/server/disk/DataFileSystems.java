@@ -89,4 +89,8 @@ final class DataFileSystems {
     }
     return fullest;
   }
+
+  void close() {
+    byDevice.values().forEach(fileSystem -> fileSystem.sync.close());
+  }
 }

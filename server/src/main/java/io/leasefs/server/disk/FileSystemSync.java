@@ -22,12 +22,14 @@ final class FileSystemSync {
   private static final Cleaner CLEANER = Cleaner.create();
 
   private final int descriptor;
+  private final Cleaner.Cleanable cleanable;
+  private boolean closed;
 
-  /** Opens the directory; the descriptor is closed when this object is collected. */
+  /** Opens the directory; the descriptor is closed at the latest when this object is collected. */
   FileSystemSync(Path directory) throws IOException {
     int opened = SystemCalls.open(directory, O_RDONLY);
     descriptor = opened;
-    CLEANER.register(this, () -> SystemCalls.close(opened));
+    cleanable = CLEANER.register(this, () -> SystemCalls.close(opened));
   }
 
   /**
@@ -53,10 +55,18 @@ final class FileSystemSync {
    *     it
    */
   synchronized void sync() throws IOException {
+    if (closed) {
+      throw new IOException("the data directory is closed");
+    }
     try {
       SystemCalls.syncfs(descriptor);
     } finally {
       Reference.reachabilityFence(this);
     }
+  }
+
+  synchronized void close() {
+    closed = true;
+    cleanable.clean();
   }
 }

@@ -57,6 +57,11 @@ public final class LocalDisk implements Disk {
     this.fileSystems = new DataFileSystems(this.root);
   }
 
+  /** Closes the descriptors that would keep the disk from being unmounted. */
+  public void release() {
+    fileSystems.close();
+  }
+
   /** The directory against which names are resolved. */
   public Path root() {
     return root;

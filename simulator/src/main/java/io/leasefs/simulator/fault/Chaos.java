@@ -1,7 +1,9 @@
 package io.leasefs.simulator.fault;
 
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.runtime.Swarm.Fault;
@@ -12,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -198,6 +201,37 @@ public final class Chaos {
     loop.note("DRAIN " + node.host());
     world.masters().drain(node, false);
     schedule.undo(() -> undrain(node));
+    // Both directories of the unlucky server would lose writes in a flush that fails for one.
+    ChunkNode other = targets.anyChunkNode();
+    if (other != world.chunkServers().unlucky()) {
+      replaceDirectory(other);
+    }
+  }
+
+  /** Adds a second directory and drains the first. Later, drains the second and removes it. */
+  private void replaceDirectory(ChunkNode node) {
+    DiskFaults disks = world.disks();
+    var _ =
+        disks
+            .change(node, DiskChange.ADD, SecondDisk.PATH)
+            .thenCompose(_ -> drainDirectory(node, ChunkNode.FIRST_DISK, SecondDisk.PATH));
+    schedule.undo(
+        () ->
+            schedule.undo(
+                () -> {
+                  var _ = drainDirectory(node, SecondDisk.PATH, ChunkNode.FIRST_DISK);
+                  schedule.undo(
+                      () -> {
+                        var _ = disks.change(node, DiskChange.REMOVE, SecondDisk.PATH);
+                      });
+                }));
+  }
+
+  private CompletableFuture<Void> drainDirectory(ChunkNode node, String from, String to) {
+    DiskFaults disks = world.disks();
+    return disks
+        .change(node, DiskChange.UNDRAIN, to)
+        .thenCompose(_ -> disks.change(node, DiskChange.DRAIN, from));
   }
 
   /** Retries until the server is no longer draining, because the master may fail meanwhile. */

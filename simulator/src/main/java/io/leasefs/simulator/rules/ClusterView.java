@@ -157,7 +157,7 @@ public final class ClusterView {
       return null;
     }
     ChunkServer.Copy held = ReplicaProbe.find(server, chunk).orElse(null);
-    return held != null && held.core().self().equals(member) ? held.core().report() : null;
+    return held != null && held.core().self().isSameReplica(member) ? held.core().report() : null;
   }
 
   ChunkServer.@Nullable Copy replica(Member member, ChunkHandle chunk) {

@@ -117,6 +117,9 @@ public final class CrashCheck {
     boolean lost = false;
     for (ChunkServer.Copy copy : ReplicaProbe.all(server)) {
       ReplicaReport report = copy.core().report();
+      if (!report.disk().equals(store.diskId())) {
+        continue; // only the first data directory was opened
+      }
       boolean works =
           report.state() != ReplicaState.DAMAGED
               && !(copy.stored() instanceof StoredChunk open && open.queue().isFailed());

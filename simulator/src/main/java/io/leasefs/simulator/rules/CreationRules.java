@@ -6,6 +6,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.SecondDisk;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -40,6 +41,7 @@ public final class CreationRules {
     Set<String> journals = new HashSet<>(disk.names());
     journals.removeIf(
         name -> !name.endsWith(JournalParser.JOURNAL) || JournalParser.read(disk, name).isEmpty());
+    journals.addAll(journals.stream().map(SecondDisk::relative).toList());
     ReplicaProbe.inPacks(disk).forEach(chunk -> journals.add(JournalParser.nameOf(chunk)));
     kept.put(server, journals);
   }

@@ -57,7 +57,7 @@ final class DeletionRules {
     if (seal == null || cluster.logged(command.chunk()).isEmpty()) {
       return;
     }
-    if (command instanceof Heartbeat.CopyCommand copy && !copy.learner().equals(member)) {
+    if (command instanceof Heartbeat.CopyCommand copy && !copy.learner().isSameReplica(member)) {
       watched.computeIfAbsent(
           name, _ -> new Watched(process, seal, ReplicaProbe.intactBlocks(held)));
     } else if (command instanceof Heartbeat.DeleteCommand delete

@@ -4,16 +4,19 @@ import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.pack.PackEntry;
 import io.leasefs.chunkserver.pack.PackStore;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.simulator.disk.SimulatedDisk;
+import io.leasefs.simulator.runtime.SecondDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Lets the checks inspect replicas. Inspecting one in the pack store reads the disk. The server
@@ -68,16 +71,20 @@ public final class ReplicaProbe {
   /** The chunks that a restart would find in the packs of this disk. */
   static List<ChunkHandle> inPacks(SimulatedDisk disk) {
     SimulatedDisk fork = disk.fork(0);
+    return Stream.of(fork, new SecondDisk(fork)).flatMap(ReplicaProbe::packedIn).toList();
+  }
+
+  private static Stream<ChunkHandle> packedIn(Disk fork) {
     try {
       PackStore packs =
           new PackStore(fork, name -> open(fork, name), Runnable::run, Runnable::run, () -> 0);
-      return packs.after(0, Integer.MAX_VALUE).stream().map(PackEntry::handle).toList();
+      return packs.after(0, Integer.MAX_VALUE).stream().map(PackEntry::handle);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static DiskFile open(SimulatedDisk disk, String name) {
+  private static DiskFile open(Disk disk, String name) {
     try {
       return disk.open(name, false);
     } catch (IOException e) {

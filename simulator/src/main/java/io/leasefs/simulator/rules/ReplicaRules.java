@@ -134,7 +134,7 @@ public final class ReplicaRules {
     ChunkHandle chunk = core.report().spec().handle();
     ChunkServer running = cluster.servers.get(self.server());
     return running != null
-        && running.copy(chunk).filter(copy -> copy.core().self().equals(self)).isPresent()
+        && running.copy(chunk).filter(copy -> copy.core().self().isSameReplica(self)).isPresent()
         && !cluster.released.contains(new ReplicaName(self.server(), chunk, self.replica()));
   }
 
@@ -198,7 +198,7 @@ public final class ReplicaRules {
     cluster
         .logged(chunk)
         .flatMap(entry -> entry.active().memberAt(server).filter(m -> !entry.isReplaced(m)))
-        .filter(deleted.self()::equals)
+        .filter(deleted.self()::isSameReplica)
         .ifPresent(
             member ->
                 loop.violated("I19", member + " is a member of " + chunk + " and is deleted"));

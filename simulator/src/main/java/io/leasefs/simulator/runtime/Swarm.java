@@ -97,7 +97,7 @@ public record Swarm(
     STEP_DOWN,
     /** A disk stalls for a while, or hangs until its server restarts. */
     DISK_STALL,
-    /** An operator drains a chunkserver, and cancels the drain later. */
+    /** An operator drains a chunkserver for a while, and adds, drains and removes a disk. */
     DRAIN,
     /** A disk's fsyncs fail. */
     FSYNC_ERROR,

@@ -1,6 +1,6 @@
 package io.leasefs.simulator.world;
 
-import io.leasefs.chunkserver.store.directory.DiskHealth;
+import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.disk.SimulatedDisk;
@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A chunkserver's machine. */
 public final class ChunkNode {
+  public static final String FIRST_DISK = "disk1";
+
   static final long DISK_BYTES = 4L << 30;
 
   // Patterns for the names of files on the disk.
@@ -34,7 +36,7 @@ public final class ChunkNode {
   /** Whether a disk error may occur at any time, including during start-up. */
   boolean hasDiskFaults;
 
-  @Nullable DiskHealth health;
+  @Nullable VolumeSet volumes;
 
   @Nullable DiskSnapshot snapshot;
 

@@ -2,10 +2,13 @@ package io.leasefs.simulator.world;
 
 import static java.util.Objects.requireNonNull;
 
+import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.rules.DiskSnapshot;
 import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
 import java.io.IOException;
@@ -15,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /** Makes the disks of chunkservers fail, fill up, lose data or return to an earlier state. */
 public final class DiskFaults {
@@ -79,10 +83,23 @@ public final class DiskFaults {
     node.disk.setTotalBytes(ChunkNode.DISK_BYTES);
   }
 
+  /** Sends an operator's request. It stays unanswered if the server is down or dies. */
+  public CompletableFuture<Void> change(ChunkNode node, DiskChange change, String path) {
+    SimulatedProcess process = node.host.process();
+    ChunkServer server = process == null ? null : process.service(ChunkServer.class);
+    return server == null
+        ? new CompletableFuture<>()
+        : server
+            .changeDisk(change, path)
+            .thenRun(() -> loop.note("DISK " + change + " " + path + " at " + node.host));
+  }
+
   /** Takes a hanging disk out of service, as a timeout that is longer than any run would. */
   public void timeOut(ChunkNode node) {
     loop.note("TIMEOUT of the disk of " + node.host);
-    requireNonNull(node.health).fail("it does not respond");
+    requireNonNull(node.volumes)
+        .all()
+        .forEach(volume -> volume.health().fail("it does not respond"));
     checks.forces.excuse(node.id);
     checks.acknowledgements.forgets(node.id);
   }
@@ -93,7 +110,7 @@ public final class DiskFaults {
   public void stopIfFailed(ChunkNode node) {
     SimulatedProcess process = node.host.process();
     if ((process != null && process.diskHangs())
-        || (node.health != null && node.health.failure().isPresent())) {
+        || (node.volumes != null && !node.volumes.working().equals(node.volumes.all()))) {
       machines.kill(node.host);
     }
   }
@@ -114,7 +131,8 @@ public final class DiskFaults {
   public void flipBit(ChunkNode node) {
     List<String> names = new ArrayList<>();
     for (String name : node.disk.names()) {
-      if (name.endsWith(ChunkNode.CONTENT) && corruptedFiles.getOrDefault(name, node) == node) {
+      if (name.endsWith(ChunkNode.CONTENT)
+          && corruptedFiles.getOrDefault(SecondDisk.relative(name), node) == node) {
         names.add(name);
       }
     }
@@ -127,7 +145,7 @@ public final class DiskFaults {
       if (length > 0) {
         int position = loop.random().nextInt(length);
         loop.note("FLIP at " + node.host + " in " + name + " at " + position);
-        corruptedFiles.put(name, node);
+        corruptedFiles.put(SecondDisk.relative(name), node);
         node.disk.flipBit(name, position, loop.random().nextInt(8));
         if (position % 2 == 0) {
           loop.note("BAD SECTOR there");

@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.ChunkServerConfig;
 import io.leasefs.chunkserver.session.ServerRecord;
-import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.ErrorCode;
@@ -181,20 +180,8 @@ public final class SimulatedChunkServers {
     ServerAddress address = new ServerAddress(node.id.name(), 9810);
     loop.note("START " + node.id + " " + boot);
     try {
-      ChunkStore store =
-          ChunkStore.open(
-              new ChunkStore.Dependencies(
-                  node.disk,
-                  node.id,
-                  diskPool,
-                  tasks -> tasks.forEach(Runnable::run),
-                  process,
-                  process,
-                  process,
-                  boot,
-                  100,
-                  4,
-                  diskPool));
+      SimulatedVolumes directories = new SimulatedVolumes(node, process, diskPool);
+      VolumeSet volumes = directories.openAll();
       ChunkServer server =
           new ChunkServer(
               config(node, boot),
@@ -209,11 +196,12 @@ public final class SimulatedChunkServers {
                   (peer, at) -> new ChunkServerStub(network, process, at, checks),
                   at -> new MasterStub(network, process, at, checks),
                   SimulatedChunkServers::overwrite),
-              new VolumeSet(List.of(store), process),
-              ServerRecord.open(node.disk),
+              volumes,
+              ServerRecord.open(
+                  volumes.known().paths().values().stream().map(directories::disk).toList()),
               events.newLog(node.id, process),
               Optional.empty());
-      node.health = store.health();
+      node.volumes = volumes;
       process.offer(server);
       checks.started(node.id, server, node.host);
       var _ =

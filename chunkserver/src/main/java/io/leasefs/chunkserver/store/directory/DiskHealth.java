@@ -89,6 +89,13 @@ public final class DiskHealth {
         : new DiskReport(id, 0, 0, true, true, details);
   }
 
+  /**
+   * The free space above 5 % of the disk and the reserve, as of the last check. May be negative.
+   */
+  public long spareBytes() {
+    return freeBytes - totalBytes / 20 - RESERVE_BYTES;
+  }
+
   /** The used space of the file system as of the last check. */
   public long usedBytes() {
     return Math.max(0, totalBytes - freeBytes);

@@ -3,6 +3,7 @@ package io.leasefs.chunkserver.store.directory;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.TransientDiskException;
+import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 import java.util.concurrent.Executor;
@@ -90,6 +91,11 @@ public final class DiskProgress {
     return new WatchedDisk(disk, this);
   }
 
+  /** The disk itself, for a caller that uses {@link #run}. */
+  public Disk unwatchedDisk() {
+    return disk;
+  }
+
   /** Returns a view of the executor whose tasks count as work, also while they are queued. */
   public Executor watch(Executor executor) {
     return task -> {
@@ -101,6 +107,15 @@ public final class DiskProgress {
             }
           });
     };
+  }
+
+  /**
+   * Runs a call that may bypass the {@linkplain #watchedDisk watched disk}, and counts it as work.
+   */
+  public void run(DiskCall call) throws IOException {
+    try (var _ = beginCall()) {
+      call.run();
+    }
   }
 
   /** Returns 0 for an idle disk. It can be too low by the interval between calls. Never blocks. */

@@ -366,6 +366,8 @@ public final class ClusterCodec {
         .setScrubbed(value.scrubbed())
         .setScrubAgeSeconds(value.scrubAgeSeconds())
         .setScrubbing(value.scrubbing())
+        .setDraining(value.draining())
+        .setDrainBlocked(value.drainBlocked())
         .build();
   }
 
@@ -378,7 +380,9 @@ public final class ClusterCodec {
         value.getQuarantinedFiles(),
         value.getScrubbed(),
         value.getScrubAgeSeconds(),
-        value.getScrubbing());
+        value.getScrubbing(),
+        value.getDraining(),
+        value.getDrainBlocked());
   }
 
   public static HeartbeatResponse toProto(Heartbeat.Response value) {

@@ -3,8 +3,10 @@ package io.leasefs.common.rpc.table;
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
@@ -16,7 +18,9 @@ import io.leasefs.common.rpc.codec.ChunkCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.SmallFilesCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
+import io.leasefs.proto.v1.ChangeDiskRequest;
 import io.leasefs.proto.v1.ChunkServiceGrpc;
+import io.leasefs.proto.v1.DiskChangeProto;
 import io.leasefs.proto.v1.EventsRequest;
 import io.leasefs.proto.v1.EventsResponse;
 import io.leasefs.proto.v1.FaultRequest;
@@ -151,6 +155,35 @@ public interface ChunkRpcs extends ChunkApi {
   @Override
   default CompletableFuture<Void> scrub(DiskId disk) {
     return SCRUB.call(calls(), ScrubRequest.newBuilder().setDisk(disk.text()).build());
+  }
+
+  Rpc<ChangeDiskRequest, Void> CHANGE_DISK =
+      TABLE.addVoid(
+          ChunkServiceGrpc.getChangeDiskMethod(),
+          Access.ADMINS.withAudit(),
+          (chunks, request) ->
+              chunks.changeDisk(diskChange(request.getChange()), request.getDisk()));
+
+  @Override
+  default CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
+    return CHANGE_DISK.call(
+        calls(),
+        ChangeDiskRequest.newBuilder()
+            .setChange(DiskChangeProto.valueOf("DISK_CHANGE_" + change.name()))
+            .setDisk(disk)
+            .build());
+  }
+
+  private static DiskChange diskChange(DiskChangeProto change) {
+    return switch (change) {
+      case DISK_CHANGE_ADD -> DiskChange.ADD;
+      case DISK_CHANGE_DRAIN -> DiskChange.DRAIN;
+      case DISK_CHANGE_UNDRAIN -> DiskChange.UNDRAIN;
+      case DISK_CHANGE_REMOVE -> DiskChange.REMOVE;
+      case DISK_CHANGE_PURGE -> DiskChange.PURGE;
+      case DISK_CHANGE_UNSPECIFIED, UNRECOGNIZED ->
+          throw LeaseFsException.invalid("unknown change of a disk");
+    };
   }
 
   Rpc<ProbeRequest, ProbeAnswer> PROBE =

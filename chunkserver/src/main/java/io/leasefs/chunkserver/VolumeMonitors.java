@@ -1,0 +1,98 @@
+package io.leasefs.chunkserver;
+
+import io.leasefs.chunkserver.session.SessionEvent;
+import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.volume.DiskChanges;
+import io.leasefs.chunkserver.volume.VolumeSet;
+import io.leasefs.common.api.DiskDetails;
+import io.leasefs.common.api.Heartbeat.DiskReport;
+import io.leasefs.common.model.DiskId;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Keeps a {@link VolumeMonitor} for each disk as disks are added and removed. Thread-safe. */
+final class VolumeMonitors implements DiskChanges.Listener {
+  private final ReplicaTable table;
+  private final Function<ChunkStore, VolumeMonitor> factory;
+  private final Consumer<SessionEvent> session;
+  private final List<VolumeMonitor> monitors = new CopyOnWriteArrayList<>();
+  private final List<DiskReport> unopened = new CopyOnWriteArrayList<>();
+  private volatile boolean scrubbing;
+
+  VolumeMonitors(
+      VolumeSet volumes,
+      ReplicaTable table,
+      Function<ChunkStore, VolumeMonitor> factory,
+      Consumer<SessionEvent> session) {
+    this.table = table;
+    this.factory = factory;
+    this.session = session;
+    volumes.all().forEach(volume -> monitors.add(factory.apply(volume)));
+    volumes
+        .known()
+        .paths()
+        .forEach(
+            (disk, path) -> {
+              if (!volumes.diskIds().contains(disk)) {
+                unopened.add(
+                    new DiskReport(
+                        disk,
+                        0,
+                        0,
+                        true,
+                        false,
+                        DiskDetails.unopened(path, "missing or broken at start")));
+              }
+            });
+  }
+
+  List<VolumeMonitor> all() {
+    return Collections.unmodifiableList(monitors);
+  }
+
+  List<DiskReport> reports() {
+    return Stream.concat(monitors.stream().map(VolumeMonitor::report), unopened.stream()).toList();
+  }
+
+  void tick() {
+    monitors.forEach(monitor -> monitor.tick(this::report));
+  }
+
+  void startScrubbing() {
+    scrubbing = true;
+    monitors.forEach(monitor -> monitor.scrubs().resume());
+  }
+
+  @Override
+  public void added(ChunkStore volume) {
+    VolumeMonitor monitor = factory.apply(volume);
+    monitors.add(monitor);
+    if (scrubbing) {
+      monitor.scrubs().resume();
+    }
+    report();
+  }
+
+  @Override
+  public void removed(DiskId disk, Optional<ChunkStore> volume) {
+    for (VolumeMonitor monitor : monitors) {
+      if (monitor.diskId().equals(disk)) {
+        monitor.stop();
+      }
+    }
+    monitors.removeIf(monitor -> monitor.diskId().equals(disk));
+    unopened.removeIf(report -> report.disk().equals(disk));
+    volume.ifPresent(table::unloadAll);
+    report();
+    session.accept(new SessionEvent.InventoryChanged());
+  }
+
+  private void report() {
+    session.accept(new SessionEvent.Disks(reports()));
+  }
+}

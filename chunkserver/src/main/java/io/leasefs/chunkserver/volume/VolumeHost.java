@@ -1,0 +1,32 @@
+package io.leasefs.chunkserver.volume;
+
+import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.directory.DiskCall;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FeatureLevel;
+import java.io.IOException;
+
+/** The machine's side of the data directories. Any thread; calls block on the disk. */
+public interface VolumeHost {
+  /** For a server that has only the volumes that it was created with. */
+  VolumeHost FIXED =
+      _ -> {
+        throw LeaseFsException.invalid("this server cannot open directories");
+      };
+
+  /** Locks and opens a directory, and formats it if it is empty. */
+  ChunkStore open(String path) throws IOException;
+
+  /** Releases a directory, so that its disk can be unmounted. */
+  default void close(ChunkStore volume) throws IOException {
+    volume.stopClean();
+  }
+
+  /** Durably marks a directory so that releases without this level refuse it, if it has a mark. */
+  default void raiseFormat(ChunkStore volume, FeatureLevel level) throws IOException {}
+
+  /** Runs a call. A host with threads stops waiting, and throws, once the disk is unresponsive. */
+  default void call(ChunkStore volume, DiskCall call) throws IOException {
+    call.run();
+  }
+}
