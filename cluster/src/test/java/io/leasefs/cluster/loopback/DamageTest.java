@@ -144,6 +144,8 @@ class DamageTest {
     assertThat(shell.run("get", "--salvage", "/file", local.toString()).mustBe(10).err())
         .contains(lost);
     assertThat(local.resolve("file")).hasBinaryContent(content);
+    assertThat(shell.run("cat", "--length", "65536", "/file").mustBe(0).outBytes())
+        .isEqualTo(Arrays.copyOf(content, 65_536));
     await("fsck names the ranges", () -> shell.run("fsck").out().contains(lost));
     assertThat(shell.run("fsck", "--json").mustBe(10).out()).contains("lostRanges", "37856");
     shell.run("get", "--salvage", "--verify", "/file", "-").mustFail(2, "cannot be combined");
