@@ -732,7 +732,11 @@ public final class ChunkServerMain {
     locks.<Closeable>register(lock::close);
     LocalDisk local = new LocalDisk(lock.path(), !process.config().get(CACHE_WRITES));
     return new Directory(
-        lock, local, faults.isEmpty() ? local : new FaultyDisk(local, faults.get(), new Pause()));
+        lock,
+        local,
+        faults.isEmpty()
+            ? local
+            : new FaultyDisk(local, absolute(path), faults.get(), new Pause()));
   }
 
   /**

@@ -97,12 +97,15 @@ public final class MiniCluster implements AutoCloseable {
     for (int i = 1; i <= count; i++) {
       String name = "cs" + i;
       List<String> flags = new ArrayList<>();
-      flags.addAll(List.of("--name", name, "--rack", "r" + (i + 1) / 2));
+      flags.addAll(List.of("--name", name));
       flags.addAll(List.of("--data", config.folder().resolve(name).toString()));
       flags.addAll(List.of("--admin", ANY_PORT));
       flags.addAll(MiniCertificates.flags(config, name));
       flags.addAll(config.chunkServerFlags());
       flags.addAll(config.ownFlags().getOrDefault(name, List.of()));
+      if (!flags.contains("--rack")) {
+        flags.addAll(List.of("--rack", "r" + (i + 1) / 2));
+      }
       chunkServers.add(child(config, name, CHUNKSERVER_MAIN, flags));
     }
     MiniCluster cluster = new MiniCluster(config, masterChildren(config), chunkServers);

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArraySet;
 
 /**
@@ -25,6 +26,9 @@ import java.util.concurrent.CopyOnWriteArraySet;
  *       if no party is named.
  *   <li>{@code slow-disk MILLIS} delays every write and fsync.
  *   <li>{@code full-disk} fails writes.
+ *   <li>{@code hang-disk DIRECTORY} blocks the calls of one data directory.
+ *   <li>{@code bad-sectors} makes the sectors of the next few reads of data files unreadable until
+ *       they are written.
  *   <li>{@code kill} ends the process as SIGKILL does.
  *   <li>{@code freeze MILLIS} pauses the whole process.
  *   <li>{@code ls} changes nothing.
@@ -63,6 +67,8 @@ public final class Faults {
   private final Optional<ProcessFaults> processFaults;
   private volatile long diskDelayNanos;
   private volatile boolean diskFull;
+  private final Set<String> hangingDisks = new ConcurrentSkipListSet<>();
+  private final BadSectors badSectors = new BadSectors();
 
   /** For a server that shares its process with others, so {@code kill} and {@code freeze} fail. */
   public Faults() {
@@ -82,6 +88,8 @@ public final class Faults {
       case "heal" -> heal(arguments);
       case "slow-disk" -> diskDelayNanos = nanos(arguments);
       case "full-disk" -> diskFull = true;
+      case "hang-disk" -> hangDisk(arguments);
+      case "bad-sectors" -> badSectors.arm();
       case "kill" -> processFaults().kill().run();
       case "freeze" -> {
         long forNanos = nanos(arguments);
@@ -97,6 +105,13 @@ public final class Faults {
         () ->
             new LeaseFsException(
                 ErrorCode.PERMISSION, "this server shares its process with others"));
+  }
+
+  private void hangDisk(List<String> arguments) {
+    if (arguments.size() != 1) {
+      throw invalid("hang-disk needs a data directory");
+    }
+    hangingDisks.add(arguments.getFirst());
   }
 
   private void cut(List<String> arguments) {
@@ -164,6 +179,8 @@ public final class Faults {
     if (arguments.isEmpty()) {
       diskDelayNanos = 0;
       diskFull = false;
+      hangingDisks.clear();
+      badSectors.clear();
     }
     healListeners.forEach(Runnable::run);
   }
@@ -188,7 +205,8 @@ public final class Faults {
     return LeaseFsException.invalid(
         "fault: " + problem,
         "cut master|clients|NAME [in|out|both], delay master|clients|NAME MILLIS [in|out|both],"
-            + " heal [NAME], slow-disk MILLIS, full-disk, kill, freeze MILLIS, ls");
+            + " heal [NAME], slow-disk MILLIS, full-disk, hang-disk DIRECTORY,"
+            + " bad-sectors, kill, freeze MILLIS, ls");
   }
 
   /** Whether traffic from or to a party is dropped or delayed. */
@@ -245,6 +263,14 @@ public final class Faults {
     return diskFull;
   }
 
+  boolean hangs(String directory) {
+    return hangingDisks.contains(directory);
+  }
+
+  BadSectors badSectors() {
+    return badSectors;
+  }
+
   void onHeal(Runnable task) {
     healListeners.add(task);
   }
@@ -267,6 +293,10 @@ public final class Faults {
     }
     if (diskFull) {
       active.add("full-disk");
+    }
+    hangingDisks.forEach(directory -> active.add("hang-disk " + directory));
+    if (badSectors.isActive()) {
+      active.add("bad-sectors");
     }
     return active;
   }

@@ -9,20 +9,31 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.LongConsumer;
 
-/** A disk that can be made slow or full. */
+/** A disk that can be made slow or full, to hang, or to have bad sectors. */
 public final class FaultyDisk implements Disk {
+  private static final long HANG_POLL_NANOS = 50_000_000;
+
   private final Disk inner;
+  private final String directory;
   private final Faults faults;
   private final LongConsumer pause;
 
   /** Wraps a disk. {@code pause} blocks the calling thread for the given nanoseconds. */
-  public FaultyDisk(Disk inner, Faults faults, LongConsumer pause) {
+  public FaultyDisk(Disk inner, String directory, Faults faults, LongConsumer pause) {
+    this.directory = directory;
     this.inner = inner;
     this.faults = faults;
     this.pause = pause;
   }
 
+  private void waitWhileHanging() {
+    while (faults.hangs(directory)) {
+      pause.accept(HANG_POLL_NANOS);
+    }
+  }
+
   private void beforeChange(boolean needsRoom) throws IOException {
+    waitWhileHanging();
     long delay = faults.diskDelayNanos();
     if (delay > 0) {
       pause.accept(delay);
@@ -34,7 +45,8 @@ public final class FaultyDisk implements Disk {
 
   @Override
   public DiskFile open(String name, boolean create) throws IOException {
-    return new File(inner.open(name, create));
+    waitWhileHanging();
+    return new File(inner.open(name, create), name);
   }
 
   @Override
@@ -44,11 +56,14 @@ public final class FaultyDisk implements Disk {
 
   @Override
   public void delete(String name) throws IOException {
+    waitWhileHanging();
+    faults.badSectors().overwritten(name, 0, Long.MAX_VALUE);
     inner.delete(name);
   }
 
   @Override
   public void rename(String from, String to) throws IOException {
+    waitWhileHanging();
     inner.rename(from, to);
   }
 
@@ -64,6 +79,7 @@ public final class FaultyDisk implements Disk {
 
   @Override
   public void forceFolder(String folder) throws IOException {
+    waitWhileHanging();
     inner.forceFolder(folder);
   }
 
@@ -85,7 +101,7 @@ public final class FaultyDisk implements Disk {
 
   @Override
   public long completedRequests() {
-    return faults.diskDelayNanos() > 0 ? 0 : inner.completedRequests();
+    return faults.diskDelayNanos() > 0 || faults.hangs(directory) ? 0 : inner.completedRequests();
   }
 
   @Override
@@ -100,19 +116,24 @@ public final class FaultyDisk implements Disk {
 
   private final class File implements DiskFile {
     private final DiskFile file;
+    private final String name;
 
-    File(DiskFile file) {
+    File(DiskFile file, String name) {
+      this.name = name;
       this.file = file;
     }
 
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
+      waitWhileHanging();
+      faults.badSectors().beforeRead(name, position, target.remaining());
       return file.read(target, position);
     }
 
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
       beforeChange(true);
+      faults.badSectors().overwritten(name, position, source.remaining());
       file.write(source, position);
     }
 
@@ -125,6 +146,7 @@ public final class FaultyDisk implements Disk {
     @Override
     public void writeZeros(long position, long count) throws IOException {
       beforeChange(true);
+      faults.badSectors().overwritten(name, position, count);
       file.writeZeros(position, count);
     }
 
@@ -136,6 +158,8 @@ public final class FaultyDisk implements Disk {
 
     @Override
     public void transferTo(long position, int count, TransferTarget target) throws IOException {
+      waitWhileHanging();
+      faults.badSectors().beforeRead(name, position, count);
       file.transferTo(position, count, target);
     }
 

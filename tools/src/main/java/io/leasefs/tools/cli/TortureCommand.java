@@ -27,8 +27,9 @@ import picocli.CommandLine.Parameters;
     footer =
         """
 
-        Starts its own master, five chunkservers, two mounts and an S3 gateway. Faults: kill,
-        freeze, cut, delay, slow-disk, full-disk, master-kill, master-freeze, mount-kill,
+        Starts its own master, five chunkservers with two disks each on two racks, two mounts
+        and an S3 gateway. Faults: kill, freeze, cut, delay, slow-disk, full-disk, hang-disk,
+        bad-sectors, rack-outage, master-kill, master-freeze, mount-kill,
         mount-freeze, s3-kill, s3-freeze and wrong-clocks (drift up to the bound that leases
         allow, and wall clocks off by up to a day). The seed selects the faults, but the
         processes are real, so runs differ. Runs longer than ten minutes are throttled to about
@@ -37,7 +38,8 @@ import picocli.CommandLine.Parameters;
         Beside record appends it runs streams, small files, overwrites, truncates, concats,
         renames, the trash, quotas, snapshots, locks, range locks, extended attributes, symbolic
         links, paths by id, held files, growing files, conditional puts, cached stat, replication
-        changes, drains and rebalancing, and with --secure permission checks. The mounts, NIO,
+        changes, disk replacements,
+        drains and rebalancing, and with --secure permission checks. The mounts, NIO,
         S3 and the client change and read the same files. A short run is extended until every
         fault and operation has run. At the end the master is restored from a backup, and the
         files are checked again.

@@ -89,6 +89,7 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(CacheWorkload.NAME, new CacheWorkload(clients));
     workloads.put(ReplicationWorkload.NAME, new ReplicationWorkload(cluster.chunkServers().size()));
     workloads.put(MaintenanceWorkload.NAME, new MaintenanceWorkload(clients));
+    workloads.put(DiskWorkload.NAME, new DiskWorkload(cluster, clients));
     workloads.putAll(InterfaceWorkload.all(frontends));
     if (clients.isSecure()) {
       workloads.put(PermissionWorkload.NAME, new PermissionWorkload(clients));

@@ -46,6 +46,12 @@ final class FaultInjector {
     SLOW_DISK,
     /** Writes fail with no space left. */
     FULL_DISK,
+    /** Calls to one of a server's disks do not return. */
+    HANG_DISK,
+    /** A few sectors of data files cannot be read. */
+    BAD_SECTORS,
+    /** SIGKILL of all servers of the smaller rack, with a restart later. */
+    RACK_OUTAGE,
     /** SIGKILL of a master, with a restart later. */
     MASTER_KILL,
     /** SIGSTOP of a master, SIGCONT later. */
@@ -84,6 +90,8 @@ final class FaultInjector {
   /** The {@link System#nanoTime} by which a server's process was certainly dead. */
   record Death(String server, long atNanos) {}
 
+  static final List<String> SMALL_RACK = List.of("cs4", "cs5");
+
   private static final int AT_ONCE = 2;
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(5);
 
@@ -91,6 +99,7 @@ final class FaultInjector {
   private static final int MAX_EXTENSION_TTLS = 40;
 
   private static final long MILLION = 1_000_000;
+  private static final long MAX_HANG_NANOS = 25_000 * MILLION;
   private static final long SLOW_START_NANOS = 5_000 * MILLION;
 
   private record Healing(String server, Runnable act) {}
@@ -178,6 +187,8 @@ final class FaultInjector {
                     kind.isOfFrontend()
                         ? frontendsOf(kind).stream().allMatch(Frontend::isServing)
                         : kind.isOfMaster() ? !masterFaulty : !tooMany)
+            .filter(
+                kind -> kind != Kind.RACK_OUTAGE || healthy.size() == cluster.chunkServers().size())
             .findFirst();
     if (next.isEmpty()) {
       return;
@@ -233,10 +244,27 @@ final class FaultInjector {
         String delay = Long.toString(drawn(1, 100));
         inject(kind, name, List.of(delay), now + lasts, " by " + delay + " ms");
       }
-      case FULL_DISK -> inject(kind, name, List.of(), now + lasts, "");
+      case HANG_DISK -> {
+        // From the second on, some last until the server refuses calls to the disk.
+        long hangs = counts.getOrDefault(kind, 0) == 0 ? lasts : drawn(0, MAX_HANG_NANOS);
+        String directory = cluster.folder().resolve(name).toAbsolutePath().normalize().toString();
+        inject(kind, name, List.of(directory), now + hangs, " for " + hangs / MILLION + " ms");
+      }
+      case RACK_OUTAGE -> killRack(now + lasts);
+      case FULL_DISK, BAD_SECTORS -> inject(kind, name, List.of(), now + lasts, "");
       case MOUNT_KILL, MOUNT_FREEZE, S3_KILL, S3_FREEZE, WRONG_CLOCKS ->
           throw new IllegalStateException(kind + " is not injected into a running server");
     }
+  }
+
+  private void killRack(long restartAtNanos) {
+    for (int i = 0; i < SMALL_RACK.size(); i++) {
+      ServerChild server = cluster.chunkServer(SMALL_RACK.get(i)).orElseThrow();
+      kill(server);
+      faulty.add(server.name());
+      healings.put(restartAtNanos + i, new Healing(server.name(), () -> cluster.restart(server)));
+    }
+    recordFault(Kind.RACK_OUTAGE, SMALL_RACK.getFirst(), " and " + SMALL_RACK.getLast());
   }
 
   private List<Frontend> frontendsOf(Kind kind) {

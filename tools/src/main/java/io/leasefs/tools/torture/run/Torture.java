@@ -178,17 +178,18 @@ public final class Torture {
       tell("wrong clocks: " + clocks + "; wall clocks are off by up to a day");
     }
     try (RaftLinks links = new RaftLinks();
-        MiniCluster cluster = MiniCluster.start(links.connect(withSecondDisks(config)))) {
+        MiniCluster cluster = MiniCluster.start(links.connect(withRacksAndDisks(config)))) {
       return keepUnlessPassed(cluster, () -> runOn(cluster, links, directPort));
     }
   }
 
-  private static MiniConfig withSecondDisks(MiniConfig config) {
+  private static MiniConfig withRacksAndDisks(MiniConfig config) {
     Map<String, List<String>> flags = new HashMap<>(config.ownFlags());
     for (int i = 1; i <= NODES; i++) {
       String name = "cs" + i;
       List<String> own = new ArrayList<>(flags.getOrDefault(name, List.of()));
       own.addAll(List.of("--extra-data", config.folder().resolve(name + "-disk2").toString()));
+      own.addAll(List.of("--rack", FaultInjector.SMALL_RACK.contains(name) ? "r2" : "r1"));
       flags.put(name, own);
     }
     return config.withOwnFlags(flags);
