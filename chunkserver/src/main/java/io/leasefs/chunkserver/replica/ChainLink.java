@@ -267,8 +267,10 @@ final class ChainLink {
     }
   }
 
+  /** A member that fails once it has the seal is not polled, or neither replica would be packed. */
   private boolean needsReport() {
-    return lowestSerial() < replica.log.lastSerial() || !healths[0].works();
+    return lowestSerial() < replica.log.lastSerial()
+        || (!healths[0].works() && !replica.log.sealed());
   }
 
   /** The progress of this member and all downstream members, to be reported upstream. */
