@@ -213,7 +213,8 @@ final class ReplicaLoop {
         && waiting.isEmpty()
         && lastDiskActionDone >= lastDiskAction
         && core.wakeAt() == Long.MAX_VALUE
-        && !(storage instanceof StoredChunk stored && stored.queue().isFailed());
+        && !(storage instanceof StoredChunk stored
+            && (stored.queue().isFailed() || stored.queue().sealAwaitsFlush()));
   }
 
   ReplicaImage committedImage() {

@@ -143,13 +143,12 @@ public final class ChunkStore {
     this.openFiles = new DescriptorCache(with.disk(), with.openFiles());
     this.record = new DiskRecord(with.disk(), with.bootId(), with.random());
     this.health = new DiskHealth(with.disk(), diskId());
-    this.files = new ReplicaFiles(with, openFiles, record);
     this.packs =
         new PackStore(
             with.disk(), openFiles::lazy, with.executor(), with.queues(), with.clock()::nanos);
     this.scrubRecord = new ScrubRecord(with.disk(), with.clock());
-    this.flusher =
-        new Flusher(openFiles, packs, this::chunks, given.executor(), with.clock().nanos());
+    this.flusher = new Flusher(openFiles, packs, this::chunks, given.executor(), with.clock());
+    this.files = new ReplicaFiles(with, openFiles, record, flusher.writeBack);
   }
 
   /**
@@ -272,7 +271,7 @@ public final class ChunkStore {
     chunks().forEach(chunk -> chunk.queue().maintain(IDLE_NANOS));
     record.writeIfOutdated();
     packs.maintain();
-    flusher.tick(with.clock().nanos());
+    flusher.tick();
   }
 
   /** Flushes everything and records a clean stop. All queues must be idle. */
@@ -287,7 +286,7 @@ public final class ChunkStore {
     }
     scrubRecord.save();
     try {
-      openFiles.forceAll();
+      flusher.flushAtStop();
     } catch (IOException e) {
       // Mark the unflushed replicas as failed, because an fsync after the restart would succeed and
       // hide the loss.

@@ -4,7 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.leasefs.chunkserver.pack.PackStore;
 import io.leasefs.chunkserver.store.chunk.ActionQueue.Extent;
+import io.leasefs.chunkserver.store.chunk.WriteBack;
 import io.leasefs.chunkserver.store.directory.DescriptorCache;
+import io.leasefs.common.edge.Clock;
 import java.io.IOException;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -15,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Flushes a disk in the background, so that unsynced changes are durable within 5 s. Thread-safe.
+ * Flushes a disk in the background, so that unsynced changes are durable within 5 s, or earlier if
+ * its {@link WriteBack} asks for that. Thread-safe.
  */
 final class Flusher {
   private static final Logger LOG = LoggerFactory.getLogger(Flusher.class);
@@ -26,6 +29,8 @@ final class Flusher {
   private final PackStore packs;
   private final Supplier<List<StoredChunk>> chunks;
   private final Executor executor;
+  private final Clock clock;
+  final WriteBack writeBack;
   private final AtomicBoolean deletions = new AtomicBoolean();
 
   // Guarded by this.
@@ -37,12 +42,14 @@ final class Flusher {
       PackStore packs,
       Supplier<List<StoredChunk>> chunks,
       Executor executor,
-      long now) {
+      Clock clock) {
     this.openFiles = openFiles;
     this.packs = packs;
     this.chunks = chunks;
     this.executor = executor;
-    this.flushedAt = now;
+    this.clock = clock;
+    this.flushedAt = clock.nanos();
+    this.writeBack = new WriteBack(clock, () -> executor.execute(this::tick));
   }
 
   void filesDeleted() {
@@ -50,14 +57,17 @@ final class Flusher {
   }
 
   /** Starts a flush if one is due and anything has changed. */
-  void tick(long now) {
+  void tick() {
+    long now = clock.nanos();
     synchronized (this) {
-      if (flushing || now - flushedAt < INTERVAL_NANOS) {
+      boolean early = writeBack.isFlushDue() || writeBack.hasWaitingSeals();
+      if (flushing || (!early && now - flushedAt < INTERVAL_NANOS)) {
         return;
       }
       flushedAt = now;
       flushing = true;
     }
+    writeBack.flushBegins();
     Flush flush = new Flush(dirtyChunks());
     if (deletions.getAndSet(false) || !flush.dirty.isEmpty()) {
       flush.begin();
@@ -70,8 +80,24 @@ final class Flusher {
     return chunks.get().stream().filter(chunk -> chunk.queue().isDirty()).toList();
   }
 
-  private synchronized void done() {
-    flushing = false;
+  /** Makes everything durable, including the records that follow the flush of a seal. Blocks. */
+  void flushAtStop() throws IOException {
+    List<StoredChunk> sealed =
+        chunks.get().stream().filter(chunk -> chunk.queue().sealAwaitsFlush()).toList();
+    openFiles.forceAll();
+    if (!sealed.isEmpty()) {
+      sealed.forEach(chunk -> chunk.queue().flushedAtStop());
+      openFiles.forceAll();
+    }
+  }
+
+  private void done() {
+    synchronized (this) {
+      flushing = false;
+    }
+    if (writeBack.isFlushDue()) {
+      executor.execute(this::tick);
+    }
   }
 
   /**

@@ -5,6 +5,7 @@ import io.leasefs.chunkserver.store.chunk.ActionQueue;
 import io.leasefs.chunkserver.store.chunk.ChunkFile;
 import io.leasefs.chunkserver.store.chunk.Recovery;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
+import io.leasefs.chunkserver.store.chunk.WriteBack;
 import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.chunkserver.store.directory.DescriptorCache;
 import io.leasefs.chunkserver.store.directory.DiskRecord;
@@ -37,9 +38,15 @@ final class ReplicaFiles {
   private final DescriptorCache openFiles;
   private final DiskRecord record;
   private final ForceQueue forces;
+  private final WriteBack writeBack;
   private final BufferPool scratchPool = BufferPool.direct(64 << 10, 64);
 
-  ReplicaFiles(ChunkStore.Dependencies with, DescriptorCache openFiles, DiskRecord record) {
+  ReplicaFiles(
+      ChunkStore.Dependencies with,
+      DescriptorCache openFiles,
+      DiskRecord record,
+      WriteBack writeBack) {
+    this.writeBack = writeBack;
     this.with = with;
     this.disk = with.disk();
     this.openFiles = openFiles;
@@ -280,6 +287,7 @@ final class ReplicaFiles {
             with.queues(),
             with.executor(),
             forces,
+            writeBack,
             with.scheduler(),
             with.clock(),
             scratchPool,

@@ -142,6 +142,9 @@ public final class StoredChunk implements ReplicaContent {
     if (file.content().hasOverlays()) {
       throw new IOException(file.data() + ": overwrites have not been applied yet");
     }
+    if (queue.sealAwaitsFlush()) {
+      throw new IOException(file.data() + ": has not been flushed yet");
+    }
     long length = current.snapshot().lengthBytes();
     ByteBuffer content =
         length <= ChunkStore.MAX_PACKED_BYTES

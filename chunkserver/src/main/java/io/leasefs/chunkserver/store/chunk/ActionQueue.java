@@ -78,6 +78,7 @@ public final class ActionQueue {
       Executor executor,
       Executor blocking,
       ForceQueue forces,
+      WriteBack writeBack,
       Scheduler scheduler,
       Clock clock,
       BufferPool scratchPool,
@@ -91,7 +92,7 @@ public final class ActionQueue {
     this.lastUsed = clock.nanos();
     Scheduler timers = (delay, task) -> scheduler.after(delay, () -> mail(task));
     state = new QueueState(file.header().spec().handle(), damaged, distrust);
-    fsyncs = new Fsyncs(forces, this::mail, state);
+    fsyncs = new Fsyncs(forces, writeBack, this::mail, state);
     watermarks = new Watermarks(file, fsyncs, state, timers);
     overwrites = new Overwrites(file, fsyncs, state, timers);
     compactions = new Compactions(file, fsyncs, state);
@@ -187,7 +188,11 @@ public final class ActionQueue {
    */
   public void beginFlush(Consumer<Extent> next) {
     fsyncs.dirty = false;
-    mail(() -> next.accept(watermarks.extent(true)));
+    mail(
+        () -> {
+          compactions.flushBegins();
+          next.accept(watermarks.extent(true));
+        });
   }
 
   /** Notes that the whole disk was flushed after {@link #beginFlush}. */
@@ -196,8 +201,31 @@ public final class ActionQueue {
         () -> {
           file.markDirectorySynced();
           watermarks.forced(extent);
+          state.runOrFail(this::recordSeal);
           checkFilesExist();
         });
+  }
+
+  private void recordSeal() throws IOException {
+    if (compactions.flushEnded()) {
+      watermarks.writeIfDue();
+    }
+  }
+
+  /** Whether the chunk's seal waits for the next flush of the disk. */
+  public boolean sealAwaitsFlush() {
+    return compactions.sealAwaitsFlush();
+  }
+
+  /**
+   * Notes that the disk was flushed for a clean stop. Writes on the caller's thread, unless the
+   * queue is busy.
+   */
+  public synchronized void flushedAtStop() {
+    if (!scheduled) {
+      compactions.flushBegins();
+      state.runOrFail(this::recordSeal);
+    }
   }
 
   /** Fails the replica if one of its files has been deleted. Any thread. */

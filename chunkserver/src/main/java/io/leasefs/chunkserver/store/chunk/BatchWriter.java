@@ -33,6 +33,8 @@ final class BatchWriter {
     final List<ReplicaEvent> events = new ArrayList<>(1);
     long throughId;
     boolean forced;
+    boolean streams;
+    boolean held;
     int forcesLeft;
   }
 
@@ -91,6 +93,7 @@ final class BatchWriter {
       switch (action) {
         case Append append -> {
           begin(append.id(), append.force());
+          group.streams |= append.mutation().payloadBytes() > ChunkFile.SMALL_PAYLOAD;
           overwrites.expectMore(append.mutation().payloadBytes() > 0 && !append.mutation().seals());
           if (append.mutation().kind() == MutationKind.VERSION_START) {
             watermarks.promise(append.mutation().version());
@@ -159,7 +162,7 @@ final class BatchWriter {
     private ChunkFile.Appender appender() throws IOException {
       if (appender == null) {
         watermarks.writeIfDue();
-        appender = file.new Appender(scratch);
+        appender = file.new Appender(scratch, fsyncs.writeBack);
         fsyncs.dirty = true;
       }
       return appender;
@@ -183,6 +186,8 @@ final class BatchWriter {
         groups.add(each);
         if (each.forced) {
           force(each);
+        } else if (each.streams) {
+          each.held = fsyncs.awaitsFlush(() -> resume(each));
         }
       }
     }
@@ -215,8 +220,13 @@ final class BatchWriter {
     }
   }
 
+  private void resume(Group group) {
+    group.held = false;
+    reportDone();
+  }
+
   private void reportDone() {
-    while (!groups.isEmpty() && groups.peek().forcesLeft == 0) {
+    while (!groups.isEmpty() && groups.peek().forcesLeft == 0 && !groups.peek().held) {
       Group done = groups.remove();
       done.events.forEach(state::report);
       state.report(new ReplicaEvent.DiskDone(done.throughId));

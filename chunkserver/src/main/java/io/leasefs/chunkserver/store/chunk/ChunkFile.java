@@ -51,7 +51,7 @@ public final class ChunkFile {
    */
   static final int SMALL_PAYLOAD = 16 << 10;
 
-  /** Payloads of at least this size come from streaming writes, and bypass the page cache. */
+  /** Payloads of at least this size come from streaming writes, and may bypass the page cache. */
   static final int UNCACHED_PAYLOAD = 512 << 10;
 
   private final Disk disk;
@@ -200,13 +200,15 @@ public final class ChunkFile {
   final class Appender {
     private final Journal.Batch batch;
     private final ByteBuffer scratch;
+    private final WriteBack writeBack;
     private final List<ByteBuffer> payloads = new ArrayList<>();
     private long payloadsAt;
     private long payloadsEnd;
     private int encoded;
     private boolean wroteData;
 
-    Appender(ByteBuffer scratch) {
+    Appender(ByteBuffer scratch, WriteBack writeBack) {
+      this.writeBack = writeBack;
       this.scratch = scratch;
       this.batch = journal.batch(scratch);
     }
@@ -263,12 +265,7 @@ public final class ChunkFile {
       if (payloads.isEmpty()) {
         return;
       }
-      ByteBuffer[] sources = payloads.toArray(new ByteBuffer[0]);
-      if (sources[0].remaining() >= UNCACHED_PAYLOAD) {
-        data.writeUncached(sources, payloadsAt);
-      } else {
-        data.write(sources, payloadsAt);
-      }
+      writeBack.write(data, payloads.toArray(new ByteBuffer[0]), payloadsAt);
       payloads.clear();
     }
 

@@ -8,15 +8,29 @@ import java.nio.ByteBuffer;
 
 /**
  * Compacts a chunk's journal, and asks for that when it has grown. Used only by the queue's task.
+ *
+ * <p>The compaction after a seal also makes the chunk durable, at the cost of five fsyncs. In a
+ * burst of seals, a new chunk instead waits for the disk's next flush, and keeps its journal until
+ * it is packed.
  */
 final class Compactions {
   /** The growth of a large journal after which compaction is requested again. */
   private static final long REQUEST_STEP_BYTES = 1 << 20;
 
+  /** The progress of a seal that shares a flush. */
+  private enum SharedSeal {
+    NONE,
+    WAITING,
+    FLUSHING,
+    FLUSHED
+  }
+
   private final ChunkFile file;
   private final Fsyncs fsyncs;
   private final QueueState state;
   private long requestedAt;
+  private volatile SharedSeal shared = SharedSeal.NONE;
+  private long sealSerial;
 
   Compactions(ChunkFile file, Fsyncs fsyncs, QueueState state) {
     this.file = file;
@@ -25,10 +39,60 @@ final class Compactions {
   }
 
   void compact(Snapshot snapshot, ByteBuffer scratch) throws IOException {
+    if (isFirstSeal(snapshot) && fsyncs.writeBack.sharesFlush()) {
+      shared = SharedSeal.WAITING;
+      sealSerial = snapshot.serial();
+      fsyncs.dirty = true;
+      fsyncs.writeBack.sealWaits();
+      return;
+    }
     file.syncDirectory();
     fsyncs.retire(file.compact(snapshot, scratch));
     fsyncs.dataUnforced = false;
+    shared = SharedSeal.NONE;
     requestedAt = file.journal().end();
+  }
+
+  private boolean isFirstSeal(Snapshot snapshot) {
+    return snapshot.seal().isPresent()
+        && snapshot.accepted() == 1
+        && shared == SharedSeal.NONE
+        && !file.content().hasOverlays()
+        && file.journal().end() <= REQUEST_STEP_BYTES;
+  }
+
+  /** Whether the chunk is sealed but not durable yet. Any thread. */
+  boolean sealAwaitsFlush() {
+    SharedSeal now = shared;
+    return now == SharedSeal.WAITING || now == SharedSeal.FLUSHING;
+  }
+
+  void flushBegins() {
+    if (shared == SharedSeal.WAITING) {
+      shared = SharedSeal.FLUSHING;
+    }
+  }
+
+  /**
+   * Records that a shared seal is committed and its content durable, as its checkpoint would have.
+   *
+   * @return whether the journal was written
+   */
+  boolean flushEnded() throws IOException {
+    if (shared != SharedSeal.FLUSHING || !state.isRunning()) {
+      return false;
+    }
+    shared = SharedSeal.FLUSHED;
+    if (!endsInSharedSeal()) {
+      return false;
+    }
+    file.name(file.overwritten());
+    fsyncs.dirty = true;
+    return true;
+  }
+
+  private boolean endsInSharedSeal() {
+    return shared != SharedSeal.NONE && file.lastSerial() == sealSerial;
   }
 
   void afterBatch() {
@@ -38,7 +102,7 @@ final class Compactions {
   }
 
   void whenIdle() {
-    if (file.journal().end() > ChunkFile.SMALL_JOURNAL) {
+    if (file.journal().end() > ChunkFile.SMALL_JOURNAL && !endsInSharedSeal()) {
       request();
     }
   }

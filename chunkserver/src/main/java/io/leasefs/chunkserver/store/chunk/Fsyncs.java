@@ -22,6 +22,7 @@ final class Fsyncs {
   private final ForceQueue forces;
   private final Executor mailbox;
   private final QueueState state;
+  final WriteBack writeBack;
   private final AtomicInteger running = new AtomicInteger();
   private final List<DiskFile> retired = new ArrayList<>();
   final ExplicitSyncs explicit = new ExplicitSyncs(this::forceAsync);
@@ -32,7 +33,8 @@ final class Fsyncs {
   /** Whether anything was written since the last background flush began. Any thread. */
   volatile boolean dirty;
 
-  Fsyncs(ForceQueue forces, Executor mailbox, QueueState state) {
+  Fsyncs(ForceQueue forces, WriteBack writeBack, Executor mailbox, QueueState state) {
+    this.writeBack = writeBack;
     this.forces = forces;
     this.mailbox = mailbox;
     this.state = state;
@@ -47,6 +49,18 @@ final class Fsyncs {
     dataUnforced = true;
     dirty = true;
     explicit.dataChanged();
+  }
+
+  /** Returns whether a stream must wait for the disk's flushes. If so, {@code next} runs later. */
+  boolean awaitsFlush(QueueState.Step next) {
+    return writeBack.holds(
+        () ->
+            mailbox.execute(
+                () -> {
+                  if (state.isRunning()) {
+                    state.runOrFail(next);
+                  }
+                }));
   }
 
   /** Starts an fsync; {@code next} runs on the queue's executor unless the queue has halted. */
