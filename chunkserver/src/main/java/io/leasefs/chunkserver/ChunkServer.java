@@ -162,6 +162,7 @@ public final class ChunkServer implements ChunkApi {
   private final ReadService reads;
   private final DegradedReads degraded;
   private final ReplicaQueries queries;
+  private final SmallChunkForwarder forwarder;
   private final SmallChunkReceiver smallChunks;
   private final ReplicaRetirer retirer;
   private final VolumeMonitors monitors;
@@ -297,7 +298,10 @@ public final class ChunkServer implements ChunkApi {
             readers,
             edges.clock,
             session::leaseEndNanos);
-    smallChunks = new SmallChunkReceiver(table, volumes, frames, edges.clock, this::reportToMaster);
+    forwarder = new SmallChunkForwarder(config.name(), session::leader, toPeers);
+    smallChunks =
+        new SmallChunkReceiver(
+            table, volumes, forwarder, frames, edges.clock, this::reportToMaster);
     retirer = new ReplicaRetirer(table, this::reportToMaster);
     monitors =
         new VolumeMonitors(
@@ -401,15 +405,16 @@ public final class ChunkServer implements ChunkApi {
   }
 
   @Override
-  public CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
+  public CompletableFuture<Void> storeChunks(
+      DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
     if (!acceptsWrites()) {
       return CompletableFuture.failedFuture(
           new LeaseFsException(ErrorCode.UNREACHABLE, config.name() + " is starting or stopping"));
     }
     clients.record();
     return faults.isPresent()
-        ? clientFaults.call(() -> smallChunks.store(disk, chunks))
-        : smallChunks.store(disk, chunks);
+        ? clientFaults.call(() -> smallChunks.store(disk, chunks, chain))
+        : smallChunks.store(disk, chunks, chain);
   }
 
   @Override
@@ -588,5 +593,9 @@ public final class ChunkServer implements ChunkApi {
   /** Returns the payload bytes in flight, for metrics and tests. */
   public long flightBytes() {
     return frames.usedBytes() + forwards.usedBytes();
+  }
+
+  long forwardedChunks() {
+    return forwarder.forwardedChunks();
   }
 }

@@ -43,6 +43,10 @@ final class ChunkServerMetrics {
             .description("bytes written with direct I/O")
             .register(metrics);
     var _ =
+        FunctionCounter.builder("leasefs.forwarded.chunks", server, ChunkServer::forwardedChunks)
+            .description("small chunks passed to the next server of a chain")
+            .register(metrics);
+    var _ =
         Gauge.builder("leasefs.payload.buffers", PayloadPool::buffersInUse)
             .description("pooled payload buffers in use")
             .register(metrics);

@@ -14,6 +14,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.ServerId;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +35,7 @@ final class SmallChunkReceiver {
 
   private final ReplicaTable table;
   private final VolumeSet volumes;
+  private final SmallChunkForwarder forwarder;
   private final FlightBudget budget;
   private final Consumer<HeartbeatUpdate> updates;
   private final Clock clock;
@@ -45,17 +47,19 @@ final class SmallChunkReceiver {
   SmallChunkReceiver(
       ReplicaTable table,
       VolumeSet volumes,
+      SmallChunkForwarder forwarder,
       FlightBudget budget,
       Clock clock,
       Consumer<HeartbeatUpdate> updates) {
     this.clock = clock;
     this.table = table;
     this.volumes = volumes;
+    this.forwarder = forwarder;
     this.budget = budget;
     this.updates = updates;
   }
 
-  CompletableFuture<Void> store(DiskId disk, List<SmallFiles.Chunk> chunks) {
+  CompletableFuture<Void> store(DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
     // Streams keep the budget at its limit during an overload, and this batch has already arrived.
     if (budget.isOverrun()) {
       return CompletableFuture.failedFuture(
@@ -66,12 +70,11 @@ final class SmallChunkReceiver {
     budget.take(bytes);
     CompletableFuture<Void> answer = new CompletableFuture<>();
     var _ =
-        write(disk, chunks)
+        write(disk, chunks, chain)
             .whenComplete(
-                (reports, failure) -> {
+                (_, failure) -> {
                   budget.release(bytes);
                   if (failure == null) {
-                    report(reports);
                     answer.complete(null);
                   } else {
                     answer.completeExceptionally(forClient(failure));
@@ -80,16 +83,25 @@ final class SmallChunkReceiver {
     return answer;
   }
 
-  private CompletableFuture<List<ReplicaReport>> write(DiskId disk, List<SmallFiles.Chunk> chunks) {
+  /** Ends only when neither the disk nor the next server needs the content any more. */
+  private CompletableFuture<Void> write(
+      DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
     try {
       SmallFiles.verify(chunks);
+      forwarder.verify(chain);
       ChunkStore volume = volumes.get(disk);
       if (volume.health().isNearlyFull() && volume.health().failure().isEmpty()) {
         throw new DiskFullException("disk " + disk + " is nearly full");
       }
       boolean force =
           chunks.stream().anyMatch(chunk -> chunk.spec().durability() == Durability.SYNCED);
-      return volume.storeWhole(chunks.stream().map(this::admit).toList(), force);
+      CompletableFuture<Void> stored =
+          volume
+              .storeWhole(chunks.stream().map(this::admit).toList(), force)
+              .thenAccept(this::report);
+      return chain.isEmpty()
+          ? stored
+          : CompletableFuture.allOf(stored, forwarder.forward(chunks, chain));
     } catch (IOException | LeaseFsException e) {
       return CompletableFuture.failedFuture(e);
     }

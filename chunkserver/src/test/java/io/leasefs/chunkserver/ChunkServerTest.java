@@ -491,13 +491,55 @@ class ChunkServerTest {
     assertThat(DiskTotals.of(master.disks(CS1)).oldestScrubSeconds()).isLessThan(3);
   }
 
-  private CompletableFuture<Void> storeWhole(String text) {
+  @Test
+  void smallChunkIsForwardedAlongItsChain() {
+    reserveOn(CS1, CS2, CS3);
+    assertThat(storeWhole("small", CS3, CS2)).isCompleted();
+    for (ChunkServer server : servers.values()) {
+      assertThat(server.copy(CHUNK).orElseThrow().stored().checksum())
+          .isEqualTo(Crc32c.of(StandardCharsets.UTF_8.encode("small")));
+    }
+    assertThat(servers.values())
+        .extracting(ChunkServer::forwardedChunks)
+        .containsExactly(1L, 0L, 1L);
+    servers.values().forEach(server -> assertThat(server.flightBytes()).isZero());
+  }
+
+  @Test
+  void smallChunkFailsWithTheEndOfItsChain() {
+    reserveOn(CS1, CS2, CS3);
+    kill(CS3);
+    assertThat(storeWhole("small", CS2, CS3).exceptionNow())
+        .hasFieldOrPropertyWithValue("code", ErrorCode.BUSY)
+        .hasMessageContaining("cs2 cannot forward to cs3");
+    assertThat(server(CS1).flightBytes()).isZero();
+  }
+
+  @Test
+  void smallChunkReachesOnlyTheTargetsOfItsReservation() {
+    reserveOn(CS1, CS2);
+    assertThat(storeWhole("small", CS2, CS1)).isCompletedExceptionally();
+    assertThat(storeWhole("small", CS2, CS2)).isCompletedExceptionally();
+    assertThat(storeWhole("small", CS3).exceptionNow()).hasMessageContaining("not reserved");
+    assertThat(server(CS2).copies()).isEmpty();
+    assertThat(server(CS3).copies()).isEmpty();
+  }
+
+  private void reserveOn(ServerId... targets) {
+    for (ServerId id : targets) {
+      master.targets.add(
+          new SmallFiles.Target(id, member(id).disk(), new ServerAddress(id.name(), 1)));
+    }
+  }
+
+  private CompletableFuture<Void> storeWhole(String text, ServerId... chain) {
     ByteBuffer content = StandardCharsets.UTF_8.encode(text);
     CompletableFuture<Void> stored =
         server(CS1)
             .storeChunks(
                 member(CS1).disk(),
-                List.of(new SmallFiles.Chunk(SPEC, Crc32c.of(content), content)));
+                List.of(new SmallFiles.Chunk(SPEC, Crc32c.of(content), content)),
+                List.of(chain));
     time.pass(10);
     return stored;
   }

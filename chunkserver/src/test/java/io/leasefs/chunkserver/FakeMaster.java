@@ -7,9 +7,12 @@ import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.PageRequest;
 import io.leasefs.common.api.Heartbeat.ReportPage;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -37,6 +40,9 @@ final class FakeMaster implements ClusterApi {
   boolean registers = true;
 
   private long number;
+
+  /** The targets of every reservation. */
+  final List<SmallFiles.Target> targets = new ArrayList<>();
 
   /** What the servers have told, in order. */
   final List<Heartbeat.SealAnswer> sealAnswers = new ArrayList<>();
@@ -177,5 +183,11 @@ final class FakeMaster implements ClusterApi {
   /** Sessions that begin from now on are younger than what has this number. */
   synchronized void skipSessionsTo(long number) {
     lastSession = Math.max(lastSession, number);
+  }
+
+  @Override
+  public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
+    return CompletableFuture.completedFuture(
+        new SmallFiles.Reservation(new SessionId(1), chunk, new FileId(1), 1, targets, true));
   }
 }

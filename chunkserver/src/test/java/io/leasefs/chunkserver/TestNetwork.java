@@ -7,8 +7,10 @@ import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.lang.reflect.Proxy;
@@ -44,6 +46,11 @@ final class TestNetwork {
     long life = lives.getOrDefault(from, 0L);
     return address ->
         new ClusterApi() {
+          @Override
+          public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
+            return master.findReservation(chunk);
+          }
+
           @Override
           public CompletableFuture<Registration.Response> register(Registration.Request request) {
             return lives.getOrDefault(from, 0L) == life

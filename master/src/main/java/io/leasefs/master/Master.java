@@ -9,6 +9,7 @@ import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
@@ -26,6 +27,7 @@ import io.leasefs.master.service.ClientService;
 import io.leasefs.master.service.IdentityService;
 import io.leasefs.master.service.KeySender;
 import io.leasefs.master.service.Layouts;
+import io.leasefs.master.service.ReservationReplies;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
@@ -128,6 +130,11 @@ public final class Master {
           @Override
           public CompletableFuture<Registration.Response> register(Registration.Request request) {
             return loop.register(request);
+          }
+
+          @Override
+          public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
+            return state.read(view -> ReservationReplies.forPeer(view, chunk));
           }
 
           @Override

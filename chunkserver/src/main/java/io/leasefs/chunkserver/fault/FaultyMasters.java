@@ -5,6 +5,7 @@ import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -57,6 +58,11 @@ public final class FaultyMasters implements ClusterConnector {
                           faults.dropsFrom(Faults.MASTER)
                               ? new CompletableFuture<>()
                               : CompletableFuture.completedFuture(response)));
+    }
+
+    @Override
+    public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
+      return call(() -> master.findReservation(chunk));
     }
 
     @Override

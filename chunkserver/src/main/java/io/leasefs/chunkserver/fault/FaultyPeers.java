@@ -17,9 +17,11 @@ import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.ProbeAnswer;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.nio.ByteBuffer;
@@ -221,6 +223,12 @@ public final class FaultyPeers implements PeerConnector {
     @Override
     public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
       return network.call(name, () -> peer.sync(chunk, version, seal));
+    }
+
+    @Override
+    public CompletableFuture<Void> storeChunks(
+        DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
+      return network.call(name, () -> peer.storeChunks(disk, chunks, chain));
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.server.security.TokenVerifier;
@@ -29,6 +30,11 @@ public record KeyReceiver(ClusterApi master, TokenVerifier verifier) implements 
                   }
                 });
     return result;
+  }
+
+  @Override
+  public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
+    return master.findReservation(chunk);
   }
 
   @Override

@@ -67,6 +67,7 @@ public final class MasterSession {
   private volatile boolean storingLevel;
   private volatile int heldLeases;
   private volatile boolean leaderAnswers;
+  private volatile Optional<ClusterApi> leader = Optional.empty();
   private volatile Optional<ClusterApi> masterOfStripes = Optional.empty();
 
   /**
@@ -138,6 +139,11 @@ public final class MasterSession {
   /** Whether the leader currently answers this server's heartbeats. Thread-safe. */
   public boolean isConnected() {
     return leaderAnswers;
+  }
+
+  /** The last master to renew the session. Thread-safe. */
+  public Optional<ClusterApi> leader() {
+    return leader;
   }
 
   /** The last master to renew the session, if it uses erasure coding. Thread-safe. */
@@ -312,8 +318,8 @@ public final class MasterSession {
   private void answered(SessionAction.Connect from, Heartbeat.Response response) {
     long connection = from.connection();
     if (response.ttlNanos() > 0 && connection == streamConnection) {
-      masterOfStripes =
-          Optional.of(master(from.master())).filter(_ -> response.usesErasureCoding());
+      leader = Optional.of(master(from.master()));
+      masterOfStripes = leader.filter(_ -> response.usesErasureCoding());
       copyRate.accept(response.copyRate());
       storeFeatureLevel(response.featureLevel());
     }

@@ -6,6 +6,7 @@ import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.IdentityApi.RevocationList;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
@@ -43,6 +44,11 @@ public final class RevocationUpdater {
         return hasList()
             ? master.register(request)
             : fetch(identities).thenCompose(_ -> master.register(request));
+      }
+
+      @Override
+      public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
+        return master.findReservation(chunk);
       }
 
       @Override

@@ -24,12 +24,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the small chunks of one replication factor, one batch at a time. A batch counts only if
- * every server of its reservation acknowledges it; otherwise it is stored again under a new
- * reservation. Confined to the serial executor.
+ * Stores the small chunks of one replication factor: one batch at a time to each server, or several
+ * along a chain. A batch counts only if every server of its reservation acknowledges it; otherwise
+ * it is stored again under a new reservation. Confined to the serial executor.
  */
 final class ChunkUploader {
   private static final int MIN_RESERVED = 16;
@@ -40,7 +41,11 @@ final class ChunkUploader {
   /** A chunk that is ready to commit. The receiver calls {@link HandleRange#done} afterwards. */
   record Stored(Content content, HandleRange range) {}
 
-  private record Entry(Upload upload, CompletableFuture<Stored> stored) {}
+  private record Entry(Upload upload, CompletableFuture<Stored> stored) {
+    int bytes() {
+      return upload.content().remaining();
+    }
+  }
 
   private final int replication;
   private final Executor serial;
@@ -50,13 +55,25 @@ final class ChunkUploader {
   private final ChangeBatcher batcher;
   private final BatchPacer pacer;
   private final WriteLimits limits;
+  private final ChainPolicy chains;
   private final Deque<Entry> queue = new ArrayDeque<>();
 
   /** Servers that have failed since the last successful batch. */
   private final Set<ServerId> avoid = new TreeSet<>();
 
   private @Nullable HandleRange range;
-  private boolean busy;
+
+  /** Whether {@link #next} will be called after a hold, a pause or a reservation. */
+  private boolean waiting;
+
+  private int running;
+
+  /** The content that is queued or in flight. */
+  private long pendingBytes;
+
+  /** The first failure of the running attempts. No other starts until they have all ended. */
+  private @Nullable LeaseFsException attemptFailure;
+
   private int failures;
   private long progressNanos;
 
@@ -77,14 +94,17 @@ final class ChunkUploader {
     this.batcher = batcher;
     this.pacer = pacer;
     this.limits = limits;
+    this.chains = new ChainPolicy(edges.clock().nanos());
   }
 
   CompletableFuture<Stored> store(Upload upload) {
     Entry entry = new Entry(upload, new CompletableFuture<>());
-    queue.add(entry);
-    if (!busy) {
-      restart();
+    if (queue.isEmpty() && running == 0) {
+      progressed();
     }
+    queue.add(entry);
+    pendingBytes += entry.bytes();
+    advance();
     return entry.stored;
   }
 
@@ -94,24 +114,50 @@ final class ChunkUploader {
     }
   }
 
-  /** Forgets past failures and continues with the queue. */
-  private void restart() {
+  /** Forgets past failures. */
+  private void progressed() {
     failures = 0;
     avoid.clear();
     progressNanos = edges.clock().nanos();
-    busy = !queue.isEmpty();
-    if (busy) {
+  }
+
+  private void advance() {
+    if (waiting) {
+      return;
+    }
+    LeaseFsException failure = attemptFailure;
+    if (failure != null && running == 0) {
+      attemptFailure = null;
+      retry(failure);
+    } else if (mayStart()) {
+      waiting = true;
       // Callers that are waiting for the master will bring more content.
-      pacer.pace(queue.size(), batcher::isBusy, this::next);
+      pacer.pace(queue.size(), () -> running == 0 && batcher.isBusy(), this::next);
     }
   }
 
+  private boolean mayStart() {
+    return !queue.isEmpty()
+        && attemptFailure == null
+        && running < (usesChain() ? ChainPolicy.WINDOW : 1);
+  }
+
+  private boolean usesChain() {
+    return range != null
+        && range.canChain()
+        && chains.usesChain(pendingBytes, edges.clock().nanos());
+  }
+
   private void next() {
-    if (range == null || range.isRetired()) {
-      reserve();
-    } else {
-      new Attempt(range).start();
+    while (mayStart()) {
+      if (range == null || range.isRetired()) {
+        reserve();
+        return;
+      }
+      new Attempt(range, usesChain()).start();
     }
+    waiting = false;
+    advance();
   }
 
   private void reserve() {
@@ -147,6 +193,7 @@ final class ChunkUploader {
   }
 
   private void retry(LeaseFsException failure) {
+    waiting = true;
     long pause = RetryPolicy.DEFAULT.pauseNanos(++failures, edges.random().nextLong());
     // A first attempt may have been slow for longer than the timeout before it failed.
     if (failures > 1 && pause >= remainingNanos()) {
@@ -163,56 +210,87 @@ final class ChunkUploader {
   private void failAll(LeaseFsException failure) {
     List<Entry> failing = List.copyOf(queue);
     queue.clear();
+    pendingBytes -= failing.stream().mapToLong(Entry::bytes).sum();
+    waiting = false;
+    attemptFailure = null;
+    progressed();
     failing.forEach(entry -> entry.stored.completeExceptionally(failure));
-    restart();
   }
 
   /**
-   * Sends the head of the queue to all servers of a reservation. Entries leave the queue only on
-   * success.
+   * Sends the head of the queue to all servers of a reservation. After a failure, the entries
+   * return to the queue.
    */
   private final class Attempt {
     private final HandleRange handles;
+    private final boolean chained;
+    private final List<Entry> entries = new ArrayList<>();
     private final List<Chunk> chunks = new ArrayList<>();
     private final List<Chunk> toSync = new ArrayList<>();
     private final Set<ServerId> awaited = new TreeSet<>();
     private boolean ended;
+    private int bytes;
 
-    Attempt(HandleRange handles) {
+    Attempt(HandleRange handles, boolean chained) {
+      this.chained = chained;
       this.handles = handles;
     }
 
     void start() {
-      int bytes = 0;
-      for (Entry entry : queue) {
-        bytes += entry.upload.content().remaining();
-        if (handles.isRetired()
-            || chunks.size() == SmallFiles.MAX_BATCH
-            || bytes > SmallFiles.MAX_BATCH_BYTES) {
-          break;
-        }
-        chunks.add(handles.take(entry.upload));
-        if (entry.upload.synced()) {
-          toSync.add(chunks.get(chunks.size() - 1));
-        }
-      }
-      for (Target target : handles.targets()) {
-        awaited.add(target.server());
-        Futures.onDone(
-            send(target),
-            done -> serial.execute(() -> acknowledged(target.server())),
-            failure -> serial.execute(() -> failed(target.server(), failure)));
+      int limit = chained ? chains.batchBytes() : SmallFiles.MAX_BATCH_BYTES;
+      do {
+        add(queue.remove());
+      } while (!queue.isEmpty()
+          && !handles.isRetired()
+          && chunks.size() < SmallFiles.MAX_BATCH
+          && bytes + queue.element().bytes() <= limit);
+      running++;
+      chains.rate.sent(edges.clock().nanos());
+      List<Target> targets = handles.targets();
+      targets.forEach(target -> awaited.add(target.server()));
+      if (chained) {
+        send(targets);
+      } else {
+        targets.forEach(target -> send(List.of(target)));
       }
     }
 
-    private CompletableFuture<Void> send(Target target) {
-      try {
-        ChunkApi server = edges.network().chunkServer(target.address());
-        CompletableFuture<Void> stored = server.storeChunks(target.disk(), chunks);
-        return toSync.isEmpty() ? stored : stored.thenCompose(done -> sync(server));
-      } catch (RuntimeException failure) {
-        return CompletableFuture.failedFuture(failure);
+    private void add(Entry entry) {
+      Chunk chunk = handles.take(entry.upload);
+      entries.add(entry);
+      chunks.add(chunk);
+      bytes += entry.bytes();
+      if (entry.upload.synced()) {
+        toSync.add(chunk);
       }
+    }
+
+    /** Sends the batch to the first of these servers, which answers for all of them. */
+    private void send(List<Target> route) {
+      Target first = route.get(0);
+      List<ServerId> chain = route.stream().skip(1).map(Target::server).toList();
+      call(
+          first,
+          server -> server.storeChunks(first.disk(), chunks, chain),
+          () -> route.forEach(this::stored));
+    }
+
+    private void stored(Target target) {
+      if (toSync.isEmpty()) {
+        acknowledged(target.server());
+      } else {
+        call(target, this::sync, () -> acknowledged(target.server()));
+      }
+    }
+
+    private void call(
+        Target target, Function<ChunkApi, CompletableFuture<Void>> request, Runnable next) {
+      Futures.onDone(
+          CompletableFuture.completedFuture(target.address())
+              .thenApply(edges.network()::chunkServer)
+              .thenCompose(request),
+          done -> serial.execute(next),
+          failure -> serial.execute(() -> failed(target.server(), failure)));
     }
 
     private CompletableFuture<Void> sync(ChunkApi server) {
@@ -229,25 +307,44 @@ final class ChunkUploader {
       if (ended || !awaited.isEmpty()) {
         return;
       }
-      ended = true;
-      for (Chunk chunk : chunks) {
-        queue.remove().stored.complete(new Stored(chunk.summary(), handles));
+      end(bytes);
+      pendingBytes -= bytes;
+      if (attemptFailure == null) {
+        progressed();
       }
-      restart();
+      for (int i = 0; i < chunks.size(); i++) {
+        entries.get(i).stored.complete(new Stored(chunks.get(i).summary(), handles));
+      }
+      advance();
     }
 
     private void failed(ServerId server, LeaseFsException failure) {
       if (ended) {
         return;
       }
-      ended = true;
+      end(0);
       // Leaving out a server that is merely busy would add repair work to the load.
       if (failure.code() != ErrorCode.BUSY) {
         avoid.add(server);
       }
       handles.retire();
       handles.done(chunks.size());
-      retry(failure);
+      if (chained) {
+        chains.chainFailed(edges.clock().nanos());
+      }
+      for (int i = entries.size() - 1; i >= 0; i--) {
+        queue.addFirst(entries.get(i));
+      }
+      if (attemptFailure == null) {
+        attemptFailure = failure;
+      }
+      advance();
+    }
+
+    private void end(int storedBytes) {
+      ended = true;
+      running--;
+      chains.rate.answered(storedBytes, edges.clock().nanos());
     }
   }
 }

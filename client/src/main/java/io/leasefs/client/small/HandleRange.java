@@ -34,6 +34,10 @@ final class HandleRange {
     return reservation.targets();
   }
 
+  boolean canChain() {
+    return reservation.forwards() && targets().size() > 1;
+  }
+
   int taken() {
     return taken;
   }

@@ -46,12 +46,13 @@ record TokenChunkServer(ChunkApi server, TokenCache tokens, ClientEdges edges) i
   }
 
   @Override
-  public CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
+  public CompletableFuture<Void> storeChunks(
+      DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
     return chunks.isEmpty()
-        ? server.storeChunks(disk, chunks)
+        ? server.storeChunks(disk, chunks, chain)
         : call(
             new Request(Access.STORE, chunks.get(0).spec().handle()),
-            api -> api.storeChunks(disk, chunks));
+            api -> api.storeChunks(disk, chunks, chain));
   }
 
   @Override

@@ -28,6 +28,7 @@ import io.leasefs.common.api.SmallFiles.Reservation;
 import io.leasefs.common.api.SmallFiles.Succeeded;
 import io.leasefs.common.api.SmallFiles.Target;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
@@ -49,6 +50,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SmallFileClientTest {
   private static final long MILLI = 1_000_000;
@@ -64,6 +67,10 @@ class SmallFileClientTest {
   private boolean masterSilent;
   private int staleBatches;
   private int storeCalls;
+  private boolean forwards;
+  private boolean peersCut;
+  private long sentBytes;
+  private long storeNanos = MILLI;
   private SmallFileClient client;
 
   @BeforeEach
@@ -130,6 +137,63 @@ class SmallFileClientTest {
         .extracting(Target::server)
         .doesNotContain(Layouts.server(2));
     assertThat(committed()).containsExactly(reservations.get(1).firstChunk());
+  }
+
+  @Test
+  void slowWriterSendsEachFileOnceAndSeveralAtATime() {
+    forwards = true;
+    storeNanos = 100 * MILLI;
+    var puts = put(60, 100_000);
+    time.pass(50 * MILLI);
+    assertThat(storeCalls).isEqualTo(ChainPolicy.WINDOW);
+    time.pass(2 * SECOND);
+    assertThat(puts).allSatisfy(put -> assertThat(put).isCompleted());
+    assertThat(sentBytes).isEqualTo(60 * 100_000);
+  }
+
+  @Test
+  void fastWriterSendsToEachServerOnceItKnowsItsRate() {
+    forwards = true;
+    for (int i = 0; i < 2; i++) {
+      put(1, 100_000);
+      time.pass(SECOND);
+    }
+    assertThat(storeCalls).isEqualTo(1 + 3);
+  }
+
+  @Test
+  void olderServersGetNoChain() {
+    put(1, 100_000);
+    time.pass(SECOND);
+    assertThat(storeCalls).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void onlyTheFailedMemberOfAChainIsReplaced(int failed) {
+    forwards = true;
+    silentServers.add(failed);
+    put(20, 100_000);
+    time.pass(10 * SECOND);
+    assertThat(committed()).hasSize(20).doesNotHaveDuplicates();
+    assertThat(reservations.get(reservations.size() - 1).targets())
+        .extracting(Target::server)
+        .hasSize(3)
+        .doesNotContain(Layouts.server(failed));
+    assertThat(batches.stream().flatMap(batch -> batch.released().stream()))
+        .hasSameSizeAs(reservations);
+  }
+
+  @Test
+  void serversThatCannotReachEachOtherAreAllKept() {
+    forwards = true;
+    peersCut = true;
+    put(20, 100_000);
+    time.pass(SECOND);
+    assertThat(committed()).hasSize(20);
+    assertThat(reservations)
+        .extracting(Reservation::targets)
+        .containsOnly(reservations.get(0).targets());
   }
 
   @Test
@@ -233,10 +297,23 @@ class SmallFileClientTest {
   private FakeChunkServer chunkServer(int number) {
     return new FakeChunkServer() {
       @Override
-      public CompletableFuture<Void> storeChunks(DiskId disk, List<Chunk> chunks) {
+      public CompletableFuture<Void> storeChunks(
+          DiskId disk, List<Chunk> chunks, List<ServerId> chain) {
         SmallFiles.verify(chunks);
         storeCalls++;
-        return silentServers.contains(number) ? new CompletableFuture<>() : later(null);
+        sentBytes += chunks.stream().mapToInt(chunk -> chunk.content().remaining()).sum();
+        CompletableFuture<Void> answer = new CompletableFuture<>();
+        if ((peersCut && !chain.isEmpty())
+            || silentServers.stream().map(Layouts::server).anyMatch(chain::contains)) {
+          time.after(
+              storeNanos,
+              () ->
+                  answer.completeExceptionally(
+                      new LeaseFsException(ErrorCode.BUSY, "cannot forward")));
+        } else if (!silentServers.contains(number)) {
+          time.after(storeNanos, () -> answer.complete(null));
+        }
+        return answer;
       }
     };
   }
@@ -258,7 +335,8 @@ class SmallFileClientTest {
       }
       long first = 10_000L * (reservations.size() + 1);
       Reservation reservation =
-          new Reservation(SESSION, new ChunkHandle(first), new FileId(first), count, targets);
+          new Reservation(
+              SESSION, new ChunkHandle(first), new FileId(first), count, targets, forwards);
       reservations.add(reservation);
       return later(reservation);
     }

@@ -85,7 +85,7 @@ class OwnershipTest {
   private static final String NOT_FOR_USERS =
       """
       SetQuota Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
-      AcceptMixedFiles ClientLeases SetErasurePolicy ErasurePolicies Reconstruction
+      AcceptMixedFiles ClientLeases SetErasurePolicy ErasurePolicies Reconstruction FindReservation
       DeleteQuarantined CacheHolders Rebalance MoveLease AddMaster RemoveMaster TransferLeader
       CreateBackup ReadBackup ListRevoked SetRevoked Register Heartbeat Peer Copy ServerEvents Fault
       Scrub ChangeDisk

@@ -78,9 +78,9 @@ class RpcAccessTest {
       uacm IdentityService WhoAmI
       -acm IdentityService ListRevoked
       -a-m IdentityService SetRevoked
-      --c- ClusterService Register Heartbeat Reconstruction
-      uacm ChunkService Read Sync Probe
-      ua-m ChunkService Mutate Inspect StoreChunks
+      --c- ClusterService Register Heartbeat Reconstruction FindReservation
+      uacm ChunkService Read Sync Probe StoreChunks
+      ua-m ChunkService Mutate Inspect
       --c- ChunkService Peer Copy
       -a-m ChunkService ServerEvents Fault Scrub ChangeDisk
       -a-m StatisticsService GetStatistics

@@ -314,6 +314,16 @@ public interface ChunkApi {
    * overwrites a replica. After a failure, any of them may have been stored.
    */
   default CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
+    return storeChunks(disk, chunks, List.of());
+  }
+
+  /**
+   * Also forwards the chunks along a chain of other targets, and completes when all have stored
+   * them. Fails with BUSY if one of those has not. Older servers ignore the chain, so it must be
+   * empty unless the reservation {@linkplain SmallFiles.Reservation#forwards forwards}.
+   */
+  default CompletableFuture<Void> storeChunks(
+      DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
     return SmallFiles.unsupported();
   }
 

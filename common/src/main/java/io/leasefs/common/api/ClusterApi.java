@@ -30,6 +30,13 @@ public interface ClusterApi {
     return CompletableFuture.completedFuture(Optional.empty());
   }
 
+  /**
+   * The active reservation of a handle, with internal addresses. Fails with NOT_FOUND without one.
+   */
+  default CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
+    return SmallFiles.unsupported();
+  }
+
   /** The server's side of an open stream. */
   interface HeartbeatStream {
     /** Sends without blocking. The request is dropped if the stream is broken. */

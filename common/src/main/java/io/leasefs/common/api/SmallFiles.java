@@ -59,15 +59,32 @@ public final class SmallFiles {
 
   /**
    * {@code count} consecutive handles, each paired with the file id that a {@link Put} of it gets.
+   *
+   * @param forwards whether the targets can forward chunks to each other
    */
   public record Reservation(
       SessionId session,
       ChunkHandle firstChunk,
       FileId firstFile,
       int count,
-      List<Target> targets) {
+      List<Target> targets,
+      boolean forwards) {
     public Reservation {
       targets = List.copyOf(targets);
+    }
+
+    /** A reservation whose targets do not forward. */
+    public Reservation(
+        SessionId session,
+        ChunkHandle firstChunk,
+        FileId firstFile,
+        int count,
+        List<Target> targets) {
+      this(session, firstChunk, firstFile, count, targets, false);
+    }
+
+    public boolean contains(ChunkHandle chunk) {
+      return chunk.value() >= firstChunk.value() && chunk.value() - firstChunk.value() < count;
     }
   }
 

@@ -12,6 +12,7 @@ public enum Feature {
   CLEAN_STOPS(2, "logging clean stops"),
   READMISSION(2, "readmitting replicas"),
   DISK_CHANGES(2, "adding, draining and removing disks"),
+  SMALL_FILE_CHAINS(2, "forwarding small files between chunkservers"),
   PARTIAL_COPIES(2, "copies that lack blocks");
 
   private final int level;

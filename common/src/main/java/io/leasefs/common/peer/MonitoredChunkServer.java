@@ -51,8 +51,9 @@ record MonitoredChunkServer(FailureDetector detector, ServerAddress address, Chu
   }
 
   @Override
-  public CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
-    return unary(() -> server.storeChunks(disk, chunks));
+  public CompletableFuture<Void> storeChunks(
+      DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
+    return unary(() -> server.storeChunks(disk, chunks, chain));
   }
 
   /** Cancels the request after a failure, which frees its connection and its content. */

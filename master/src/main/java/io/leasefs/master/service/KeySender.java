@@ -4,6 +4,7 @@ import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.server.security.TokenSigner;
@@ -16,6 +17,11 @@ public record KeySender(ClusterApi master, TokenSigner signer) implements Cluste
   @Override
   public CompletableFuture<Registration.Response> register(Registration.Request request) {
     return master.register(request).thenApply(response -> response.withTokenKeys(signer.keys()));
+  }
+
+  @Override
+  public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
+    return master.findReservation(chunk);
   }
 
   @Override

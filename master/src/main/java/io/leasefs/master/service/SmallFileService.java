@@ -14,12 +14,8 @@ import io.leasefs.common.api.SmallFiles.Outcome;
 import io.leasefs.common.api.SmallFiles.Put;
 import io.leasefs.common.api.SmallFiles.Reservation;
 import io.leasefs.common.api.SmallFiles.Succeeded;
-import io.leasefs.common.api.SmallFiles.Target;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Feature;
-import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
@@ -33,11 +29,9 @@ import io.leasefs.master.log.OperationResult.Reserved;
 import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.ReplicaPlacer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -67,7 +61,10 @@ final class SmallFileService {
         (leader, call) ->
             new Operation.ReserveChunks(
                 call, count, place(leader.placer(), replication, avoid, writer)),
-        (leader, value) -> leader.context().read(view -> reply(view, (Reserved) value)));
+        (leader, value) ->
+            leader
+                .context()
+                .read(view -> ReservationReplies.of(view, (Reserved) value, layouts::address)));
   }
 
   CompletableFuture<BatchResult> write(RequestId id, Batch batch) {
@@ -142,23 +139,6 @@ final class SmallFileService {
     } catch (LeaseFsException full) {
       return full.getMessage() + "; " + full.hint();
     }
-  }
-
-  private Reservation reply(StateView view, Reserved reserved) {
-    List<Target> targets = new ArrayList<>();
-    for (Placement place : reserved.placements()) {
-      ServerEntry server =
-          view.server(place.server())
-              .orElseThrow(
-                  () -> new LeaseFsException(ErrorCode.BUSY, place.server() + " has been removed"));
-      targets.add(new Target(place.server(), place.disk(), layouts.address(server.endpoints())));
-    }
-    return new Reservation(
-        reserved.session(),
-        new ChunkHandle(reserved.firstChunk()),
-        new FileId(reserved.firstFile()),
-        reserved.count(),
-        targets);
   }
 
   private static BatchResult reply(StateView view, FilesWritten written) {

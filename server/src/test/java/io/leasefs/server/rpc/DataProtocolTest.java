@@ -22,6 +22,7 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.channel.DataClient;
 import io.leasefs.common.rpc.codec.ChunkMethods;
@@ -71,7 +72,8 @@ class DataProtocolTest {
         }
 
         @Override
-        public CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> batch) {
+        public CompletableFuture<Void> storeChunks(
+            DiskId disk, List<SmallFiles.Chunk> batch, List<ServerId> chain) {
           if (Thread.currentThread().getName().contains("-data")) {
             storedDirectly = batch;
           }

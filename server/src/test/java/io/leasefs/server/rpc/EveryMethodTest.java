@@ -96,6 +96,9 @@ class EveryMethodTest {
         .filter(method -> Modifier.isPublic(method.getModifiers()))
         .filter(method -> method.getReturnType() == CompletableFuture.class)
         .filter(method -> !List.of(method.getParameterTypes()).contains(ChunkApi.Sink.class))
+        // This overload arrives as the one with a chain; DataProtocolTest sends it.
+        .filter(
+            method -> !(method.getName().equals("storeChunks") && method.getParameterCount() == 2))
         .sorted(Comparator.comparing(Method::toGenericString));
   }
 

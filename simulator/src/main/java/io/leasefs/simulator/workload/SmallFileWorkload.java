@@ -132,7 +132,7 @@ final class SmallFileWorkload {
   }
 
   private RecordLedger.Entry record(FilePath path) {
-    int most = random.nextInt(20) == 0 ? 100_000 : 3_000;
+    int most = random.nextInt(4) == 0 ? 100_000 : 3_000;
     return records.submit(
         path,
         client.writer(),

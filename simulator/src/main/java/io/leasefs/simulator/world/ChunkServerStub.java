@@ -475,21 +475,23 @@ final class ChunkServerStub implements ChunkApi {
   }
 
   @Override
-  public CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> batch) {
+  public CompletableFuture<Void> storeChunks(
+      DiskId disk, List<SmallFiles.Chunk> batch, List<ServerId> chain) {
     int bytes = batch.stream().mapToInt(one -> one.content().remaining()).sum();
     return network
         .upload(from, address, "storeChunks", bytes)
-        .thenCompose(_ -> storeUploaded(disk, batch));
+        .thenCompose(_ -> storeUploaded(disk, batch, chain));
   }
 
-  private CompletableFuture<Void> storeUploaded(DiskId disk, List<SmallFiles.Chunk> batch) {
+  private CompletableFuture<Void> storeUploaded(
+      DiskId disk, List<SmallFiles.Chunk> batch, List<ServerId> chain) {
     return network
         .call(
             from,
             address,
             ChunkApi.class,
             "storeChunks",
-            CALL_NANOS,
+            CALL_NANOS * (1 + chain.size()),
             (ChunkApi chunks) ->
                 chunks
                     .storeChunks(
@@ -501,7 +503,8 @@ final class ChunkServerStub implements ChunkApi {
                                         one.spec(),
                                         one.checksum(),
                                         one.content().asReadOnlyBuffer()))
-                            .toList())
+                            .toList(),
+                        chain)
                     .thenApply(stored -> true))
         .thenAccept(stored -> {});
   }

@@ -6,6 +6,7 @@ import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.RequestId;
@@ -144,6 +145,17 @@ final class MasterStub implements ClusterApi {
     Set<ChunkHandle> both = new HashSet<>(one);
     both.addAll(other);
     return both;
+  }
+
+  @Override
+  public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
+    return network.call(
+        from,
+        address,
+        Services.class,
+        "findReservation",
+        CALL_NANOS,
+        (Services services) -> services.chunkservers().findReservation(chunk));
   }
 
   @Override

@@ -29,6 +29,7 @@ final class ServerCounters {
     this.tally = tally;
     counters.add(new Counter("direct-write-bytes", "leasefs_direct_write_bytes_total"));
     counters.add(new Counter("pack-compaction", "leasefs_pack_compactions_total"));
+    counters.add(new Counter("forwarded-chunk", "leasefs_forwarded_chunks_total"));
     if (directPort) {
       counters.add(new Counter("direct-read-bytes", "leasefs_direct_read_bytes_total"));
       counters.add(new Counter("data-protocol-bytes", "leasefs_write_received_bytes_total/direct"));

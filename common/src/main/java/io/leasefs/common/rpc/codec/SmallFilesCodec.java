@@ -43,7 +43,8 @@ public final class SmallFilesCodec {
             .setSession(value.session().value())
             .setFirstChunk(value.firstChunk().value())
             .setFirstFile(value.firstFile().value())
-            .setCount(value.count());
+            .setCount(value.count())
+            .setForwards(value.forwards());
     for (Target target : value.targets()) {
       to.addTargets(
           ReservationProto.Target.newBuilder()
@@ -60,7 +61,8 @@ public final class SmallFilesCodec {
         new ChunkHandle(from.getFirstChunk()),
         new FileId(from.getFirstFile()),
         from.getCount(),
-        each(from.getTargetsList(), SmallFilesCodec::toModel));
+        each(from.getTargetsList(), SmallFilesCodec::toModel),
+        from.getForwards());
   }
 
   private static Target toModel(ReservationProto.Target from) {

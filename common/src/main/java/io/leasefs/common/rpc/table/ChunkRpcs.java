@@ -128,20 +128,23 @@ public interface ChunkRpcs extends ChunkApi {
   Rpc<StoreChunksRequest, Void> STORE_CHUNKS =
       TABLE.addVoid(
           ChunkServiceGrpc.getStoreChunksMethod(),
-          Access.CLIENTS,
+          Access.EVERYONE,
           (chunks, request) ->
               chunks.storeChunks(
                   new DiskId(request.getDisk()),
-                  ProtoCodec.each(request.getChunksList(), SmallFilesCodec::toModel)));
+                  ProtoCodec.each(request.getChunksList(), SmallFilesCodec::toModel),
+                  each(request.getChainList(), ServerId::new)));
 
   @Override
-  default CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
+  default CompletableFuture<Void> storeChunks(
+      DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
     return STORE_CHUNKS.call(
         calls(),
         StoreChunksRequest.newBuilder()
             .setAccessToken(accessToken())
             .setDisk(disk.text())
             .addAllChunks(each(chunks, SmallFilesCodec::toProto))
+            .addAllChain(each(chain, ServerId::name))
             .build(),
         FailureDetector.MAX_WAIT_NANOS);
   }

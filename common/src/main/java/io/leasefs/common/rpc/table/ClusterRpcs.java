@@ -3,14 +3,17 @@ package io.leasefs.common.rpc.table;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.ClusterCodec;
 import io.leasefs.common.rpc.codec.ErasureCodec;
+import io.leasefs.common.rpc.codec.SmallFilesCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.common.security.Caller;
 import io.leasefs.proto.v1.ClusterServiceGrpc;
+import io.leasefs.proto.v1.FindReservationRequest;
 import io.leasefs.proto.v1.ReconstructionRequest;
 import io.leasefs.proto.v1.RegisterRequest;
 import java.util.Optional;
@@ -58,5 +61,19 @@ public interface ClusterRpcs extends ClusterApi {
             .setChunk(chunk.value())
             .setServer(server.name())
             .build());
+  }
+
+  Rpc<FindReservationRequest, SmallFiles.Reservation> FIND_RESERVATION =
+      TABLE.add(
+          ClusterServiceGrpc.getFindReservationMethod(),
+          Access.CHUNKSERVERS,
+          (cluster, request) -> cluster.findReservation(new ChunkHandle(request.getChunk())),
+          SmallFilesCodec::toProto,
+          SmallFilesCodec::toModel);
+
+  @Override
+  default CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
+    return FIND_RESERVATION.call(
+        calls(), FindReservationRequest.newBuilder().setChunk(chunk.value()).build());
   }
 }
