@@ -6,6 +6,7 @@ groups:
       - alert: LeaseFsServerDown
         expr: >-
           max by (job, server) (leasefs_cluster_server_up + leasefs_cluster_server_drained) == 0
+          unless on (job, server) leasefs_cluster_server_maintenance_seconds > 0
         labels: { severity: warning }
         annotations:
           summary: "Chunkserver {{ $labels.server }} is down."
@@ -78,6 +79,21 @@ groups:
         annotations:
           summary: "Chunks or stripes have depended on one rack for an hour."
           description: "Start chunkservers or free space on other racks. 'leasefs fsck' lists the files."
+
+      # One rack, or fewer than three masters, can never tolerate a loss.
+      - alert: LeaseFsNoRedundancy
+        expr: >-
+          max by (job, domain) (leasefs_cluster_tolerable_losses{domain="server"}
+          or (leasefs_cluster_tolerable_losses{domain="rack"} and on (job) leasefs_cluster_racks > 1)
+          or label_replace(leasefs_master_tolerable_losses
+          and on (job, instance) leasefs_master_leading == 1
+          and on (job, instance) count by (job, instance) (leasefs_master_peer_up) > 2,
+          "domain", "master", "", "")) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The cluster cannot lose another {{ $labels.domain }}."
+          description: "See 'leasefs status'. 'leasefs node ok-to-stop' names a file at risk."
 
       - alert: LeaseFsCorruptReplicas
         expr: max by (job) (leasefs_cluster_replicas_corrupt) > 0

@@ -13,6 +13,12 @@ tests:
         values: 1+0x10 0+0x30
       - series: leasefs_cluster_server_drained{job="leasefs",server="cs2"}
         values: 1+0x10 1+0x30
+      - series: leasefs_cluster_server_up{job="leasefs",server="cs3"}
+        values: 0+0x40
+      - series: leasefs_cluster_server_drained{job="leasefs",server="cs3"}
+        values: 0+0x40
+      - series: leasefs_cluster_server_maintenance_seconds{job="leasefs",server="cs3"}
+        values: 60+0x40
     alert_rule_test:
       - { alertname: LeaseFsServerDown, eval_time: 10m, exp_alerts: [] }
       - alertname: LeaseFsServerDown
@@ -284,6 +290,50 @@ tests:
             exp_annotations:
               summary: "master uses more than 85% of its heap."
               description: "Raise -Xmx in LEASEFS_OPTS."
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_tolerable_losses{job="leasefs",domain="server"}
+        values: 1+0x10 0+0x30
+      - series: leasefs_cluster_tolerable_losses{job="leasefs",domain="rack"}
+        values: 1+0x10 0+0x30
+      - series: leasefs_cluster_racks{job="leasefs"}
+        values: 2+0x40
+      - series: leasefs_master_tolerable_losses{job="leasefs"}
+        values: 1+0x10 0+0x30
+      - series: leasefs_master_leading{job="leasefs"}
+        values: 1+0x40
+      - series: leasefs_master_peer_up{job="leasefs",master="master1"}
+        values: 1+0x40
+      - series: leasefs_master_peer_up{job="leasefs",master="master2"}
+        values: 1+0x40
+      - series: leasefs_master_peer_up{job="leasefs",master="master3"}
+        values: 1+0x10 0+0x30
+      - series: leasefs_cluster_tolerable_losses{job="leasefs-small",domain="rack"}
+        values: 0+0x40
+      - series: leasefs_cluster_racks{job="leasefs-small"}
+        values: 1+0x40
+      - series: leasefs_master_tolerable_losses{job="leasefs-small"}
+        values: 0+0x40
+      - series: leasefs_master_leading{job="leasefs-small"}
+        values: 1+0x40
+    alert_rule_test:
+      - { alertname: LeaseFsNoRedundancy, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsNoRedundancy
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning, domain: server }
+            exp_annotations:
+              summary: "The cluster cannot lose another server."
+              description: "See 'leasefs status'. 'leasefs node ok-to-stop' names a file at risk."
+          - exp_labels: { job: leasefs, severity: warning, domain: rack }
+            exp_annotations:
+              summary: "The cluster cannot lose another rack."
+              description: "See 'leasefs status'. 'leasefs node ok-to-stop' names a file at risk."
+          - exp_labels: { job: leasefs, severity: warning, domain: master }
+            exp_annotations:
+              summary: "The cluster cannot lose another master."
+              description: "See 'leasefs status'. 'leasefs node ok-to-stop' names a file at risk."
 
   # The test's clock starts at 0. The first certificate expires after 14 days and 20 minutes.
   - interval: 1m

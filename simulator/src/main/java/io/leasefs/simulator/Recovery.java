@@ -8,6 +8,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.rules.PlacementRules;
 import io.leasefs.simulator.rules.SliceTime;
 import io.leasefs.simulator.rules.StripeRules;
+import io.leasefs.simulator.rules.ToleranceRules;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.Swarm;
@@ -20,6 +21,7 @@ import io.leasefs.simulator.workload.Workload;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
@@ -30,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class Recovery implements RestoreWorkload.Driver {
   private static final long MILLI = 1_000_000;
   private static final long SECOND = 1_000 * MILLI;
+  private static final int TOLERANCE_ATTEMPTS = 4;
 
   private final Scenario scenario;
   private final EventLoop loop;
@@ -223,6 +226,7 @@ final class Recovery implements RestoreWorkload.Driver {
     if (!loop.isOver() && scenario.runs(Workload.RACKS) && !awaitPlacement()) {
       return;
     }
+    checkTolerance();
     if (!loop.isOver()) {
       world.masters().catchUp();
       checked.check();
@@ -243,6 +247,27 @@ final class Recovery implements RestoreWorkload.Driver {
     }
     loop.evaluated(PlacementRules.NAME);
     return !unrecoverable;
+  }
+
+  /** Asks for a few seconds, because reports and conversions may still be under way. */
+  private void checkTolerance() {
+    ToleranceRules rules = new ToleranceRules(loop, world.checks().cluster);
+    for (int attempt = 1; !loop.isOver(); attempt++) {
+      var claim = world.masters().tolerance();
+      pass(SECOND, claim::isDone);
+      Optional<String> problem =
+          claim
+              .getNow(Optional.empty())
+              .map(rules::counterexample)
+              .orElse(Optional.of("the status does not say what can be lost"));
+      if (problem.isEmpty() || loop.isOver()) {
+        return;
+      }
+      if (attempt == TOLERANCE_ATTEMPTS) {
+        loop.violated(ToleranceRules.NAME, problem.get());
+      }
+      pass(SECOND, () -> false);
+    }
   }
 
   /** Half of the runs delete the copies, and the others must bring them to their goal. */

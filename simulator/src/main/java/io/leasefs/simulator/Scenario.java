@@ -29,6 +29,7 @@ import io.leasefs.simulator.workload.ErasureWorkload;
 import io.leasefs.simulator.workload.ExclusiveWorkload;
 import io.leasefs.simulator.workload.LinkWorkload;
 import io.leasefs.simulator.workload.LockWorkload;
+import io.leasefs.simulator.workload.MaintenanceWorkload;
 import io.leasefs.simulator.workload.OpenFileWorkload;
 import io.leasefs.simulator.workload.QuotaRules;
 import io.leasefs.simulator.workload.QuotaWorkload;
@@ -292,6 +293,10 @@ final class Scenario {
     if (runs(Workload.REBALANCE) && position == 0) {
       rebalance(process);
       throttle(process);
+    }
+    if (runs(Workload.MAINTENANCE) && position == 0) {
+      new MaintenanceWorkload(world, process, () -> loop.sinceTheBeginning() > swarm.loadNanos())
+          .start();
     }
     if (runs(Workload.UPGRADE) && position == 0) {
       new UpgradeWorkload(world, process, () -> finishing).startWithin(swarm.loadNanos());

@@ -19,6 +19,7 @@ import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.api.Tolerance;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.ErasureScheme;
@@ -32,6 +33,7 @@ import io.leasefs.master.state.MetadataState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.disk.SimulatedDisk;
+import io.leasefs.simulator.rules.ToleranceRules;
 import io.leasefs.simulator.runtime.Rates;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.world.ChunkNode;
@@ -350,8 +352,10 @@ class ErasureScenariosTest {
     leaveFree(3 << 20);
     setPolicy(null);
     script.pass(5 * SECOND);
+    assertThat(status().stripesWithoutRoom()).isEqualTo(2);
     setPolicy(new ErasurePolicy(SCHEME, 0));
     leaveFree(1 << 30);
+    assertThat(status().stripesWithoutRoom()).isZero();
     assertThat(script.chunks()).isEqualTo(coded);
 
     setPolicy(null);
@@ -387,6 +391,30 @@ class ErasureScenariosTest {
     kill(lost);
     long degraded = chunksOn(lost);
     script.until(30 * SECOND, "a repair", () -> chunksOn(lost) < degraded);
+  }
+
+  @Test
+  void stripeToleratesAsManyLossesAsItHasSpareMembers() {
+    convert(5);
+    assertTolerance(2, 2);
+    kill(holder(0));
+    script.pass(4 * SECOND);
+    assertTolerance(1, 1);
+    assertThat(checkStop(holder(0).id(), holder(1).id())).isEmpty();
+    assertThat(checkStop(holder(1).id(), holder(2).id()).orElseThrow()).contains("/archive/f");
+  }
+
+  private Optional<String> checkStop(ServerId... servers) {
+    return await(router.askAdmin("check", 0, admin -> admin.checkStop(List.of(servers))));
+  }
+
+  /** The status must have these figures, and the disks must allow no higher ones. */
+  private void assertTolerance(int servers, int racks) {
+    ToleranceRules rules = new ToleranceRules(script.loop, script.world.checks().cluster);
+    assertThat(status().tolerance()).contains(new Tolerance(servers, racks));
+    assertThat(rules.counterexample(new Tolerance(servers, racks))).isEmpty();
+    assertThat(rules.counterexample(new Tolerance(servers + 1, racks))).isPresent();
+    assertThat(rules.counterexample(new Tolerance(servers, racks + 1))).isPresent();
   }
 
   private long chunksOn(ChunkNode node) {
@@ -436,6 +464,7 @@ class ErasureScenariosTest {
     script.pass(4 * SECOND);
     assertEachRackMayFail(racks);
 
+    assertTolerance(2, 1);
     var request = new Rebalance.Request(Rebalance.Action.START, 1, 1 << 30);
     await(router.askAdmin("rebalance", 0, admin -> admin.rebalance(request)));
     script.pass(5 * SECOND);

@@ -27,12 +27,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs node ls|get|drain|undrain|rm}. */
+/** {@code leasefs node ls|get|maintenance|ok-to-stop|drain|undrain|rm}. */
 @Command(
     description = "List, drain and remove chunkservers.",
     subcommands = {
       NodeCommand.Ls.class,
       NodeCommand.Get.class,
+      NodeMaintenanceCommand.class,
+      OkToStopCommand.class,
       NodeCommand.Drain.class,
       NodeCommand.Undrain.class,
       NodeCommand.Rm.class
@@ -71,6 +73,8 @@ final class NodeCommand extends CommandGroup {
         node.silentNanos(),
         "leaseLeftNanos",
         node.leaseLeftNanos(),
+        "maintenanceLeftNanos",
+        node.maintenanceLeftNanos(),
         "leases",
         node.leases(),
         "replicas",
@@ -87,6 +91,11 @@ final class NodeCommand extends CommandGroup {
     return node.state() == NodeState.SILENT
         ? "unresponsive"
         : node.state().name().toLowerCase(Locale.ROOT);
+  }
+
+  private static String maintenance(NodeStatus node) {
+    long left = node.maintenanceLeftNanos();
+    return left == 0 ? "" : " (maintenance, " + Quantities.duration(left) + " left)";
   }
 
   static NodeStatus find(BaseCommand command, String name) {
@@ -135,7 +144,7 @@ final class NodeCommand extends CommandGroup {
             node.server().name(),
             json(node),
             node.server().name(),
-            state(node),
+            state(node) + maintenance(node),
             node.address().toString(),
             node.rack(),
             Long.toString(node.leases()),

@@ -33,6 +33,9 @@ import picocli.CommandLine.Option;
         on every node is not under-replicated, whatever its goal. An unresponsive disk counts as
         'degraded'; a failed one does only until its replicas are replaced.
 
+        'can lose' says how many more disks, nodes or racks may fail at once without losing data,
+        and how many masters without losing the quorum.
+
         Examples:
           leasefs status
           leasefs status --json
@@ -58,6 +61,7 @@ final class StatusCommand extends BaseCommand {
       json.put(
           "backupAgeMillis",
           BackupSummary.of(masters).flatMap(BackupSummary::ageMillis).orElse(null));
+      json.put("canLose", new ToleranceSummary(status.tolerance(), masters).json());
       out().answer(json, text(status, masters, health));
       out().flush();
       if (!watch) {
@@ -99,6 +103,8 @@ final class StatusCommand extends BaseCommand {
         status.version(),
         "featureLevel",
         status.featureLevel().map(FeatureLevel::number).orElse(null),
+        "canFinalize",
+        status.canFinalize(),
         "leader",
         status.leader().name(),
         "term",
@@ -117,6 +123,8 @@ final class StatusCommand extends BaseCommand {
         status.nodesDraining(),
         "nodesDead",
         status.nodesDead(),
+        "nodesInMaintenance",
+        status.nodesInMaintenance(),
         "usedBytes",
         status.usedBytes(),
         "totalBytes",
@@ -152,19 +160,27 @@ final class StatusCommand extends BaseCommand {
         "disks",
         json(status.disks()),
         "erasure",
-        json(status.erasure()),
+        json(status.erasure(), status.stripesWithoutRoom()),
         "lastReassignment",
         status.lastReassignment().map(EventRows::json).orElse(null));
   }
 
-  private static Map<String, Object> json(Erasure.Totals coded) {
+  private static Map<String, Object> json(Erasure.Totals coded, long withoutRoom) {
     return Json.object(
-        "stripes", coded.stripes(),
-        "degradedStripes", coded.degradedStripes(),
-        "convertingStripes", coded.convertingStripes(),
-        "dataBytes", coded.dataBytes(),
-        "storedBytes", coded.storedBytes(),
-        "waitingBytes", coded.waitingBytes());
+        "stripes",
+        coded.stripes(),
+        "degradedStripes",
+        coded.degradedStripes(),
+        "convertingStripes",
+        coded.convertingStripes(),
+        "stripesWithoutRoom",
+        withoutRoom,
+        "dataBytes",
+        coded.dataBytes(),
+        "storedBytes",
+        coded.storedBytes(),
+        "waitingBytes",
+        coded.waitingBytes());
   }
 
   private static Map<String, Object> json(DiskTotals disks) {
@@ -216,6 +232,7 @@ final class StatusCommand extends BaseCommand {
   private String text(ClusterStatus s, List<MasterStatus> masters, String health) {
     List<String> lines = new ArrayList<>();
     lines.add(String.format("cluster  %s  %s%s", s.clusterId(), health, causes(s, masters)));
+    lines.add(new ToleranceSummary(s.tolerance(), masters).text());
     lines.add(
         String.format(
             "master   %s, version %s, up %s",
@@ -232,11 +249,14 @@ final class StatusCommand extends BaseCommand {
       }
     }
     BackupSummary.of(masters).map(BackupSummary::text).ifPresent(lines::add);
-    s.featureLevel().ifPresent(level -> lines.add(features(level, masters)));
+    s.featureLevel().ifPresent(level -> lines.add(features(level, s.canFinalize(), masters)));
     lines.add(
         String.format(
-            "nodes    %d live, %d unresponsive, %d draining, %d dead",
-            s.nodesLive(), s.nodesSilent(), s.nodesDraining(), s.nodesDead()));
+                "nodes    %d live, %d unresponsive, %d draining, %d dead",
+                s.nodesLive(), s.nodesSilent(), s.nodesDraining(), s.nodesDead())
+            + (s.nodesInMaintenance() > 0
+                ? "; " + s.nodesInMaintenance() + " in maintenance"
+                : ""));
     if (s.disks().total() > 0) {
       lines.add(text(s.disks()));
     }
@@ -267,6 +287,12 @@ final class StatusCommand extends BaseCommand {
     lines.add(
         String.format("replicas %d: %d stale, %d corrupt", s.replicas(), s.stale(), s.damaged()));
     lines.addAll(text(s.erasure()));
+    if (s.stripesWithoutRoom() > 0) {
+      lines.add(
+          "         "
+              + s.stripesWithoutRoom()
+              + " waiting for room to convert back: free some space");
+    }
     lines.add(
         "leases   "
             + s.leasesHeld()
@@ -278,12 +304,16 @@ final class StatusCommand extends BaseCommand {
     return String.join("\n", lines) + quarantined(s.quarantined()) + next(health);
   }
 
-  private static String features(FeatureLevel level, List<MasterStatus> masters) {
+  private static String features(
+      FeatureLevel level, boolean canFinalize, List<MasterStatus> masters) {
+    if (canFinalize) {
+      return "features level " + level + ": all servers are ready for 'leasefs upgrade finalize'";
+    }
     boolean canRise =
         masters.stream().anyMatch(master -> level.isBelow(master.release().maxLevel()));
     return "features level "
         + level
-        + (canRise ? ": once all servers are upgraded, run 'leasefs upgrade finalize'" : "");
+        + (canRise ? ": once all servers are upgraded and up, run 'leasefs upgrade finalize'" : "");
   }
 
   static String limited(ClusterStatus status) {

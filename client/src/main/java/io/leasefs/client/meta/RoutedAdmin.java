@@ -71,6 +71,17 @@ public final class RoutedAdmin implements AdminApi {
   }
 
   @Override
+  public CompletableFuture<Void> setMaintenance(List<ServerId> servers, long durationMillis) {
+    return ask("maintenance", 0, admin -> admin.setMaintenance(servers, durationMillis));
+  }
+
+  @Override
+  public CompletableFuture<Optional<String>> checkStop(List<ServerId> servers) {
+    return ask(
+        "check whether nodes can stop", CHECK_STOP_WAIT_NANOS, admin -> admin.checkStop(servers));
+  }
+
+  @Override
   public CompletableFuture<Void> removeNode(ServerId server) {
     return remove("removal of " + server, admin -> admin.removeNode(server));
   }

@@ -15,7 +15,8 @@ class UpgradeCommandTest {
       var master = cluster.masterFolder().resolve("VERSION");
       var chunkserver = cluster.folder("cs1").resolve("VERSION");
       shell.run("mkdir", "/d").mustBe(0);
-      assertThat(shell.run("status").mustBe(0).out()).contains("level 1", "upgrade finalize");
+      assertThat(shell.run("status").mustBe(0).out())
+          .contains("level 1", "ready for 'leasefs upgrade finalize'");
       assertThat(shell.run("node", "ls").mustBe(0).out()).contains("(up to level 2)");
       assertThat(master).content().startsWith("format: 8");
       assertThat(chunkserver).content().startsWith("format: 3");

@@ -89,7 +89,7 @@ class OwnershipTest {
       DeleteQuarantined CacheHolders Rebalance MoveLease AddMaster RemoveMaster TransferLeader
       CreateBackup ReadBackup ListRevoked SetRevoked Register Heartbeat Peer Copy ServerEvents Fault
       Scrub ChangeDisk
-      GetStatistics GetCopyRate SetCopyRate FinalizeUpgrade
+      GetStatistics GetCopyRate SetCopyRate FinalizeUpgrade SetMaintenance CheckStop
       """;
 
   private static final FilePath PATH = new FilePath("/shared/new");

@@ -72,7 +72,7 @@ class RpcAccessTest {
       -a-m AdminService Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
       -a-m AdminService DeleteQuarantined AcceptMixedFiles CacheHolders Rebalance MoveLease
       -a-m AdminService ClientLeases SetErasurePolicy ErasurePolicies GetCopyRate SetCopyRate
-      -a-m AdminService FinalizeUpgrade
+      -a-m AdminService FinalizeUpgrade SetMaintenance CheckStop
       ua-m MastersService ListMasters
       -a-m MastersService AddMaster RemoveMaster TransferLeader CreateBackup ReadBackup
       uacm IdentityService WhoAmI

@@ -23,6 +23,12 @@ import java.util.concurrent.CompletableFuture;
 
 /** The master's interface for operators: cluster status and administrative commands. */
 public interface AdminApi {
+  /** Seven days. */
+  long MAX_MAINTENANCE_MILLIS = 7 * 86_400_000L;
+
+  /** How long {@link #checkStop} may take to visit the servers' replicas. */
+  long CHECK_STOP_WAIT_NANOS = 120_000_000_000L;
+
   CompletableFuture<ClusterStatus> status();
 
   /** Administration of the masters themselves. */
@@ -46,6 +52,9 @@ public interface AdminApi {
    * @param nodesLive excludes silent servers
    * @param underReplicated chunks that lack a replica although a server is available for it
    * @param limitedByServers chunks whose replication factor exceeds the number of servers
+   * @param tolerance empty while the master is still counting, and from an older one
+   * @param canFinalize whether {@link #finalizeUpgrade} would raise the feature level
+   * @param stripesWithoutRoom stripes that stay coded until their replicas have room
    */
   record ClusterStatus(
       String clusterId,
@@ -76,6 +85,10 @@ public interface AdminApi {
       long limitedByServers,
       Erasure.Totals erasure,
       Misplaced misplaced,
+      Optional<Tolerance> tolerance,
+      int nodesInMaintenance,
+      boolean canFinalize,
+      long stripesWithoutRoom,
       Optional<FeatureLevel> featureLevel,
       DiskTotals disks) {
     /** The status from a master that reports no feature level. */
@@ -136,6 +149,10 @@ public interface AdminApi {
           limitedByServers,
           erasure,
           Misplaced.NONE,
+          Optional.empty(),
+          0,
+          false,
+          0,
           Optional.empty(),
           DiskTotals.NONE);
     }
@@ -278,6 +295,7 @@ public interface AdminApi {
       long freeBytes,
       long totalBytes,
       List<DiskId> disks,
+      long maintenanceLeftNanos,
       Release release,
       List<Heartbeat.DiskReport> diskReports) {
     /** A chunkserver of an unknown release. */
@@ -311,6 +329,7 @@ public interface AdminApi {
           freeBytes,
           totalBytes,
           disks,
+          0,
           Release.UNKNOWN,
           List.of());
     }
@@ -330,6 +349,20 @@ public interface AdminApi {
    * returns it to service.
    */
   CompletableFuture<Void> drain(ServerId server, boolean undo);
+
+  /**
+   * Puts servers into maintenance for this long from now, at most {@link #MAX_MAINTENANCE_MILLIS};
+   * zero ends it. Leases and new replicas avoid them. While they are down, their replicas are
+   * replaced only where one more loss would lose data.
+   */
+  default CompletableFuture<Void> setMaintenance(List<ServerId> servers, long durationMillis) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("setMaintenance"));
+  }
+
+  /** Why stopping all these servers now could make data unreadable; empty if it cannot. */
+  default CompletableFuture<Optional<String>> checkStop(List<ServerId> servers) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("checkStop"));
+  }
 
   /** Removes a dead or drained server from the cluster. */
   CompletableFuture<Void> removeNode(ServerId server);

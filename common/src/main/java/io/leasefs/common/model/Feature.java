@@ -13,6 +13,7 @@ public enum Feature {
   READMISSION(2, "readmitting replicas"),
   DISK_CHANGES(2, "adding, draining and removing disks"),
   SMALL_FILE_CHAINS(2, "forwarding small files between chunkservers"),
+  MAINTENANCE(2, "maintenance mode"),
   PARTIAL_COPIES(2, "copies that lack blocks");
 
   private final int level;

@@ -78,13 +78,28 @@ function spaceTiles(space) {
   ];
 }
 
-/** @param {Overview["status"]["erasure"]} coded */
-function erasureTile(coded) {
+/** @param {Overview["status"]} status */
+function toleranceTile({ tolerance }) {
+  if (!tolerance) return tile("Can lose", "–");
+  const { servers, racks } = tolerance;
+  const voters = state.masters.filter((master) => master.state !== "JOINING");
+  const up = voters.filter((master) => master.state !== "UNREACHABLE" && !master.stuck);
+  const masters = Math.max(0, up.length - Math.floor(voters.length / 2) - 1);
+  return tile(
+    "Can lose",
+    count(servers, "server"),
+    `or ${count(servers, "disk")} or ${count(racks, "rack")}, and ${count(masters, "master")}`,
+  );
+}
+
+/** @param {Overview["status"]} status */
+function erasureTile({ erasure: coded, stripesWithoutRoom }) {
   if (!coded.stripes && !coded.waitingBytes) return null;
   const stored = bytes(coded.dataBytes + coded.parityBytes);
   const degraded = count(coded.degradedStripes, "degraded stripe");
   const detail = `stored in ${stored}, ${bytes(coded.waitingBytes)} waiting, ${degraded}`;
-  return tile("Erasure coded", bytes(coded.dataBytes), detail);
+  const blocked = `, ${number(stripesWithoutRoom)} without room to convert back`;
+  return tile("Erasure coded", bytes(coded.dataBytes), detail, stripesWithoutRoom > 0 && blocked);
 }
 
 /** @param {Overview} overview */
@@ -107,6 +122,7 @@ export function tiles(overview) {
       span(`dot ${tone}`, word),
       cause,
     ),
+    toleranceTile(status),
     tile(
       "Chunk leases",
       number(status.leasesHeld),
@@ -118,7 +134,7 @@ export function tiles(overview) {
       `${count(status.chunks, "chunk")}, ${count(status.replicas, "replica")}`,
     ),
     spaceTiles(overview.space),
-    erasureTile(status.erasure),
+    erasureTile(status),
     waiting
       ? tile(
           "Repair",
@@ -150,7 +166,11 @@ function serverCells(server) {
   const heard = totalBytes > 0 || server.state === "LIVE";
   return [
     serverName(server.server),
-    badge(tone, word),
+    [
+      badge(tone, word),
+      server.maintenanceLeftNanos > 0 &&
+        div("muted", `maintenance,\n${duration(server.maintenanceLeftNanos / 1e6, 0)} left`),
+    ],
     span("muted", server.address),
     printable(server.rack),
     `${heard ? "" : "over "}${duration(server.silentNanos / 1e6)} ago`,
@@ -164,7 +184,7 @@ function serverCells(server) {
           `${bytes(freeBytes)} free`,
         ),
     diskCell(server.diskReports),
-    span("muted", version ? `${printable(version)} (up to level ${maxLevel.number})` : "unknown"),
+    span("muted", version ? `${printable(version)}\nup to level ${maxLevel.number}` : "unknown"),
   ];
 }
 

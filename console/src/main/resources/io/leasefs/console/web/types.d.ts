@@ -110,6 +110,9 @@ export interface Status {
   nodesLive: number;
   nodesSilent: number;
   nodesDead: number;
+  tolerance?: { servers: number; racks: number };
+  canFinalize: boolean;
+  stripesWithoutRoom: number;
   disks: { failed: number; unresponsive: number };
   files: number;
   folders: number;
@@ -137,6 +140,7 @@ export interface Server {
   rack: string;
   release: { version: string; maxLevel: { number: number } };
   silentNanos: number;
+  maintenanceLeftNanos: number;
   leases: number;
   diskReports: {
     totalBytes: number;

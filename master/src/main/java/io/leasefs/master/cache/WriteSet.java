@@ -102,6 +102,7 @@ final class WriteSet {
           Operation.RecordStop _,
           Operation.RegisterServer _,
           Operation.DrainServer _,
+          Operation.SetMaintenance _,
           Operation.RemoveServer _ -> {}
       // These change nothing that clients cache.
       case Operation.FoundCluster _,

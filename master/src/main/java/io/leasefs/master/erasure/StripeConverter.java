@@ -95,6 +95,11 @@ public final class StripeConverter {
     return context.read(view -> view.stripes().totals(degradedStripes, encoder.running(), waiting));
   }
 
+  /** The stripes that had no room to convert back in the last pass. */
+  public long withoutRoom() {
+    return isActive() ? dissolver.withoutRoom() : 0;
+  }
+
   private void encoded(long bytes) {
     waitingBytes -= bytes;
     waitingInPass -= bytes;

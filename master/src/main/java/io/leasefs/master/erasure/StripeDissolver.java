@@ -52,7 +52,7 @@ final class StripeDissolver {
   private final OrphanCollector orphans;
   private final ReplicaPlacer placer;
   private long withoutRoomInPass;
-  private boolean lackedRoom;
+  private long withoutRoom;
 
   StripeDissolver(
       LeaderContext context,
@@ -85,13 +85,17 @@ final class StripeDissolver {
     }
   }
 
+  long withoutRoom() {
+    return withoutRoom;
+  }
+
   /** Logs when stripes begin to wait for room. */
   void passEnded() {
-    if (withoutRoomInPass > 0 && !lackedRoom) {
+    if (withoutRoomInPass > 0 && withoutRoom == 0) {
       logger.warn(
           "stripes stay coded until their replicas have room stripes={}", withoutRoomInPass);
     }
-    lackedRoom = withoutRoomInPass > 0;
+    withoutRoom = withoutRoomInPass;
     withoutRoomInPass = 0;
   }
 

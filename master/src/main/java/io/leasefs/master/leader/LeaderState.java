@@ -27,6 +27,7 @@ import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.ReplicaPlacer;
+import io.leasefs.master.tolerance.ToleranceMonitor;
 import java.util.Map;
 import java.util.Optional;
 
@@ -45,6 +46,7 @@ public final class LeaderState {
   private final ChunkOpener opener;
   private final HeartbeatService heartbeats;
   private final ReplicationMonitor replication;
+  private final ToleranceMonitor tolerance;
   private final StripeConverter stripes;
   private final ChunkCloser closer;
   private final FileEdits edits;
@@ -88,6 +90,7 @@ public final class LeaderState {
     endedClients = new ClientCollector(context);
     decommissioner = new Decommissioner(context, changes);
     replication = new ReplicationMonitor(context, changes, placer, orphans, deleter);
+    tolerance = new ToleranceMonitor(context, replication);
     stripes =
         new StripeConverter(
             context, changes, placer, replication.health(), orphans, replication::repairComesFirst);
@@ -224,6 +227,10 @@ public final class LeaderState {
 
   public ReplicationMonitor replication() {
     return replication;
+  }
+
+  public ToleranceMonitor tolerance() {
+    return tolerance;
   }
 
   public StripeConverter stripes() {

@@ -54,7 +54,7 @@ record PrimaryChoice(
   private Comparator<ServerId> bestFirst() {
     return Comparator.comparing((ServerId server) -> !mayKeepLease(server))
         .thenComparing(servers::suspect)
-        .thenComparing(servers::draining)
+        .thenComparing(servers::avoidsLeases)
         .thenComparing(server -> !preferred.contains(server))
         .thenComparingInt(servers::leases);
   }
@@ -69,7 +69,7 @@ record PrimaryChoice(
   /** Whether the server may replace a better candidate for the sake of a longer chain. */
   private boolean isSuitable(ServerId server) {
     return !servers.suspect(server)
-        && !servers.draining(server)
+        && !servers.avoidsLeases(server)
         && (preferred.isEmpty() || preferred.contains(server));
   }
 }

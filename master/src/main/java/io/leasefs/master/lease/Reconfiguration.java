@@ -104,12 +104,17 @@ public final class Reconfiguration {
     /** Whether the server reports a disk that completes nothing. */
     boolean stalled(ServerId server);
 
-    /** Whether the server is being drained and so should get no leases. */
+    /** Whether the server is being drained. */
     boolean draining(ServerId server);
 
     /** Empty if it is unknown. */
     default String rack(ServerId server) {
       return "";
+    }
+
+    /** Whether the server should be a primary only if no other member can. */
+    default boolean avoidsLeases(ServerId server) {
+      return draining(server);
     }
 
     /** The number of chunk leases that the server holds. */

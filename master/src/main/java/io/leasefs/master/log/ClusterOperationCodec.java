@@ -94,6 +94,19 @@ final class ClusterOperationCodec {
     return new Operation.DrainServer(new ServerId(from.getServer()), from.getUndo());
   }
 
+  static OperationProto.SetMaintenance toProto(Operation.SetMaintenance o) {
+    return OperationProto.SetMaintenance.newBuilder()
+        .addAllServers(each(o.servers(), ServerId::name))
+        .setWallMillis(o.wallMillis())
+        .setDurationMillis(o.durationMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.SetMaintenance from) {
+    return new Operation.SetMaintenance(
+        each(from.getServersList(), ServerId::new), from.getWallMillis(), from.getDurationMillis());
+  }
+
   static OperationProto.RemoveServer toProto(Operation.RemoveServer o) {
     return OperationProto.RemoveServer.newBuilder().setServer(o.server().name()).build();
   }

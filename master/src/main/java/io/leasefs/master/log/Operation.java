@@ -235,6 +235,14 @@ public sealed interface Operation {
   /** Stops placing leases and replicas on a server. {@code undo} returns it to service. */
   record DrainServer(ServerId server, boolean undo) implements Operation {}
 
+  /** Puts servers into maintenance. A duration of zero ends it. */
+  record SetMaintenance(List<ServerId> servers, long wallMillis, long durationMillis)
+      implements Operation {
+    public SetMaintenance {
+      servers = List.copyOf(servers);
+    }
+  }
+
   /** Removes a server that has no session and no replicas. */
   record RemoveServer(ServerId server) implements Operation {}
 

@@ -255,10 +255,10 @@ public final class ChunkLeases {
         });
   }
 
-  /** Finds a new primary for a chunk released by a draining server. */
+  /** Finds a new primary for a chunk released by a server that is draining or in maintenance. */
   private void handOver(ChunkHandle chunk, ServerId server) {
     ChunkEntry entry = context.chunk(chunk);
-    if (context.draining(server)
+    if (context.avoidsLeases(server)
         && entry != null
         && entry.lease().isEmpty()
         && entry.seal().isEmpty()

@@ -40,7 +40,9 @@ public final class LeaseMover {
     Set<ServerId> successors = new TreeSet<>();
     for (Member member : entry.active().members()) {
       ServerId server = member.server();
-      if (!server.equals(lease.server()) && !context.suspect(server) && !context.draining(server)) {
+      if (!server.equals(lease.server())
+          && !context.suspect(server)
+          && !context.avoidsLeases(server)) {
         successors.add(server);
       }
     }
@@ -68,7 +70,9 @@ public final class LeaseMover {
     String problem =
         entry.active().memberAt(server).isEmpty()
             ? " has no replica of chunk " + entry.handle()
-            : context.draining(server) ? " is being drained" : " is not responding";
+            : context.draining(server)
+                ? " is being drained"
+                : context.inMaintenance(server) ? " is in maintenance" : " is not responding";
     return invalid(server + problem, hint);
   }
 }

@@ -10,7 +10,10 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.LeaderContext;
 import java.util.Set;
 
-/** Moves leases off draining servers. Their replicas move through ordinary repair. */
+/**
+ * Moves leases off servers that are draining or in maintenance. A drain moves replicas through
+ * ordinary repair.
+ */
 public final class Decommissioner {
   private final LeaderContext context;
   private final Reconfigurator changes;
@@ -23,7 +26,7 @@ public final class Decommissioner {
   /** Begins each change while the old primary still serves, to keep the write gap short. */
   public void handOverLeases() {
     for (Server server : context.servers.all()) {
-      if (!server.draining() || server.session().isEmpty()) {
+      if (!context.avoidsLeases(server.id()) || server.session().isEmpty()) {
         continue;
       }
       for (ChunkHandle chunk : context.read(view -> view.leasesOf(server.session().get()))) {
@@ -35,11 +38,11 @@ public final class Decommissioner {
     }
   }
 
-  private boolean hasSuccessor(ChunkEntry entry, ServerId draining) {
+  private boolean hasSuccessor(ChunkEntry entry, ServerId holder) {
     for (Member member : entry.active().members()) {
-      if (!member.server().equals(draining)
+      if (!member.server().equals(holder)
           && !context.suspect(member.server())
-          && !context.draining(member.server())) {
+          && !context.avoidsLeases(member.server())) {
         return true;
       }
     }

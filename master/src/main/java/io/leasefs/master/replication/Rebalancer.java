@@ -303,6 +303,7 @@ public final class Rebalancer {
     return context.servers.all().stream()
         .filter(
             server -> server.session().isPresent() && !server.draining() && server.totalBytes() > 0)
+        .filter(server -> !context.inMaintenance(server.id()))
         .toList();
   }
 }

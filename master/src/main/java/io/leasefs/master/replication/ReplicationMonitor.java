@@ -16,6 +16,7 @@ import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.ReplicaPlacer;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks each chunk whose log record, replicas or servers have changed, and passes it on to the
@@ -23,6 +24,12 @@ import java.util.Optional;
  * No replica is added or deleted until every live server has reported. Control loop only.
  */
 public final class ReplicationMonitor {
+  /** Sees every check. The entry is null if the chunk is not in the log. */
+  public interface CheckListener {
+    void checked(
+        ChunkHandle chunk, @Nullable ChunkEntry entry, Map<ServerId, ReplicaReport> reports);
+  }
+
   private static final int SLICE = 500;
 
   /** A status request first catches up on this many checks. */
@@ -52,6 +59,7 @@ public final class ReplicationMonitor {
   private ChunkSet deferred = new ChunkSet();
 
   private boolean scheduled;
+  private CheckListener listener = (_, _, _) -> {};
 
   public ReplicationMonitor(
       LeaderContext context,
@@ -84,6 +92,10 @@ public final class ReplicationMonitor {
           readmission.replicaChanged(server, chunk);
           changed(chunk);
         });
+  }
+
+  public void setListener(CheckListener listener) {
+    this.listener = listener;
   }
 
   /** Called once a second. */
@@ -209,6 +221,7 @@ public final class ReplicationMonitor {
     boolean periodic = queue.takePeriodic(chunk);
     ChunkEntry entry = context.chunk(chunk);
     Map<ServerId, ReplicaReport> reports = context.replicas.of(chunk);
+    listener.checked(chunk, entry, reports);
     boolean misplaced = entry != null && misplacement.rackToLeave(entry).isPresent();
     if (entry == null ? reports.isEmpty() : !misplaced && health.isHealthy(entry, reports)) {
       readmission.forget(chunk);

@@ -87,7 +87,8 @@ final class ServerWatcher {
         Math.max(
             context.settings.repairDelays().crashNanos(),
             context.draining(server) ? 0 : outage.stopDelayNanos());
-    return Math.max(0, delay - (now - outage.sinceNanos()));
+    long maintenance = context.draining(server) ? 0 : context.maintenance.leftNanos(server, now);
+    return Math.max(maintenance, delay - (now - outage.sinceNanos()));
   }
 
   /** How long the server has had a session under this leader. */

@@ -21,7 +21,6 @@ import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.cluster.UpgradePolicy;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
@@ -37,6 +36,7 @@ import io.leasefs.server.events.EventLog;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -104,15 +104,62 @@ public final class AdminService implements AdminApi {
         .thenCompose(removal -> changeServer(server, removal, _ -> {}));
   }
 
+  @Override
+  public CompletableFuture<Void> setMaintenance(List<ServerId> servers, long durationMillis) {
+    return loop.later(
+        (leader, reply) -> {
+          LeaderContext context = leader.context();
+          context.require(Feature.MAINTENANCE);
+          requireKnown(context, servers);
+          if (durationMillis < 0 || durationMillis > MAX_MAINTENANCE_MILLIS) {
+            throw invalid(
+                "maintenance must last between 0 and 7 days",
+                "for longer, use 'leasefs node drain'");
+          }
+          Operation operation =
+              new Operation.SetMaintenance(
+                  servers.stream().distinct().toList(), context.clock.wallMillis(), durationMillis);
+          propose(
+              context,
+              operation,
+              reply,
+              () -> {
+                context.syncServers();
+                leader.decommissioner().handOverLeases();
+              });
+        });
+  }
+
+  @Override
+  public CompletableFuture<Optional<String>> checkStop(List<ServerId> servers) {
+    return loop.later(
+        (leader, reply) -> {
+          requireKnown(leader.context(), servers);
+          LeaderCheck.answer(
+              leader.context(),
+              reply,
+              () -> leader.tolerance().checkStop(new TreeSet<>(servers), reply));
+        });
+  }
+
+  private static void requireKnown(LeaderContext context, List<ServerId> servers) {
+    if (servers.isEmpty()) {
+      throw invalid("no chunkserver is named", "see 'leasefs node ls'");
+    }
+    for (ServerId server : servers) {
+      if (context.servers.find(server) == null) {
+        throw new LeaseFsException(
+            ErrorCode.NOT_FOUND, server + ": no such chunkserver", "see 'leasefs node ls'");
+      }
+    }
+  }
+
   private CompletableFuture<Void> changeServer(
       ServerId server, Operation operation, Consumer<LeaderState> onApplied) {
     return loop.later(
         (leader, reply) -> {
           LeaderContext context = leader.context();
-          if (context.servers.find(server) == null) {
-            throw new LeaseFsException(
-                ErrorCode.NOT_FOUND, server + ": no such chunkserver", "see 'leasefs node ls'");
-          }
+          requireKnown(context, List.of(server));
           propose(
               context,
               operation,
@@ -275,7 +322,7 @@ public final class AdminService implements AdminApi {
       LeaderCheck.answer(context, reply, () -> reply.complete(null));
       return;
     }
-    UpgradePolicy.refusal(level, context.peerReleases(), ClusterSummary.releases(context))
+    ClusterSummary.upgradeRefusal(context)
         .ifPresentOrElse(
             refusal -> LeaderCheck.refuse(context, reply, refusal),
             () -> propose(context, new Operation.RaiseFeatureLevel(level), reply, () -> {}));

@@ -5,12 +5,15 @@ import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.DiskTotals;
 import io.leasefs.common.api.Heartbeat.DiskReport;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.cluster.UpgradePolicy;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.replication.HealthCounts;
 import io.leasefs.master.state.StateView;
@@ -43,6 +46,7 @@ final class ClusterSummary {
     int silent = 0;
     int draining = 0;
     int dead = 0;
+    int inMaintenance = 0;
     long used = 0;
     long total = 0;
     List<DiskReport> disks = new ArrayList<>();
@@ -53,6 +57,7 @@ final class ClusterSummary {
         case DRAINING, DRAINED -> draining++;
         case DEAD -> dead++;
       }
+      inMaintenance += leader.context().inMaintenance(server.id()) ? 1 : 0;
       used += server.totalBytes() - server.freeBytes();
       total += server.totalBytes();
       if (server.session().isPresent()) {
@@ -89,6 +94,11 @@ final class ClusterSummary {
         counts.chunksLimitedByServers(),
         leader.stripes().totals(leader.replication().counts().degradedStripes()),
         counts.misplaced(),
+        complete ? leader.tolerance().current() : Optional.empty(),
+        inMaintenance,
+        view.featureLevel().isBelow(FeatureLevel.NEWEST)
+            && upgradeRefusal(leader.context()).isEmpty(),
+        leader.stripes().withoutRoom(),
         Optional.of(view.featureLevel()),
         DiskTotals.of(disks));
   }
@@ -114,14 +124,20 @@ final class ClusterSummary {
               server.freeBytes(),
               server.totalBytes(),
               server.diskIds(),
+              context.maintenance.leftNanos(server.id(), now),
               server.release().orElse(Release.UNKNOWN),
               server.disks()));
     }
     return nodes;
   }
 
+  /** Why the feature level cannot rise to the newest. */
+  static Optional<LeaseFsException> upgradeRefusal(LeaderContext context) {
+    return UpgradePolicy.refusal(FeatureLevel.NEWEST, context.peerReleases(), releases(context));
+  }
+
   /** All chunkservers, each with its release unless it is unreachable. */
-  static Map<ServerId, Optional<Release>> releases(LeaderContext context) {
+  private static Map<ServerId, Optional<Release>> releases(LeaderContext context) {
     Map<ServerId, Optional<Release>> releases = new TreeMap<>();
     for (Server server : context.servers.all()) {
       releases.put(server.id(), server.release().filter(_ -> !context.suspect(server.id())));

@@ -183,6 +183,7 @@ public final class MetadataState extends StateView {
       case Operation.RestoreOperation o -> applied(restoreChanges.apply(o, at));
       case Operation.RecordStop o -> applied(sessionChanges.recordStop(o));
       case RegisterServer o -> applied(sessionChanges.register(o, at));
+      case Operation.SetMaintenance o -> applied(sessionChanges.setMaintenance(o));
       case DrainServer o -> applied(sessionChanges.drain(o));
       case RemoveServer o -> applied(sessionChanges.remove(o));
       case EndSessions o -> applied(sessionChanges.end(o, at, term));
@@ -339,6 +340,9 @@ public final class MetadataState extends StateView {
     snapshot.add(cacheSessions::write);
     snapshot.add(identities::write);
     restores().capture(snapshot);
+    if (namespace.has(Feature.MAINTENANCE)) {
+      snapshot.add(sessions.maintenance()::write);
+    }
     return snapshot;
   }
 
@@ -383,6 +387,7 @@ public final class MetadataState extends StateView {
     state.cacheSessions.read(source);
     state.identities.read(source);
     state.restores().read(source);
+    sessions.maintenance().read(source);
     return state;
   }
 

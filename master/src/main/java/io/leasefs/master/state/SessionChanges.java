@@ -24,6 +24,7 @@ import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.ClientEntry;
+import io.leasefs.master.state.session.MaintenanceTable;
 import io.leasefs.master.state.session.RequestHistory;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
@@ -197,6 +198,14 @@ final class SessionChanges {
 
   Value drain(DrainServer operation) {
     sessions.put(require(operation.server()).withDraining(!operation.undo()));
+    return Done.DONE;
+  }
+
+  Value setMaintenance(Operation.SetMaintenance operation) {
+    namespace.featureLevel().require(Feature.MAINTENANCE);
+    operation.servers().forEach(this::require);
+    var window = new MaintenanceTable.Window(operation.wallMillis(), operation.durationMillis());
+    operation.servers().forEach(server -> sessions.maintenance().set(server, window));
     return Done.DONE;
   }
 

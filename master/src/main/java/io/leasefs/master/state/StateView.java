@@ -30,6 +30,7 @@ import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.ClientEntry;
+import io.leasefs.master.state.session.MaintenanceTable;
 import io.leasefs.master.state.session.RequestHistory;
 import io.leasefs.master.state.session.Reservations;
 import io.leasefs.master.state.session.ServerEntry;
@@ -39,6 +40,7 @@ import io.leasefs.master.state.session.Spare;
 import io.leasefs.master.state.snapshot.SnapshotReads;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -114,6 +116,10 @@ public abstract sealed class StateView permits MetadataState {
   /** The wall-clock time at which the server's latest incarnation stopped cleanly, if it did. */
   public Optional<Long> stoppedMillis(ServerId server) {
     return sessions.stoppedMillis(server);
+  }
+
+  public Map<ServerId, MaintenanceTable.Window> maintenance() {
+    return sessions.maintenance().all();
   }
 
   /** A live session. */
@@ -227,6 +233,10 @@ public abstract sealed class StateView permits MetadataState {
   /** Whether the chunk exists and has no logged seal. */
   public boolean isUnsealed(ChunkHandle chunk) {
     return chunks.unsealed().contains(chunk);
+  }
+
+  public List<ChunkHandle> unsealedChunks() {
+    return List.copyOf(chunks.unsealed());
   }
 
   /** All chunks with a lease. */

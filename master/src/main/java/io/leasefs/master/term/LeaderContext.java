@@ -18,6 +18,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cluster.CopyPolicy;
 import io.leasefs.master.cluster.LogWitness.Heard;
+import io.leasefs.master.cluster.MaintenanceTimers;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.ServerRegistry.Server;
@@ -62,6 +63,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
   public final ReplicaMap replicas = new ReplicaMap(this::background);
   public final WriteStreams streams = new WriteStreams();
   public final SlowServers slowServers = new SlowServers();
+  public final MaintenanceTimers maintenance = new MaintenanceTimers();
   public final Outbox outbox;
   public final CopyPolicy copies;
   public final EndedSessions endedSessions;
@@ -252,6 +254,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
   /** Updates the server registry from the log. */
   public void syncServers() {
     servers.syncAll(read(StateView::servers), clock.nanos());
+    maintenance.sync(read(StateView::maintenance), clock.wallMillis(), clock.nanos());
   }
 
   public boolean isHeapNearlyFull() {
@@ -418,6 +421,15 @@ public final class LeaderContext implements Reconfiguration.Servers {
   public boolean draining(ServerId server) {
     Server known = servers.find(server);
     return known == null || known.draining();
+  }
+
+  public boolean inMaintenance(ServerId server) {
+    return maintenance.leftNanos(server, clock.nanos()) > 0;
+  }
+
+  @Override
+  public boolean avoidsLeases(ServerId server) {
+    return draining(server) || inMaintenance(server);
   }
 
   @Override

@@ -174,7 +174,6 @@ public final class ReplicaPlacer {
       if (disk != null
           && !server.draining()
           && !context.suspect(server.id())
-          && !without.contains(server.id())
           && server.hasDisk(disk.disk())) {
         candidates.add(
             new Candidate(
@@ -191,6 +190,12 @@ public final class ReplicaPlacer {
                 context.slowServers.all().contains(server.id())));
       }
     }
-    return candidates;
+    // Maintenance must not block writes while its servers are still running.
+    List<Candidate> inService = new ArrayList<>(candidates);
+    inService.removeIf(one -> context.inMaintenance(one.server()));
+    List<Candidate> usable =
+        inService.size() >= ControlSettings.minReplicas(candidates.size()) ? inService : candidates;
+    usable.removeIf(one -> without.contains(one.server()));
+    return usable;
   }
 }

@@ -342,6 +342,10 @@ public final class RandomOperations {
 
   private Operation serverOperation() {
     ServerId server = server(random.nextInt(SERVERS + 1));
+    if (random.nextInt(3) == 0) {
+      return new Operation.SetMaintenance(
+          List.of(server), random.nextInt(1_000_000), 60_000L * random.nextInt(3));
+    }
     return random.nextInt(4) == 0
         ? new Operation.RemoveServer(server)
         : new Operation.DrainServer(server, random.nextBoolean());

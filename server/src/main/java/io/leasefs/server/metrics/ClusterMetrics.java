@@ -6,6 +6,7 @@ import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.DiskTotals;
 import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.api.Tolerance;
 import io.leasefs.common.model.FeatureLevel;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
@@ -66,6 +67,10 @@ public final class ClusterMetrics {
         "stripes.converting",
         "stripes being encoded or dissolved",
         now -> now.erasure().convertingStripes());
+    total(
+        "stripes.without.room",
+        "stripes that wait for room to convert back",
+        ClusterStatus::stripesWithoutRoom);
     total("erasure.data.bytes", "length of the coded chunks", now -> now.erasure().dataBytes());
     total(
         "erasure.stored.bytes",
@@ -96,6 +101,10 @@ public final class ClusterMetrics {
                 .mapToLong(disk -> disk.details().scrubAgeSeconds())
                 .max()
                 .orElse(0));
+    perServer(
+        "maintenance.seconds",
+        "time left in maintenance",
+        node -> node.maintenanceLeftNanos() / 1e9);
     perServer("capacity.bytes", "size of the server's disks", NodeStatus::totalBytes);
     perServer("free.bytes", "free space on the server's disks", NodeStatus::freeBytes);
     perServer(
@@ -114,6 +123,17 @@ public final class ClusterMetrics {
                                 "version",
                                 node.release().version()),
                             node.release().maxLevel().number())));
+    family(
+        "cluster.tolerable.losses",
+        "disks, servers or racks that can be lost without losing data",
+        now -> now.status.tolerance().stream().flatMap(ClusterMetrics::rows));
+    family(
+        "cluster.racks",
+        "racks that have a chunkserver",
+        now ->
+            Stream.of(
+                MultiGauge.Row.of(
+                    Tags.empty(), now.nodes.stream().map(NodeStatus::rack).distinct().count())));
     family(
         "cluster.servers",
         "chunkservers by state",
@@ -147,6 +167,13 @@ public final class ClusterMetrics {
       logger.debug("no cluster metrics: this master is not serving", e);
       return Optional.empty();
     }
+  }
+
+  private static Stream<MultiGauge.Row<?>> rows(Tolerance tolerance) {
+    return Stream.of(
+        MultiGauge.Row.of(Tags.of("domain", "disk"), tolerance.disks()),
+        MultiGauge.Row.of(Tags.of("domain", "server"), tolerance.servers()),
+        MultiGauge.Row.of(Tags.of("domain", "rack"), tolerance.racks()));
   }
 
   private void total(String name, String description, Function<ClusterStatus, Number> value) {

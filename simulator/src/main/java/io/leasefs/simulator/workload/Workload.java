@@ -49,7 +49,9 @@ public enum Workload {
   /** The cluster starts at an older feature level, and an operator finalizes the upgrade. */
   UPGRADE(3),
   /** Servers share two or three racks. Whole racks fail, and servers stop cleanly. */
-  RACKS(2);
+  RACKS(2),
+  /** An operator puts chunkservers into maintenance. */
+  MAINTENANCE(4);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

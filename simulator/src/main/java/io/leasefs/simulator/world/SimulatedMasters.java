@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Copies;
+import io.leasefs.common.api.Tolerance;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerAddress;
@@ -34,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -389,6 +391,18 @@ public final class SimulatedMasters {
     if (leader.process() != null && asked != null) {
       var _ = asked.drain(node.id(), undo);
     }
+  }
+
+  /** What the leader's status calls tolerable; empty if it does not say. */
+  public CompletableFuture<Optional<Tolerance>> tolerance() {
+    Host leader = leader();
+    AdminApi asked = requireNonNull(nodes.get(leader.name())).operators;
+    return leader.process() == null || asked == null
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : asked
+            .status()
+            .thenApply(AdminApi.ClusterStatus::tolerance)
+            .exceptionally(_ -> Optional.empty());
   }
 
   public boolean isDraining(ChunkNode node) {

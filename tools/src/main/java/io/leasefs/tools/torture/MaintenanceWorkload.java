@@ -12,9 +12,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Drains servers and rebalances, which moves the replicas that the other workloads check. */
+/**
+ * Drains servers, puts them into maintenance and rebalances, which moves the leases and replicas
+ * that the other workloads check.
+ */
 final class MaintenanceWorkload implements Workload {
   static final String NAME = "maintenance";
+  private static final long LONG_MAINTENANCE_MILLIS = 600_000;
+  private static final long MAINTENANCE_MILLIS = 5_000;
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(30);
   private static final Duration REBALANCE_LIMIT = Duration.ofSeconds(15);
 
@@ -35,6 +40,7 @@ final class MaintenanceWorkload implements Workload {
   public List<Step> steps() {
     return List.of(
         new Step("drain", this::drain),
+        new Step("maintenance", this::maintain),
         new Step("rebalance", _ -> rebalance()),
         new Step("throttle", this::throttle),
         new Step("finalize", _ -> finalizeUpgrade()));
@@ -71,6 +77,24 @@ final class MaintenanceWorkload implements Workload {
       }
     } finally {
       Waiting.retryRun(() -> LeaseFs.join(admin.admin().drain(server, true)));
+    }
+  }
+
+  /** Leaves the maintenance to run out during the following steps and faults. */
+  private void maintain(CheckedDirectory directory) throws InterruptedException {
+    finalizeUpgrade();
+    List<NodeStatus> nodes = nodes();
+    ServerId server = nodes.get(directory.random().nextInt(nodes.size())).server();
+    try {
+      LeaseFs.join(admin.admin().setMaintenance(List.of(server), LONG_MAINTENANCE_MILLIS));
+      var _ = LeaseFs.join(admin.admin().checkStop(List.of(server)));
+      Violation.unless(
+          nodes().stream()
+              .anyMatch(node -> node.server().equals(server) && node.maintenanceLeftNanos() > 0),
+          server + " is not in maintenance");
+    } finally {
+      Waiting.retryRun(
+          () -> LeaseFs.join(admin.admin().setMaintenance(List.of(server), MAINTENANCE_MILLIS)));
     }
   }
 

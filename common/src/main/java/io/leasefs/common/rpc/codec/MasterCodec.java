@@ -5,6 +5,7 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.DiskTotals;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.Tolerance;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.FeatureLevel;
@@ -35,6 +36,7 @@ import io.leasefs.proto.v1.QuotaUsageProto;
 import io.leasefs.proto.v1.RetainedBytesProto;
 import io.leasefs.proto.v1.SetAttributesRequest;
 import io.leasefs.proto.v1.SeverityProto;
+import io.leasefs.proto.v1.ToleranceProto;
 import io.leasefs.proto.v1.TrashedProto;
 import io.leasefs.proto.v1.UsageProto;
 import io.leasefs.proto.v1.WaitProto;
@@ -261,6 +263,9 @@ public final class MasterCodec {
             .setNodesLive(value.nodesLive())
             .setNodesDraining(value.nodesDraining())
             .setNodesDead(value.nodesDead())
+            .setNodesInMaintenance(value.nodesInMaintenance())
+            .setCanFinalize(value.canFinalize())
+            .setStripesWithoutRoom(value.stripesWithoutRoom())
             .setUsedBytes(value.usedBytes())
             .setTotalBytes(value.totalBytes())
             .setFiles(value.files())
@@ -281,6 +286,14 @@ public final class MasterCodec {
             .setDisks(toProto(value.disks()))
             .setErasure(ErasureCodec.toProto(value.erasure()));
     value.featureLevel().ifPresent(level -> builder.setFeatureLevel(level.number()));
+    value
+        .tolerance()
+        .ifPresent(
+            known ->
+                builder.setTolerance(
+                    ToleranceProto.newBuilder()
+                        .setServers(known.servers())
+                        .setRacks(known.racks())));
     value
         .lastReassignment()
         .ifPresent(event -> builder.setLastReassignment(ProtoCodec.toProto(event)));
@@ -319,6 +332,13 @@ public final class MasterCodec {
         value.getLimitedByServers(),
         ErasureCodec.toModel(value.getErasure()),
         new AdminApi.Misplaced(value.getMisplacedChunks(), value.getMisplacedStripes()),
+        value.hasTolerance()
+            ? Optional.of(
+                new Tolerance(value.getTolerance().getServers(), value.getTolerance().getRacks()))
+            : Optional.empty(),
+        value.getNodesInMaintenance(),
+        value.getCanFinalize(),
+        value.getStripesWithoutRoom(),
         value.hasFeatureLevel()
             ? Optional.of(new FeatureLevel(value.getFeatureLevel()))
             : Optional.empty(),
@@ -355,6 +375,7 @@ public final class MasterCodec {
         .setIncarnation(value.incarnation())
         .setSilentNanos(value.silentNanos())
         .setLeaseLeftNanos(value.leaseLeftNanos())
+        .setMaintenanceLeftNanos(value.maintenanceLeftNanos())
         .setLeases(value.leases())
         .setReplicas(value.replicas())
         .setFreeBytes(value.freeBytes())
@@ -381,6 +402,7 @@ public final class MasterCodec {
         value.getFreeBytes(),
         value.getTotalBytes(),
         each(value.getDisksList(), DiskId::new),
+        value.getMaintenanceLeftNanos(),
         ProtoCodec.toModel(value.getRelease()),
         each(value.getDiskReportsList(), ClusterCodec::toModel));
   }

@@ -32,6 +32,8 @@ import io.leasefs.proto.v1.CacheHoldersRequest;
 import io.leasefs.proto.v1.CacheHoldersResponse;
 import io.leasefs.proto.v1.CheckRequest;
 import io.leasefs.proto.v1.CheckResponse;
+import io.leasefs.proto.v1.CheckStopRequest;
+import io.leasefs.proto.v1.CheckStopResponse;
 import io.leasefs.proto.v1.ChunkRequest;
 import io.leasefs.proto.v1.ClientLeasesRequest;
 import io.leasefs.proto.v1.ClientLeasesResponse;
@@ -56,6 +58,7 @@ import io.leasefs.proto.v1.RaiseGenerationResponse;
 import io.leasefs.proto.v1.RebalanceRequest;
 import io.leasefs.proto.v1.RemoveNodeRequest;
 import io.leasefs.proto.v1.SetCopyRateRequest;
+import io.leasefs.proto.v1.SetMaintenanceRequest;
 import io.leasefs.proto.v1.StatusRequest;
 import io.leasefs.proto.v1.WhyRequest;
 import io.leasefs.proto.v1.WhyResponse;
@@ -117,6 +120,44 @@ public interface AdminRpcs extends AdminApi {
   default CompletableFuture<Void> drain(ServerId server, boolean undo) {
     return DRAIN.call(
         calls(), DrainRequest.newBuilder().setServer(server.name()).setUndo(undo).build());
+  }
+
+  Rpc<SetMaintenanceRequest, Void> SET_MAINTENANCE =
+      TABLE.addVoid(
+          AdminServiceGrpc.getSetMaintenanceMethod(),
+          Access.ADMINS.withAudit(),
+          (admin, request) ->
+              admin.setMaintenance(
+                  each(request.getServersList(), ServerId::new), request.getDurationMillis()));
+
+  @Override
+  default CompletableFuture<Void> setMaintenance(List<ServerId> servers, long durationMillis) {
+    return SET_MAINTENANCE.call(
+        calls(),
+        SetMaintenanceRequest.newBuilder()
+            .addAllServers(each(servers, ServerId::name))
+            .setDurationMillis(durationMillis)
+            .build());
+  }
+
+  Rpc<CheckStopRequest, Optional<String>> CHECK_STOP =
+      TABLE.add(
+          AdminServiceGrpc.getCheckStopMethod(),
+          Access.ADMINS,
+          (admin, request) -> admin.checkStop(each(request.getServersList(), ServerId::new)),
+          obstacle ->
+              obstacle
+                  .map(text -> CheckStopResponse.newBuilder().setObstacle(text).build())
+                  .orElse(CheckStopResponse.getDefaultInstance()),
+          response ->
+              response.hasObstacle() ? Optional.of(response.getObstacle()) : Optional.empty());
+
+  @Override
+  default CompletableFuture<Optional<String>> checkStop(List<ServerId> servers) {
+    return CHECK_STOP.call(
+        calls(),
+        CheckStopRequest.newBuilder().addAllServers(each(servers, ServerId::name)).build(),
+        CHECK_STOP_WAIT_NANOS);
   }
 
   Rpc<RemoveNodeRequest, Void> REMOVE_NODE =

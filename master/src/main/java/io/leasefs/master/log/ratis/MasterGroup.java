@@ -5,6 +5,7 @@ import io.leasefs.common.api.MastersApi.Backup;
 import io.leasefs.common.api.MastersApi.BackupStatus;
 import io.leasefs.common.api.MastersApi.MasterState;
 import io.leasefs.common.api.MastersApi.MasterStatus;
+import io.leasefs.common.api.Tolerance;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -128,6 +129,11 @@ public final class MasterGroup {
         MultiGauge.builder("leasefs.master.peer.stuck")
             .description("1 if the master is behind the leader and applies nothing")
             .register(registry);
+    Gauge.builder(
+            "leasefs.master.tolerable.losses",
+            () -> Tolerance.ofMasters(peers.list(Endpoints::internal)))
+        .description("Masters that can be lost without losing the quorum")
+        .register(registry);
     Gauge.builder(
             "leasefs.master.backup.interval.seconds",
             () -> self.status(false).backups().intervalMillis() / 1e3)

@@ -28,11 +28,16 @@ public final class SessionTable {
 
   private final Reservations reservations = new Reservations();
   private final SpareTable spares = new SpareTable(reservations);
+  private final MaintenanceTable maintenance = new MaintenanceTable();
 
   private record LastRegistration(long incarnation, long mark) {}
 
   public Reservations reservations() {
     return reservations;
+  }
+
+  public MaintenanceTable maintenance() {
+    return maintenance;
   }
 
   public SpareTable spares() {
@@ -73,6 +78,7 @@ public final class SessionTable {
   public void remove(ServerId server) {
     stops.remove(server);
     servers.remove(server);
+    maintenance.remove(server);
   }
 
   public void add(SessionEntry session) {

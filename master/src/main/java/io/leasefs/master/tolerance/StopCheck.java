@@ -1,0 +1,126 @@
+package io.leasefs.master.tolerance;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.term.LeaderContext;
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Searches the chunks of some servers for one that needs them, in short slices on the control loop.
+ */
+final class StopCheck {
+  private static final int SLICE = 500;
+  private static final ChunkHandle START = new ChunkHandle(0);
+
+  private final LeaderContext context;
+  private final Holders holders;
+  private final Set<ServerId> stopping;
+  private final CompletableFuture<Optional<String>> reply;
+  private final ArrayDeque<ServerId> unvisited;
+
+  /** Begins with the open chunks, which their servers may not have reported. */
+  private final ArrayDeque<ChunkHandle> due;
+
+  private ChunkHandle cursor = START;
+
+  StopCheck(
+      LeaderContext context,
+      Holders holders,
+      Set<ServerId> stopping,
+      CompletableFuture<Optional<String>> reply) {
+    this.context = context;
+    this.holders = holders;
+    this.stopping = stopping;
+    this.reply = reply;
+    unvisited = new ArrayDeque<>(stopping);
+    due = new ArrayDeque<>(context.read(StateView::unsealedChunks));
+  }
+
+  void run() {
+    Optional<String> obstacle = missingReport().or(this::checkSlice);
+    if (obstacle.isPresent() || (due.isEmpty() && unvisited.isEmpty())) {
+      reply.complete(obstacle);
+    } else {
+      context.background(reply, this::run);
+    }
+  }
+
+  private Optional<String> missingReport() {
+    return context.servers.all().stream()
+        .filter(server -> server.session().isPresent() && !server.reportedInFull())
+        .map(Server::id)
+        .findFirst()
+        .map(server -> server + " has not reported its replicas yet");
+  }
+
+  private Optional<String> checkSlice() {
+    if (due.isEmpty()) {
+      addPage();
+    }
+    Set<ServerId> absent = new HashSet<>(stopping);
+    absent.addAll(holders.unresponsive());
+    for (int i = 0; i < SLICE && !due.isEmpty(); i++) {
+      ChunkEntry entry = context.chunk(due.removeFirst());
+      if (entry != null && isAffected(entry)) {
+        Optional<String> obstacle = unreadable(entry, absent).map(this::describe);
+        if (obstacle.isPresent()) {
+          return obstacle;
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private void addPage() {
+    due.addAll(context.replicas.at(unvisited.getFirst(), cursor, SLICE));
+    if (due.size() < SLICE) {
+      unvisited.removeFirst();
+      cursor = START;
+    } else {
+      cursor = due.getLast();
+    }
+  }
+
+  /** A corrupt replica counts, because it may have the only intact copy of a block. */
+  private boolean isAffected(ChunkEntry entry) {
+    return entry.active().members().stream()
+        .map(Member::server)
+        .anyMatch(server -> stopping.contains(server) && context.session(server).isPresent());
+  }
+
+  /** This chunk or another of its stripe, if a file has it and the other servers do not. */
+  private Optional<ChunkEntry> unreadable(ChunkEntry entry, Set<ServerId> absent) {
+    List<ChunkEntry> members = context.read(view -> view.stripes().members(entry.handle()));
+    List<ChunkEntry> missing =
+        (members.isEmpty() ? List.of(entry) : members)
+            .stream().filter(one -> absent.containsAll(holders.of(one))).toList();
+    int parity = context.stripe(entry.handle()).map(stripe -> stripe.scheme().parity()).orElse(0);
+    return missing.size() <= parity
+        ? Optional.empty()
+        : missing.stream()
+            .filter(one -> context.read(view -> view.stripes().liveFile(one)).isPresent())
+            .findFirst();
+  }
+
+  private String describe(ChunkEntry entry) {
+    String file =
+        context
+            .read(view -> view.path(view.references().keeper(entry)))
+            .map(path -> " of " + path)
+            .orElse("");
+    return "chunk "
+        + entry.handle()
+        + file
+        + " would have no intact replica"
+        + (context.stripe(entry.handle()).isPresent() ? ", and its stripe too few members" : "");
+  }
+}

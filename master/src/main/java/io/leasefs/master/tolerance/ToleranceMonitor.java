@@ -1,0 +1,139 @@
+package io.leasefs.master.tolerance;
+
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Tolerance;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.cluster.ToleranceTable;
+import io.leasefs.master.replication.ReplicationMonitor;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.Stripe;
+import io.leasefs.master.term.ChunkSet;
+import io.leasefs.master.term.LeaderContext;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps the cluster's tolerance up to date as chunks are checked. Control loop only. */
+public final class ToleranceMonitor {
+  private static final int STRIPES_PER_SLICE = 200;
+
+  /** A stripe has one row, under its id. */
+  private final ToleranceTable table = new ToleranceTable();
+
+  /** Collected so that the checks of several members cost one count. */
+  private final ChunkSet changedStripes = new ChunkSet();
+
+  private final LeaderContext context;
+  private final ReplicationMonitor replication;
+  private final Holders holders;
+  private boolean scheduled;
+
+  public ToleranceMonitor(LeaderContext context, ReplicationMonitor replication) {
+    this.context = context;
+    this.replication = replication;
+    holders = new Holders(context, replication.health());
+    replication.setListener(this::checked);
+  }
+
+  /**
+   * Valid once {@link ReplicationMonitor#refresh} has returned true; empty while stripes remain to
+   * be counted. Silence raises no checks, so each unresponsive server is taken to be the worst
+   * loss.
+   */
+  public Optional<Tolerance> current() {
+    countStripes();
+    if (!changedStripes.isEmpty()) {
+      return Optional.empty();
+    }
+    List<ServerId> running =
+        context.servers.all().stream()
+            .filter(server -> server.session().isPresent())
+            .map(Server::id)
+            .toList();
+    Tolerance lowest = table.lowest(ofReplicas(running));
+    List<ServerId> unresponsive = holders.unresponsive();
+    return Optional.of(
+        new Tolerance(
+            Math.max(0, lowest.servers() - unresponsive.size()),
+            Math.max(0, lowest.racks() - racks(unresponsive))));
+  }
+
+  /** Replies with an obstacle, if any. Visits the servers' chunks unless the counters suffice. */
+  public void checkStop(Set<ServerId> servers, CompletableFuture<Optional<String>> reply) {
+    if (replication.refresh()
+        && current()
+            .filter(now -> servers.size() <= now.servers() || racks(servers) <= now.racks())
+            .isPresent()) {
+      reply.complete(Optional.empty());
+    } else {
+      new StopCheck(context, holders, servers, reply).run();
+    }
+  }
+
+  private void checked(
+      ChunkHandle chunk, @Nullable ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
+    Optional<Stripe> stripe = context.stripe(chunk);
+    if (stripe.isPresent()) {
+      changedStripes.add(stripe.get().id());
+      schedule();
+    }
+    if (entry == null || stripe.isPresent()) {
+      table.remove(chunk);
+      return;
+    }
+    List<ServerId> intact = holders.of(entry, reports);
+    // A deleted chunk is not repaired. A complete one is not worth the lookup, as it is soon
+    // purged.
+    if (intact.size() < entry.active().members().size() && context.isDeleted(entry)) {
+      table.remove(chunk);
+    } else {
+      table.put(chunk, ofReplicas(intact));
+    }
+  }
+
+  private void schedule() {
+    if (!scheduled && !changedStripes.isEmpty()) {
+      scheduled = true;
+      context.background(
+          () -> {
+            scheduled = false;
+            countStripes();
+            schedule();
+          });
+    }
+  }
+
+  private void countStripes() {
+    for (int i = 0; i < STRIPES_PER_SLICE && !changedStripes.isEmpty(); i++) {
+      context
+          .stripe(changedStripes.removeFirst())
+          .ifPresent(stripe -> table.put(stripe.id(), ofStripe(stripe)));
+    }
+  }
+
+  private Tolerance ofStripe(Stripe stripe) {
+    List<List<ServerId>> members =
+        context.read(view -> view.stripes().members(stripe.id())).stream()
+            .map(holders::of)
+            .toList();
+    int needed = stripe.scheme().data();
+    return new Tolerance(
+        Redundancy.ofStripe(members, needed, ServerId::name),
+        Redundancy.ofStripe(members, needed, context::rack));
+  }
+
+  private Tolerance ofReplicas(List<ServerId> servers) {
+    return new Tolerance(
+        Math.max(0, servers.size() - 1), Redundancy.ofReplicas(servers, context::rack));
+  }
+
+  private int racks(Collection<ServerId> servers) {
+    return (int) servers.stream().map(context::rack).distinct().count();
+  }
+}
