@@ -14,6 +14,7 @@ import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.ServerId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -123,6 +124,8 @@ final class StatusCommand extends BaseCommand {
         status.nodesDraining(),
         "nodesDead",
         status.nodesDead(),
+        "slowNodes",
+        slowNodes(status),
         "nodesInMaintenance",
         status.nodesInMaintenance(),
         "usedBytes",
@@ -257,6 +260,9 @@ final class StatusCommand extends BaseCommand {
             + (s.nodesInMaintenance() > 0
                 ? "; " + s.nodesInMaintenance() + " in maintenance"
                 : ""));
+    if (!s.slowNodes().isEmpty()) {
+      lines.add("         slow: " + String.join(", ", slowNodes(s)));
+    }
     if (s.disks().total() > 0) {
       lines.add(text(s.disks()));
     }
@@ -302,6 +308,10 @@ final class StatusCommand extends BaseCommand {
       lines.add("raft     term " + s.term() + ", log index " + s.logIndex());
     }
     return String.join("\n", lines) + quarantined(s.quarantined()) + next(health);
+  }
+
+  private static List<String> slowNodes(ClusterStatus status) {
+    return status.slowNodes().stream().map(ServerId::name).toList();
   }
 
   private static String features(

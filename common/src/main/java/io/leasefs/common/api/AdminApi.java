@@ -86,6 +86,7 @@ public interface AdminApi {
       Erasure.Totals erasure,
       Misplaced misplaced,
       Optional<Tolerance> tolerance,
+      List<ServerId> slowNodes,
       int nodesInMaintenance,
       boolean canFinalize,
       long stripesWithoutRoom,
@@ -150,6 +151,7 @@ public interface AdminApi {
           erasure,
           Misplaced.NONE,
           Optional.empty(),
+          List.of(),
           0,
           false,
           0,
@@ -296,6 +298,7 @@ public interface AdminApi {
       long totalBytes,
       List<DiskId> disks,
       long maintenanceLeftNanos,
+      boolean slow,
       Release release,
       List<Heartbeat.DiskReport> diskReports) {
     /** A chunkserver of an unknown release. */
@@ -330,6 +333,7 @@ public interface AdminApi {
           totalBytes,
           disks,
           0,
+          false,
           Release.UNKNOWN,
           List.of());
     }

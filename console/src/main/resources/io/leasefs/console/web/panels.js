@@ -168,6 +168,7 @@ function serverCells(server) {
     serverName(server.server),
     [
       badge(tone, word),
+      server.slow && div("muted", "slow"),
       server.maintenanceLeftNanos > 0 &&
         div("muted", `maintenance,\n${duration(server.maintenanceLeftNanos / 1e6, 0)} left`),
     ],

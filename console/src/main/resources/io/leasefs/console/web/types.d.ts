@@ -141,6 +141,7 @@ export interface Server {
   release: { version: string; maxLevel: { number: number } };
   silentNanos: number;
   maintenanceLeftNanos: number;
+  slow: boolean;
   leases: number;
   diskReports: {
     totalBytes: number;

@@ -95,6 +95,7 @@ final class ClusterSummary {
         leader.stripes().totals(leader.replication().counts().degradedStripes()),
         counts.misplaced(),
         complete ? leader.tolerance().current() : Optional.empty(),
+        leader.context().slowServers.all().stream().sorted().toList(),
         inMaintenance,
         view.featureLevel().isBelow(FeatureLevel.NEWEST)
             && upgradeRefusal(leader.context()).isEmpty(),
@@ -125,6 +126,7 @@ final class ClusterSummary {
               server.totalBytes(),
               server.diskIds(),
               context.maintenance.leftNanos(server.id(), now),
+              context.slowServers.all().contains(server.id()),
               server.release().orElse(Release.UNKNOWN),
               server.disks()));
     }

@@ -105,6 +105,7 @@ public final class ClusterMetrics {
         "maintenance.seconds",
         "time left in maintenance",
         node -> node.maintenanceLeftNanos() / 1e9);
+    perServer("slow", "1 if it is much slower than its peers", node -> node.slow() ? 1 : 0);
     perServer("capacity.bytes", "size of the server's disks", NodeStatus::totalBytes);
     perServer("free.bytes", "free space on the server's disks", NodeStatus::freeBytes);
     perServer(

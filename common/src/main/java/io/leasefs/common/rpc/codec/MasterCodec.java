@@ -264,6 +264,7 @@ public final class MasterCodec {
             .setNodesDraining(value.nodesDraining())
             .setNodesDead(value.nodesDead())
             .setNodesInMaintenance(value.nodesInMaintenance())
+            .addAllSlowNodes(each(value.slowNodes(), ServerId::name))
             .setCanFinalize(value.canFinalize())
             .setStripesWithoutRoom(value.stripesWithoutRoom())
             .setUsedBytes(value.usedBytes())
@@ -336,6 +337,7 @@ public final class MasterCodec {
             ? Optional.of(
                 new Tolerance(value.getTolerance().getServers(), value.getTolerance().getRacks()))
             : Optional.empty(),
+        each(value.getSlowNodesList(), ServerId::new),
         value.getNodesInMaintenance(),
         value.getCanFinalize(),
         value.getStripesWithoutRoom(),
@@ -376,6 +378,7 @@ public final class MasterCodec {
         .setSilentNanos(value.silentNanos())
         .setLeaseLeftNanos(value.leaseLeftNanos())
         .setMaintenanceLeftNanos(value.maintenanceLeftNanos())
+        .setSlow(value.slow())
         .setLeases(value.leases())
         .setReplicas(value.replicas())
         .setFreeBytes(value.freeBytes())
@@ -403,6 +406,7 @@ public final class MasterCodec {
         value.getTotalBytes(),
         each(value.getDisksList(), DiskId::new),
         value.getMaintenanceLeftNanos(),
+        value.getSlow(),
         ProtoCodec.toModel(value.getRelease()),
         each(value.getDiskReportsList(), ClusterCodec::toModel));
   }
