@@ -50,7 +50,6 @@ public final class Simulation {
                 scenario.records,
                 scenario.ledgers.values(),
                 scenario.snapshots,
-                scenario.codesChunks(),
                 scenario.streamOf(Scenario.RESTORE),
                 recovery)
             : null;

@@ -34,6 +34,7 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.rules.ToleranceRules;
+import io.leasefs.simulator.log.MasterBackup;
 import io.leasefs.simulator.runtime.Rates;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.world.ChunkNode;
@@ -572,6 +573,69 @@ class ErasureScenariosTest {
                 throw new IOException("refused");
               }
             });
+  }
+
+  @Test
+  void aRestoreRebuildsFromStripesThatItsBackupLacks() {
+    write(5);
+    MasterBackup backup = backup();
+    setPolicy(new ErasurePolicy(SCHEME, 0));
+    script.pass(4 * SECOND);
+    restore(backup, holder(0), holder(1));
+    readAll();
+    assertThat(chunk(0).active().members()).hasSize(3);
+  }
+
+  @Test
+  void aRestoreAdoptsTheCopiesOfOverwrittenChunks() {
+    convert(5);
+    setPolicy(new ErasurePolicy(SCHEME, 3_600_000));
+    MasterBackup backup = backup();
+    overwriteAll();
+    assertThat(status().erasure().stripes()).isZero();
+    restore(backup);
+    readAll();
+    overwrite(path(0), 9, new byte[] {4});
+    readAll();
+  }
+
+  @Test
+  void aRestoreRebuildsACopyThatWasCodedAgainAndRepaired() {
+    convert(6);
+    MasterBackup backup = backup();
+    overwriteAll();
+    kill(holder(0));
+    script.pass(20 * SECOND);
+    assertThat(status().erasure().stripes()).isEqualTo(2);
+    assertThat(status().erasure().degradedStripes()).isZero();
+    restore(backup, holder(1));
+    readAll();
+  }
+
+  private void overwriteAll() {
+    files.keySet().forEach(path -> overwrite(path, 1_000, new byte[] {1, 2, 3}));
+    script.pass(15 * SECOND);
+  }
+
+  private MasterBackup backup() {
+    return new MasterBackup(
+        script.world.state(), script.world.checks().newestTerm(), script.loop.steps());
+  }
+
+  /** The other servers restart, so that they report what their disks hold. */
+  private void restore(MasterBackup backup, ChunkNode... lost) {
+    kill(lost);
+    script.world.chunkServers().nodes().stream()
+        .filter(node -> node.host().process() != null)
+        .forEach(
+            node -> {
+              kill(node);
+              script.restart(node);
+            });
+    script.world.masters().restore(backup);
+    script.pass(2 * script.world.terms().grantorValidityNanos());
+    await(router.askAdmin("raise", 0, AdminApi::raiseGeneration));
+    script.pass(20 * SECOND);
   }
 
   private void convert(int servers) {

@@ -6,6 +6,7 @@ import io.leasefs.chunkserver.pack.PackCodec.Slot;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.TransientDiskException;
+import io.leasefs.common.model.ChunkOrigin;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -103,7 +104,22 @@ final class Pack {
       liveBytes += entry.recordBytes();
     }
     rewriteUnindexed();
+    entries.replaceAll(this::withTrailer);
     return entries;
+  }
+
+  /** A replica is usable without its origin. */
+  private PackEntry withTrailer(PackEntry entry) {
+    int length = PackCodec.trailerBytes(entry.summary());
+    try {
+      return length == 0
+          ? entry
+          : entry.withOrigin(
+              ChunkOrigin.read(read(entry.stateOffset() + entry.bodyBytes(), length), length));
+    } catch (IOException e) {
+      LOG.warn("origin is unreadable chunk={} error={}", entry.handle(), e.getMessage());
+      return entry;
+    }
   }
 
   /**
@@ -125,8 +141,9 @@ final class Pack {
   }
 
   /**
-   * Returns the records that are not marked as deleted. Where the index file has no valid entry,
-   * the record itself is read, verified and also passed to {@code unindexed}.
+   * Returns the records that are not marked as deleted, without reading their trailers. Where the
+   * index file has no valid entry, the record itself is read, verified and also passed to {@code
+   * unindexed}.
    */
   List<PackEntry> scan(Consumer<PackEntry> unindexed) throws IOException {
     List<PackEntry> entries = new ArrayList<>();
@@ -191,7 +208,8 @@ final class Pack {
       buffer
           .put(PackCodec.encode(slot))
           .put(record.state.duplicate())
-          .put(record.content.duplicate());
+          .put(record.content.duplicate())
+          .put(record.summary.spec().origin().toBytes(), 0, PackCodec.trailerBytes(record.summary));
       entries.add(entry);
     }
     int bytes = buffer.flip().remaining();

@@ -5,6 +5,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
@@ -18,19 +19,22 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * pack   = record*
- * record = entry state crc:u32 content?     crc covers state; the entry's checksum covers content
+ * record = entry state crc:u32 content? origin?     crc covers state; checksum covers content
  * index  = entry*                           entry n describes record n
  * entry  = format:u8 flags:u8 pack:i32 slot:i32 offset:i32 stateBytes:i32
  *          handle:i64 file:i64 capacity:i64 replica:i64 promised:i64 accepted:i64 serial:i64
- *          sealSerial:i64 length:i64 checksum:u32 zeros crc:u32                      128 bytes
+ *          sealSerial:i64 length:i64 checksum:u32 originBytes:u16 origin? zeros crc:u32
+ *                                                                                    128 bytes
  * flags  = 1 synced, 2 uncertain, 4 content is packed, 8 deleted (in the index only)
  * </pre>
  *
- * <p>An index entry never crosses a sector, so it can be overwritten atomically.
+ * <p>An index entry never crosses a sector, so it can be overwritten atomically. An origin that
+ * does not fit in the entry ends the record, and has a checksum of its own.
  */
 final class PackCodec {
   static final int ENTRY_BYTES = 128;
 
+  private static final int MAX_INLINE_ORIGIN = 28;
   private static final int FORMAT = 1;
   private static final int SYNCED = 1;
   private static final int UNCERTAIN = 2;
@@ -53,6 +57,10 @@ final class PackCodec {
     to.putLong(summary.promised()).putLong(summary.accepted()).putLong(summary.serial());
     to.putLong(summary.seal().serial()).putLong(summary.seal().lengthBytes());
     to.putInt(summary.seal().checksum());
+    to.putShort((short) summary.spec().origin().length());
+    if (trailerBytes(summary) == 0) {
+      to.put(summary.spec().origin().toBytes());
+    }
     int crcAt = ENTRY_BYTES - Integer.BYTES;
     return to.putInt(crcAt, Crc32c.of(to.slice(0, crcAt))).clear();
   }
@@ -110,7 +118,17 @@ final class PackCodec {
             new ChunkSeal(from.getLong(), from.getLong(), from.getInt()),
             isUncertain(flags),
             isPacked(flags));
-    return new PackEntry(summary, pack, slot, offset, stateBytes);
+    int originBytes = from.getShort();
+    // Zeros stand in for a trailer until the pack has read it.
+    ByteBuffer origin = originBytes > MAX_INLINE_ORIGIN ? ByteBuffer.allocate(originBytes) : from;
+    return new PackEntry(summary, pack, slot, offset, stateBytes)
+        .withOrigin(ChunkOrigin.read(origin, originBytes));
+  }
+
+  /** The length of the origin if it ends the record; otherwise 0. */
+  static int trailerBytes(SealedSummary summary) {
+    int length = summary.spec().origin().length();
+    return length > MAX_INLINE_ORIGIN ? length : 0;
   }
 
   /** Whether the last four bytes are the checksum of the others. */

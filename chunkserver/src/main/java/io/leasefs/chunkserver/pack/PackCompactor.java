@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.slf4j.Logger;
@@ -122,8 +123,14 @@ final class PackCompactor {
       last.add(backwards.next());
       bytes += last.getLast().recordBytes();
     }
-    move(last.reversed().stream().filter(one -> one.equals(index.get(one.handle()))).toList());
+    move(last.reversed().stream().flatMap(one -> current(one).stream()).toList());
     last.forEach(_ -> remaining.removeLast());
+  }
+
+  /** The entry of a record that is still in use. Unlike a scanned one, it has its origin. */
+  private Optional<PackEntry> current(PackEntry scanned) {
+    return Optional.ofNullable(index.get(scanned.handle()))
+        .filter(entry -> entry.equals(scanned.withOrigin(entry.summary().spec().origin())));
   }
 
   private void move(List<PackEntry> live) throws IOException {

@@ -1,6 +1,7 @@
 package io.leasefs.chunkserver.pack;
 
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkOrigin;
 
 /**
  * A sealed replica and the position of its record.
@@ -24,6 +25,12 @@ public record PackEntry(SealedSummary summary, int pack, int slot, int offset, i
   }
 
   int recordBytes() {
-    return PackCodec.ENTRY_BYTES + bodyBytes();
+    return PackCodec.ENTRY_BYTES + bodyBytes() + PackCodec.trailerBytes(summary);
+  }
+
+  PackEntry withOrigin(ChunkOrigin origin) {
+    return origin.equals(summary.spec().origin())
+        ? this
+        : new PackEntry(summary.withOrigin(origin), pack, slot, offset, stateBytes);
   }
 }

@@ -47,6 +47,9 @@ public final class PackRecord {
   }
 
   int bytes() {
-    return PackCodec.ENTRY_BYTES + state.remaining() + content.remaining();
+    return PackCodec.ENTRY_BYTES
+        + state.remaining()
+        + content.remaining()
+        + PackCodec.trailerBytes(summary);
   }
 }

@@ -3,6 +3,7 @@ package io.leasefs.chunkserver.pack;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.FileId;
@@ -10,6 +11,7 @@ import io.leasefs.common.model.ReplicaId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -29,6 +31,10 @@ final class SealedIndex {
   private final TreeMap<Long, Page> pages = new TreeMap<>();
 
   private final ByteBuffer scratch = ByteBuffer.allocate(MAX_ROW_BYTES);
+
+  /** Few replicas have one, and it can be longer than a row. */
+  private final Map<ChunkHandle, ChunkOrigin> origins = new HashMap<>();
+
   private long size;
 
   SealedIndex() {
@@ -42,7 +48,7 @@ final class SealedIndex {
   synchronized @Nullable PackEntry get(ChunkHandle handle) {
     Page page = pageOf(handle.value()).getValue();
     int row = page.find(handle.value());
-    return row < 0 ? null : page.entry(row);
+    return row < 0 ? null : withOrigin(page.entry(row));
   }
 
   /** Adds an entry and returns the one that it replaces. */
@@ -50,12 +56,14 @@ final class SealedIndex {
     long handle = entry.handle().value();
     Page page = pageOf(handle).getValue();
     int row = page.find(handle);
-    PackEntry old = row < 0 ? null : page.entry(row);
+    PackEntry old = row < 0 ? null : withOrigin(page.entry(row));
     if (old == null) {
       row = -row - 1;
       size++;
     }
     page.splice(row, old == null ? row : row + 1, new long[] {handle}, encode(entry));
+    ChunkOrigin origin = entry.summary().spec().origin();
+    origins.compute(entry.handle(), (_, _) -> origin.isEmpty() ? null : origin);
     if (page.handles.length > PAGE_ROWS) {
       Page upper = page.split();
       pages.put(upper.handles[0], upper);
@@ -75,8 +83,9 @@ final class SealedIndex {
     if (row < 0) {
       return null;
     }
-    PackEntry old = page.entry(row);
+    PackEntry old = withOrigin(page.entry(row));
     page.splice(row, row + 1, new long[0], new byte[0]);
+    origins.remove(handle);
     size--;
     mergeWithNext(found);
     mergeWithNext(pages.lowerEntry(found.getKey()));
@@ -95,10 +104,14 @@ final class SealedIndex {
         if (entries.size() == limit) {
           return entries;
         }
-        entries.add(decode(page.handles[row], rows));
+        entries.add(withOrigin(decode(page.handles[row], rows)));
       }
     }
     return entries;
+  }
+
+  private PackEntry withOrigin(PackEntry row) {
+    return row.withOrigin(origins.getOrDefault(row.handle(), ChunkOrigin.NONE));
   }
 
   private Map.Entry<Long, Page> pageOf(long handle) {

@@ -2,6 +2,7 @@ package io.leasefs.chunkserver.pack;
 
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.DiskId;
@@ -47,5 +48,10 @@ public record SealedSummary(
 
   int packedBytes() {
     return packed ? Math.toIntExact(seal.lengthBytes()) : 0;
+  }
+
+  SealedSummary withOrigin(ChunkOrigin origin) {
+    return new SealedSummary(
+        spec.withOrigin(origin), replica, promised, accepted, serial, seal, uncertain, packed);
   }
 }

@@ -31,14 +31,16 @@ public final class Draft {
       ByteBuffer content,
       boolean synced,
       Function<Optional<Content>, Delegating.Step> step) {
+    boolean rewrites = step.apply(Optional.empty()).change() instanceof Delegating.Rewrite;
     this.upload =
         Upload.of(
-            Optional.of(file.id()),
-            file.replication(),
-            file.chunkBytes(),
-            file.durability(),
-            content,
-            synced);
+                Optional.of(file.id()),
+                file.replication(),
+                file.chunkBytes(),
+                file.durability(),
+                content,
+                synced)
+            .map(one -> rewrites ? one.asRewrite() : one);
     this.step = step;
   }
 

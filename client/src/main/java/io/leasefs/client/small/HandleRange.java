@@ -55,7 +55,7 @@ final class HandleRange {
     bytes += upload.content().remaining();
     retired = taken == reservation.count() || bytes >= MAX_BYTES;
     return new Chunk(
-        new ChunkSpec(handle, file, upload.chunkBytes(), upload.durability()),
+        new ChunkSpec(handle, file, upload.chunkBytes(), upload.durability(), upload.origin()),
         upload.checksum(),
         upload.content());
   }

@@ -1,6 +1,7 @@
 package io.leasefs.client.small;
 
 import io.leasefs.common.checksum.Crc32c;
+import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import java.nio.ByteBuffer;
@@ -19,7 +20,8 @@ record Upload(
     Durability durability,
     ByteBuffer content,
     int checksum,
-    boolean synced) {
+    boolean synced,
+    ChunkOrigin origin) {
 
   /** Copies the content. An empty file needs no upload. */
   static Optional<Upload> of(
@@ -34,6 +36,19 @@ record Upload(
     }
     ByteBuffer copy = ByteBuffer.allocate(content.remaining()).put(content.duplicate()).flip();
     return Optional.of(
-        new Upload(file, replication, chunkBytes, durability, copy, Crc32c.of(copy), synced));
+        new Upload(
+            file,
+            replication,
+            chunkBytes,
+            durability,
+            copy,
+            Crc32c.of(copy),
+            synced,
+            ChunkOrigin.NONE));
+  }
+
+  Upload asRewrite() {
+    return new Upload(
+        file, replication, chunkBytes, durability, content, checksum, synced, ChunkOrigin.REWRITE);
   }
 }

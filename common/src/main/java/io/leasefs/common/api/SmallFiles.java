@@ -7,6 +7,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.DiskId;
@@ -307,6 +308,10 @@ public final class SmallFiles {
       ChunkHandle handle = chunk.spec().handle();
       requireRange("length of a small chunk", chunk.content().remaining(), 1, MAX_FILE_BYTES);
       bytes += chunk.content().remaining();
+      ChunkOrigin origin = chunk.spec().origin();
+      if (!origin.isEmpty() && !origin.equals(ChunkOrigin.REWRITE)) {
+        throw invalid("chunk " + handle + " has an origin that only the master may give");
+      }
       if (!handles.add(handle)) {
         throw invalid("chunk " + handle + " occurs twice in the batch");
       }

@@ -78,6 +78,7 @@ final class WriteSet {
       case Operation.DeleteSnapshot o -> replaces(view, o.snapshot().parent());
       case Operation.RenameSnapshot o -> replaces(view, o.snapshot().parent());
       case Operation.AdoptReplicas o -> mayReopen(view, o.chunk());
+      case Operation.AdoptReplacement o -> modifies(view, o.file());
       case Operation.DisownReplicas o -> mayReopen(view, o.chunk());
       case Operation.BeginChange o -> mayReopen(view, o.chunk());
       case Operation.RecoverChange o -> continuesChange(view, o.chunk());

@@ -3,6 +3,7 @@ package io.leasefs.master.cluster;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.DiskId;
@@ -67,6 +68,9 @@ final class PackedReplica {
       out.write(report.lengthBytes() - seal.lengthBytes());
       out.writeSigned(seal.checksum());
     }
+    if (!spec.origin().isEmpty()) {
+      out.writeBytes(spec.origin().toBytes());
+    }
     return new PackedReplica(location, report.replica().value() - handle, out.take());
   }
 
@@ -86,8 +90,9 @@ final class PackedReplica {
             ? Optional.empty()
             : Optional.of(
                 new ChunkSeal(lastSerial - in.read(), length - in.read(), (int) in.readSigned()));
+    ChunkOrigin origin = in.hasRemaining() ? ChunkOrigin.of(in.readBytes()) : ChunkOrigin.NONE;
     return new ReplicaReport(
-        new ChunkSpec(chunk, file, capacity, DURABILITIES[kind / STATES.length]),
+        new ChunkSpec(chunk, file, capacity, DURABILITIES[kind / STATES.length], origin),
         new ReplicaId(chunk.value() + replicaMinusHandle),
         disk,
         STATES[kind % STATES.length],

@@ -7,6 +7,7 @@ import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.Member;
@@ -16,6 +17,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.AddStripe;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.restore.Origins;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.term.LeaderContext;
@@ -209,8 +211,11 @@ final class StripeEncoder {
     int index = encoding.scheme.data() + encoding.parity.headMap(handle).size();
     ChunkSeal seal = new ChunkSeal(1, encoding.lengths().max().orElseThrow(), 0);
     var from = new Erasure.Reconstruction(encoding.scheme, index, seal, sources);
+    ChunkOrigin origin =
+        new Origins(context)
+            .ofParity(encoding.scheme, index, sources.stream().map(Erasure.Source::chunk).toList());
     return new CopyCommand(
-        Stripe.paritySpec(handle, seal.lengthBytes()),
+        Stripe.paritySpec(handle, seal.lengthBytes()).withOrigin(origin),
         member,
         1,
         member,

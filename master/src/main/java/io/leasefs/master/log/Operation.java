@@ -203,6 +203,15 @@ public sealed interface Operation {
    */
   record DisownReplicas(ChunkHandle chunk) implements RestoreOperation {}
 
+  /**
+   * Gives a restored file the chunk that replaced a lost one after the backup.
+   *
+   * @param unconfirmed whether only a client has said so, in which case {@code fsck} names the file
+   */
+  record AdoptReplacement(
+      FileId file, int index, ChunkHandle lost, AdoptReplicas replicas, boolean unconfirmed)
+      implements RestoreOperation {}
+
   /** Forgets that a restore may have mixed the files at or below this path, also in the trash. */
   record AcceptMixedFiles(FilePath path) implements RestoreOperation {}
 

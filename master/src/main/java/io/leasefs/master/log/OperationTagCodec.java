@@ -75,6 +75,7 @@ final class OperationTagCodec {
       case TIMED_RAISE_GENERATION -> ClusterOperationCodec.toModel(from.getTimedRaiseGeneration());
       case MARK_RESTORED -> new Operation.MarkRestored();
       case ADOPT_REPLICAS -> RestoreOperationCodec.toModel(from.getAdoptReplicas());
+      case ADOPT_REPLACEMENT -> RestoreOperationCodec.toModel(from.getAdoptReplacement());
       case ACCEPT_MIXED_FILES -> RestoreOperationCodec.toModel(from.getAcceptMixedFiles());
       case DISOWN_REPLICAS -> RestoreOperationCodec.toModel(from.getDisownReplicas());
       case COPY_TREE -> SnapshotOperationCodec.toModel(from.getCopyTree());

@@ -1,6 +1,7 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.proto.v1.OperationProto;
@@ -16,6 +17,7 @@ final class RestoreOperationCodec {
       case Operation.MarkRestored o ->
           to.setMarkRestored(OperationProto.MarkRestored.getDefaultInstance()).build();
       case Operation.AdoptReplicas o -> to.setAdoptReplicas(toProto(o)).build();
+      case Operation.AdoptReplacement o -> to.setAdoptReplacement(toProto(o)).build();
       case Operation.AcceptMixedFiles o -> to.setAcceptMixedFiles(toProto(o)).build();
       case Operation.DisownReplicas o -> to.setDisownReplicas(toProto(o)).build();
     };
@@ -34,7 +36,7 @@ final class RestoreOperationCodec {
     return to.build();
   }
 
-  static Operation toModel(OperationProto.AdoptReplicas from) {
+  static Operation.AdoptReplicas toModel(OperationProto.AdoptReplicas from) {
     return new Operation.AdoptReplicas(
         new ChunkHandle(from.getChunk()),
         from.getVersion(),
@@ -59,5 +61,24 @@ final class RestoreOperationCodec {
 
   static Operation toModel(OperationProto.AcceptMixedFiles from) {
     return new Operation.AcceptMixedFiles(new FilePath(from.getPath()));
+  }
+
+  private static OperationProto.AdoptReplacement toProto(Operation.AdoptReplacement o) {
+    return OperationProto.AdoptReplacement.newBuilder()
+        .setFile(o.file().value())
+        .setIndex(o.index())
+        .setLost(o.lost().value())
+        .setReplicas(toProto(o.replicas()))
+        .setUnconfirmed(o.unconfirmed())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.AdoptReplacement from) {
+    return new Operation.AdoptReplacement(
+        new FileId(from.getFile()),
+        from.getIndex(),
+        new ChunkHandle(from.getLost()),
+        toModel(from.getReplicas()),
+        from.getUnconfirmed());
   }
 }

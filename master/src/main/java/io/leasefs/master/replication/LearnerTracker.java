@@ -13,6 +13,7 @@ import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.restore.Origins;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Learner;
 import io.leasefs.master.state.chunk.Stripe;
@@ -147,7 +148,7 @@ final class LearnerTracker {
 
   private CopyCommand copy(ChunkEntry entry, Learner learner, Member source, boolean partial) {
     return new CopyCommand(
-        entry.spec(),
+        new Origins(context).specOf(entry),
         learner.member(),
         entry.active().version(),
         source,
@@ -181,7 +182,7 @@ final class LearnerTracker {
         .map(
             rebuild ->
                 new CopyCommand(
-                    entry.spec(),
+                    new Origins(context).specOf(entry),
                     learner,
                     entry.active().version(),
                     learner,

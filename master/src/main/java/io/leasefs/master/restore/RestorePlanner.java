@@ -87,6 +87,26 @@ final class RestorePlanner {
         && started.stream().allMatch(report -> report.seal().equals(entry.seal()));
   }
 
+  /** The part of {@link #plan} that adopts a newer version or seal. */
+  static Optional<AdoptReplicas> newerContent(Facts facts) {
+    return new RestorePlanner(facts).adoptNewerContent().map(AdoptReplicas.class::cast);
+  }
+
+  /** Whether a replica has what the record describes, if only with corrupt blocks. */
+  static boolean hasContent(Facts facts) {
+    RestorePlanner planner = new RestorePlanner(facts);
+    ChunkEntry entry = facts.entry();
+    return facts.reports().values().stream()
+        .anyMatch(
+            report ->
+                entry.isSealed()
+                    ? report.seal().equals(entry.seal())
+                        || (!entry.isLost()
+                            && report.state() == ReplicaState.OPEN
+                            && report.accepted() == entry.active().version())
+                    : planner.isUsable(report));
+  }
+
   private Optional<RestoreOperation> adoptNewerContent() {
     List<Replica> usable = where(replica -> isUsable(replica.report()));
     if (!facts.replaceable() || usable.isEmpty()) {

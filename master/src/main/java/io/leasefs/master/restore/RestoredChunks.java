@@ -2,7 +2,6 @@ package io.leasefs.master.restore;
 
 import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Heartbeat.Certainty;
-import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.SealAnswer;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -22,10 +21,8 @@ import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -42,6 +39,7 @@ public final class RestoredChunks {
   private final ChunkProposals proposals;
   private final Consumer<ChunkHandle> sync;
   private final ReportWait reports;
+  private final LostChunks lost;
 
   public RestoredChunks(
       LeaderContext context, ChunkProposals proposals, Consumer<ChunkHandle> sync) {
@@ -49,10 +47,12 @@ public final class RestoredChunks {
     this.proposals = proposals;
     this.sync = sync;
     this.reports = new ReportWait(context);
+    this.lost = new LostChunks(context, proposals, sync);
   }
 
   /** Returns true once, when the chunks that had to wait for reports should be checked again. */
   public boolean tick(long now) {
+    lost.tick();
     return reports.tick(now);
   }
 
@@ -84,7 +84,11 @@ public final class RestoredChunks {
       // Purging needs a seal, and the replicas may be gone.
       step = entry.isSealed() ? Optional.empty() : Optional.of(new DisownReplicas(entry.handle()));
     } else if (reports.areComplete()) {
-      step = RestorePlanner.plan(facts(entry, file));
+      RestorePlanner.Facts facts = facts(entry, file);
+      if (lost.recover(facts)) {
+        return false;
+      }
+      step = RestorePlanner.plan(facts);
     } else {
       return !isReplaceable(entry) || isConfirmed(entry);
     }
@@ -119,7 +123,9 @@ public final class RestoredChunks {
     ChunkEntry entry = context.chunk(chunk);
     return entry == null
         || !isRestored(entry)
-        || (reconcile(entry) && (entry.isSealed() || !entry.hasFixedLength()));
+        || (reconcile(entry)
+            && (reports.areComplete() || !isMissing(entry))
+            && (entry.isSealed() || !entry.hasFixedLength()));
   }
 
   public boolean isLostVersion(ChunkEntry entry, long version) {
@@ -194,13 +200,11 @@ public final class RestoredChunks {
         absent.add(member.server());
       }
     }
-    Map<ServerId, ReplicaReport> live = new TreeMap<>(context.replicas.of(entry.handle()));
-    live.keySet().removeIf(server -> context.session(server).isEmpty());
     boolean emptyInner =
         entry.loggedLength().orElse(-1) == 0 && entry.index() < file.chunks().size() - 1;
     return new RestorePlanner.Facts(
         entry,
-        live,
+        lost.liveReports(entry.handle()),
         absent,
         isReplaceable(entry) && !emptyInner,
         ControlSettings.minReplicas(file.replication()),

@@ -8,6 +8,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.Member;
@@ -20,6 +21,7 @@ import io.leasefs.master.log.Operation.ReserveCopy;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.reconfig.ChunkWaiters;
 import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.restore.Origins;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.Truncation;
 import io.leasefs.master.state.chunk.ChunkEntry;
@@ -74,6 +76,7 @@ public final class CopyOnWrite {
     /** The shared chunk, as it appears in the file. */
     final ChunkEntry source;
 
+    final ChunkOrigin origin;
     final List<Placement> places;
     final List<Member> sources;
     final int minReplicas;
@@ -85,11 +88,13 @@ public final class CopyOnWrite {
 
     Copy(
         ChunkEntry source,
+        ChunkOrigin origin,
         List<Placement> places,
         List<Member> sources,
         int minReplicas,
         long now) {
       this.source = source;
+      this.origin = origin;
       this.places = places;
       this.sources = sources;
       this.minReplicas = minReplicas;
@@ -273,6 +278,7 @@ public final class CopyOnWrite {
     Copy copy =
         new Copy(
             source,
+            new Origins(context).ofCopy(source),
             places,
             placer.sources(source),
             ControlSettings.minReplicas(file.replication()),
@@ -371,7 +377,7 @@ public final class CopyOnWrite {
             : copy.sourceFor(place.server(), handle);
     ChunkSpec spec = source.spec();
     return new CopyCommand(
-        new ChunkSpec(handle, spec.file(), spec.capacityBytes(), spec.durability()),
+        new ChunkSpec(handle, spec.file(), spec.capacityBytes(), spec.durability(), copy.origin),
         learner,
         1,
         from,

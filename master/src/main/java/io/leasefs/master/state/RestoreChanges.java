@@ -10,6 +10,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
+import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.AcceptMixedFiles;
 import io.leasefs.master.log.Operation.AdoptReplicas;
 import io.leasefs.master.log.Operation.Concat;
@@ -56,6 +57,7 @@ final class RestoreChanges {
     switch (operation) {
       case MarkRestored _ -> restores.markRestored();
       case AdoptReplicas o -> adopt(o, ordinal);
+      case Operation.AdoptReplacement o -> replace(o, ordinal);
       case DisownReplicas o -> disown(o, ordinal);
       case AcceptMixedFiles o -> accept(namespace.canonical(o.path()));
     }
@@ -126,24 +128,54 @@ final class RestoreChanges {
     if (chunk.isSealed() && chunk.seal().equals(operation.seal())) {
       chunks.put(adopted);
     } else {
-      adoptContent(
-          chunk,
-          adopted.withContent(ChunkContent.fromSeal(operation.seal()), false),
-          operation,
-          ordinal);
-      noteNewerContent(chunk);
-      namespace.newContentVersion(namespace.requireFile(chunk.spec().file()), ordinal);
+      if (chunk.sealedForEver()) {
+        throw stale(chunk, "its file has been changed since the restore");
+      }
+      ChunkEntry fitted = fitIntoFile(chunk, adopted, operation);
+      detachSharers(chunk, ordinal);
+      chunks.put(fitted);
+      contentChanged(fitted, operation, ordinal);
     }
+  }
+
+  private void replace(Operation.AdoptReplacement operation, long ordinal) {
+    ChunkEntry lost = requireRestored(operation.lost());
+    ChunkReference position = new ChunkReference(operation.file(), operation.index());
+    AdoptReplicas found = operation.replicas();
+    checkMembers(lost, found.members());
+    if (!namespace.references().of(lost).contains(position)
+        || chunks.find(found.chunk()) != null
+        || !restores.isOld(found.chunk().value())
+        || !restores.isOld(found.version())) {
+      throw stale(lost, "cannot be replaced by " + found.chunk());
+    }
+    ChunkEntry adopted =
+        withMembers(
+            lost.at(position).standInFor(found.chunk()),
+            found.version(),
+            found.members(),
+            found.version() == 1 ? 0 : found.committedSerial());
+    namespace.references().replace(position, fitIntoFile(lost.at(position), adopted, found));
+    contentChanged(adopted, found, ordinal);
+    if (operation.unconfirmed()) {
+      restores.markMixed(operation.file());
+    }
+  }
+
+  private void contentChanged(ChunkEntry chunk, AdoptReplicas operation, long ordinal) {
+    Inode.File file = namespace.requireFile(chunk.spec().file());
+    namespace.edit(file).setModified(operation.wallMillis());
+    noteNewerContent(chunk);
+    namespace.newContentVersion(file, ordinal);
   }
 
   /**
    * An inner chunk changes its length only if a truncate made it the last one. The chunks after it
    * were removed then, and keeping them would move their bytes to other offsets.
    */
-  private void adoptContent(
-      ChunkEntry chunk, ChunkEntry adopted, AdoptReplicas operation, long ordinal) {
+  private ChunkEntry fitIntoFile(ChunkEntry chunk, ChunkEntry adopted, AdoptReplicas operation) {
     long length = operation.seal().map(ChunkSeal::lengthBytes).orElse(operation.lengthBytes());
-    if (!restores.isUnwritten(chunk.spec().file()) || chunk.sealedForEver()) {
+    if (!restores.isUnwritten(chunk.spec().file())) {
       throw stale(chunk, "its file has been changed since the restore");
     }
     if (length < 0 || length > chunk.spec().capacityBytes()) {
@@ -156,14 +188,14 @@ final class RestoreChanges {
       fixedLength = chunk.fixedLength();
     } else if (inner && length != chunk.loggedLength().orElseThrow()) {
       removeSuccessors(file, chunk);
-    } else if (inner && length == 0 && !adopted.isSealed()) {
+    } else if (inner && length == 0 && operation.seal().isEmpty()) {
       throw stale(chunk, "an empty inner chunk cannot be open");
     } else if (inner && length > 0) {
       fixedLength = OptionalLong.of(length);
     }
-    detachSharers(chunk, ordinal);
-    chunks.put(adopted.withFixedLength(fixedLength));
-    namespace.edit(file).setModified(operation.wallMillis());
+    return adopted
+        .withContent(ChunkContent.fromSeal(operation.seal()), false)
+        .withFixedLength(fixedLength);
   }
 
   private void removeSuccessors(Inode.File file, ChunkEntry last) {

@@ -212,14 +212,20 @@ public final class RandomOperations {
     }
     long serial = chunk.committedSerial() + 1;
     long length = random.nextBoolean() ? chunk.loggedLength().orElse(0) : random.nextInt(1000);
-    return new Operation.AdoptReplicas(
-        chunk.handle(),
-        chunk.active().version() + random.nextInt(2),
-        serial,
-        length,
-        random.nextBoolean() ? Optional.of(new ChunkSeal(serial, length, 7)) : Optional.empty(),
-        chunk.active().members(),
-        wall);
+    boolean replaces = length % 3 == 1;
+    var found =
+        new Operation.AdoptReplicas(
+            new ChunkHandle(chunk.handle().value() + (replaces ? 1 : 0)),
+            chunk.active().version() + random.nextInt(2),
+            serial,
+            length,
+            random.nextBoolean() ? Optional.of(new ChunkSeal(serial, length, 7)) : Optional.empty(),
+            chunk.active().members(),
+            wall);
+    return replaces
+        ? new Operation.AdoptReplacement(
+            chunk.spec().file(), chunk.index(), chunk.handle(), found, length % 2 == 0)
+        : found;
   }
 
   private Operation snapshotOperation() {

@@ -1,5 +1,9 @@
 package io.leasefs.simulator.workload;
 
+import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.HoleChange;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -9,9 +13,11 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -31,8 +37,11 @@ final class RestoreRules implements Checks.LogObserver {
   private final Collection<CellLedger> ledgers;
   private final @Nullable SnapshotRules snapshots;
 
-  /** The ordinal of each file's last truncation. */
+  /** The ordinal of each file's last truncation or punched hole. */
   private final Map<FileId, Long> truncations = new HashMap<>();
+
+  /** Since the backup. */
+  private final Map<FileId, Integer> shortestRewrites = new HashMap<>();
 
   /** The backup's files that the lost history has not deleted permanently or concatenated. */
   private final Set<FileId> survivors = new HashSet<>();
@@ -45,10 +54,11 @@ final class RestoreRules implements Checks.LogObserver {
   /** The content of the backup's surviving files just before an idle cluster is restored. */
   private final Map<FileId, ByteBuffer> lastContents = new HashMap<>();
 
-  /**
-   * For files whose chunks have been replaced or removed since the backup, the bytes before those.
-   */
-  private final Map<FileId, Long> commonBytes = new HashMap<>();
+  /** The chunks of those files at that time. */
+  private final Map<FileId, List<ChunkHandle>> lastChunks = new HashMap<>();
+
+  /** The files that have lost a chunk of a backup from before replicas recorded their origins. */
+  private final Set<FileId> replacedWithoutOrigin = new HashSet<>();
 
   /** The files that have been read with a content that they never had. */
   private final Set<FilePath> mixed = new TreeSet<>();
@@ -77,16 +87,23 @@ final class RestoreRules implements Checks.LogObserver {
     }
   }
 
-  void heldBeforeRestore(FileId file, ByteBuffer content) {
+  void heldBeforeRestore(FileId file, List<ChunkHandle> chunks, ByteBuffer content) {
+    lastChunks.put(file, chunks);
     lastContents.put(file, content);
   }
 
-  /**
-   * Records that the file has since dropped the backup's chunk at this offset, which a snapshot or
-   * clone may have kept. The restored file then has that chunk's earlier content.
-   */
-  void divergesAt(FileId file, long offset) {
-    commonBytes.put(file, offset);
+  void replacedBeforeUpgrade(FileId file) {
+    replacedWithoutOrigin.add(file);
+  }
+
+  /** The bytes before the first chunk that the file had dropped, and that has its older content. */
+  long currentBytes(StateView view, FileStatus file) {
+    List<ChunkHandle> restored = Trees.chunks(view, file);
+    List<ChunkHandle> last = lastChunks.getOrDefault(file.id(), List.of());
+    int index = Arrays.mismatch(restored.toArray(), last.toArray());
+    return index < 0 || index == restored.size()
+        ? Long.MAX_VALUE
+        : view.fileOffset(file.id(), index);
   }
 
   /** Called when the log is replaced by a backup. */
@@ -118,7 +135,28 @@ final class RestoreRules implements Checks.LogObserver {
     }
     if (operation instanceof Operation.Truncate truncate) {
       truncations.put(truncate.file(), view.lastApplied());
+    } else if (operation instanceof Operation.MakeHole hole
+        && hole.change() instanceof HoleChange.Punch) {
+      truncations.put(hole.file(), view.lastApplied());
+    } else if (operation instanceof Operation.WriteFiles write) {
+      write.batch().members().forEach(this::noteLength);
+    } else if (operation instanceof Operation.AdoptReplacement) {
+      loop.evaluated("RESTORE.replacement");
     }
+  }
+
+  /** A holder truncates a small file by writing it again. */
+  private void noteLength(SmallFiles.Change change) {
+    if (change instanceof Delegating.Rewrite rewrite) {
+      shortestRewrites.merge(
+          rewrite.file(),
+          rewrite.content().map(SmallFiles.Content::lengthBytes).orElse(0),
+          Math::min);
+    }
+  }
+
+  void backupTaken() {
+    shortestRewrites.clear();
   }
 
   /** Any ordinal of the lost log may have been a token. */
@@ -128,16 +166,17 @@ final class RestoreRules implements Checks.LogObserver {
     }
   }
 
-  /** Whether the lost history has removed or replaced no part of the file, so it must survive. */
+  /** Whether the lost history has removed no part of the file, so it must survive. */
   boolean isIntact(FileStatus file) {
     return !loop.exempts("RESTORE.removed", !keepsItsLength(file))
-        && !loop.exempts("RESTORE.replaced", commonBytes.containsKey(file.id()))
+        && !loop.exempts("RESTORE.unfinalized", replacedWithoutOrigin.contains(file.id()))
         && !loop.exempts("RESTORE.unwritten", unwritten.contains(file.id()));
   }
 
   private boolean keepsItsLength(FileStatus file) {
     return survivors.contains(file.id())
-        && truncations.getOrDefault(file.id(), 0L) <= backupOrdinal;
+        && truncations.getOrDefault(file.id(), 0L) <= backupOrdinal
+        && shortestRewrites.getOrDefault(file.id(), Integer.MAX_VALUE) >= file.lengthBytes();
   }
 
   boolean hasCells(FileStatus file) {
@@ -150,7 +189,7 @@ final class RestoreRules implements Checks.LogObserver {
    * @param file the file's status in the backup
    * @param complete whether the read reached the end of the file
    */
-  void read(FileStatus file, ByteBuffer content, boolean complete) {
+  void read(FileStatus file, ByteBuffer content, boolean complete, long currentBytes) {
     for (CellLedger ledger : ledgers) {
       if (ledger.covers(file.path())) {
         ledger.checkRestored(file, content, backupStep);
@@ -169,10 +208,7 @@ final class RestoreRules implements Checks.LogObserver {
     if (last != null && content.hasRemaining()) {
       loop.evaluated(NAME);
     }
-    if (mismatch >= 0
-        && mismatch < content.limit()
-        && !loop.exempts(
-            "RESTORE.replaced", mismatch >= commonBytes.getOrDefault(file.id(), Long.MAX_VALUE))) {
+    if (mismatch >= 0 && mismatch < content.limit() && mismatch < currentBytes) {
       violated(file.path() + " differs from its last content at byte " + mismatch);
     }
     if (complete && keepsItsLength(file) && content.limit() < file.lengthBytes()) {

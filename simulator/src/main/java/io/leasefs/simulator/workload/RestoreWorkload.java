@@ -10,6 +10,7 @@ import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -36,7 +37,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,8 +69,6 @@ public final class RestoreWorkload {
   private final RestoreRules rules;
   private final Driver driver;
   private final boolean interruptsLoad;
-  private final boolean sharesChunks;
-  private final boolean codesChunks;
 
   /** Replicas keep refusing smaller tokens than the lost log had for their file. */
   private final Map<FileId, Long> fencingTokens = new HashMap<>();
@@ -84,7 +82,6 @@ public final class RestoreWorkload {
       RecordLedger records,
       Collection<CellLedger> ledgers,
       @Nullable SnapshotRules snapshots,
-      boolean codesChunks,
       Random random,
       Driver driver) {
     this.loop = loop;
@@ -93,8 +90,6 @@ public final class RestoreWorkload {
     this.random = random;
     this.driver = driver;
     this.rules = new RestoreRules(loop, records, ledgers, snapshots);
-    this.codesChunks = codesChunks;
-    this.sharesChunks = snapshots != null || codesChunks;
     this.interruptsLoad = !swarm.losesAcknowledged() && random.nextBoolean();
     world.checks().observe(rules);
   }
@@ -106,6 +101,7 @@ public final class RestoreWorkload {
 
   private void takeBackup() {
     loop.note("BACKUP at " + world.state().lastApplied());
+    rules.backupTaken();
     backup = new MasterBackup(world.state(), world.checks().newestTerm(), loop.steps());
   }
 
@@ -176,17 +172,9 @@ public final class RestoreWorkload {
     if (!interruptsLoad) {
       recordLastContents(newClient(), survivors);
     }
-    // A holder replaces the chunk of a small file that it writes again. Holes and chunks replace
-    // each other.
-    files.stream()
-        .filter(
-            file ->
-                sharesChunks
-                    || isSparse(file)
-                    || file.path().equals(MIXED)
-                    || file.path().isWithin(DelegationRules.ROOT)
-                    || file.path().isWithin(LinkWorkload.ROOT))
-        .forEach(file -> findDroppedChunk(saved, file));
+    if (!saved.read(StateView::featureLevel).has(Feature.CHUNK_ORIGINS)) {
+      files.forEach(file -> findDroppedChunk(saved, file));
+    }
     if (loop.isOver()) {
       return;
     }
@@ -238,10 +226,6 @@ public final class RestoreWorkload {
     return new ClientStack(world, world.clientHosts().getFirst().begin(this), swarm);
   }
 
-  private boolean isSparse(FileStatus saved) {
-    return world.state().read(view -> view.stat(saved.id())).orElse(saved).isSparse();
-  }
-
   private boolean survives(FileStatus file) {
     return entry(file.id()).filter(entry -> entry.place() != FileEntry.Place.DELETING).isPresent();
   }
@@ -251,19 +235,19 @@ public final class RestoreWorkload {
       await(
               "reading " + file.path() + " before the restore",
               client.readAll(file.id(), file.path()))
-          .ifPresent(content -> rules.heldBeforeRestore(file.id(), content));
+          .ifPresent(
+              content ->
+                  rules.heldBeforeRestore(
+                      file.id(), world.state().read(view -> Trees.chunks(view, file)), content));
     }
   }
 
   private void findDroppedChunk(ReplicatedState saved, FileStatus file) {
     List<ChunkHandle> then = saved.read(view -> Trees.chunks(view, file));
     List<ChunkHandle> now = world.state().read(view -> Trees.chunks(view, file));
-    IntStream.range(0, then.size())
-        .filter(index -> index >= now.size() || !now.get(index).equals(then.get(index)))
-        .findFirst()
-        .ifPresent(
-            index ->
-                rules.divergesAt(file.id(), saved.read(view -> view.fileOffset(file.id(), index))));
+    if (!now.containsAll(then)) {
+      rules.replacedBeforeUpgrade(file.id());
+    }
   }
 
   /** Sends client requests to the restored master, possibly before any chunkserver registers. */
@@ -348,8 +332,6 @@ public final class RestoreWorkload {
     List<FilePath> unavailable =
         reportedPaths(client, finding -> finding.severity() == AdminApi.Severity.UNAVAILABLE);
     return files.stream()
-        // Its clone keeps the first chunk, and only a coded second one is replaced.
-        .filter(file -> codesChunks || !file.path().equals(MIXED))
         .filter(file -> unavailable.contains(file.path()) && !rules.isIntact(file))
         .toList();
   }
@@ -375,7 +357,12 @@ public final class RestoreWorkload {
         ByteBuffer.allocate(Math.toIntExact(file.lengthBytes() + file.chunkBytes() + 1));
     return new AsyncReader(file.id(), file.path(), source, mode)
         .read(0, content)
-        .whenComplete((_, failure) -> rules.read(file, content.flip(), failure == null));
+        .whenComplete(
+            (_, failure) -> rules.read(file, content.flip(), failure == null, currentBytes(file)));
+  }
+
+  private long currentBytes(FileStatus file) {
+    return world.state().read(view -> rules.currentBytes(view, file));
   }
 
   private void append(ClientStack client, FileStatus file) {
@@ -401,7 +388,7 @@ public final class RestoreWorkload {
               if (before < 0 || !content.slice(before, record.limit()).equals(record)) {
                 violated(file.path() + " does not end with the record that was appended");
               } else {
-                rules.read(file, content.slice(0, before), true);
+                rules.read(file, content.slice(0, before), true, currentBytes(file));
               }
             });
   }

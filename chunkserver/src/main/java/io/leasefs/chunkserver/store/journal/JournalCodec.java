@@ -15,6 +15,7 @@ import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
@@ -34,7 +35,8 @@ import java.nio.charset.StandardCharsets;
  * <pre>
  * journal   = header watermark watermark record*
  * header    = "LFSJRNL" 0x0a  format:u16  handle:i64 file:i64 capacity:i64 durability:u8
- *             replica:i64 text(server) text(disk)  zeros  crc:u32      512 bytes
+ *             replica:i64 text(server) text(disk) origin zeros crc:u32 512 bytes
+ * origin    = length:u16 bytes
  * text      = length:u8 utf8
  * watermark = sequence:i64 journalBytes:i64 dataSerial:i64 promised:i64
  *             zeros  crc:u32                                           512 bytes each
@@ -107,6 +109,7 @@ public final class JournalCodec {
     sector.putLong(header.self().replica().value());
     putText(sector, header.self().server().name());
     putText(sector, header.self().disk().text());
+    sector.putShort((short) spec.origin().length()).put(spec.origin().toBytes());
     return withChecksum(sector);
   }
 
@@ -152,8 +155,10 @@ public final class JournalCodec {
     ReplicaId replica = new ReplicaId(sector.getLong());
     ServerId server = new ServerId(text(sector));
     DiskId disk = new DiskId(text(sector));
+    ChunkOrigin origin = ChunkOrigin.read(sector, sector.getShort());
     return new JournalHeader(
-        new ChunkSpec(handle, file, capacity, durability), new Member(server, disk, replica));
+        new ChunkSpec(handle, file, capacity, durability, origin),
+        new Member(server, disk, replica));
   }
 
   static ByteBuffer watermark(Watermark mark) {

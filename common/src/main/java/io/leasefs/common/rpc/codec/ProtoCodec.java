@@ -1,10 +1,12 @@
 package io.leasefs.common.rpc.codec;
 
+import com.google.protobuf.ByteString;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.MastersApi.BackupStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ClientId;
@@ -203,6 +205,10 @@ public final class ProtoCodec {
         .setCapacityBytes(Math.max(ChunkSpec.MIN_CAPACITY, value.capacityBytes()))
         .setSmallCapacityBytes(
             value.capacityBytes() < ChunkSpec.MIN_CAPACITY ? value.capacityBytes() : 0)
+        .setOrigin(
+            value.origin().isEmpty()
+                ? ByteString.EMPTY
+                : ByteString.copyFrom(value.origin().toBytes()))
         .setDurability(toProto(value.durability()))
         .build();
   }
@@ -214,7 +220,8 @@ public final class ProtoCodec {
         value.getSmallCapacityBytes() != 0
             ? value.getSmallCapacityBytes()
             : value.getCapacityBytes(),
-        toModel(value.getDurability()));
+        toModel(value.getDurability()),
+        ChunkOrigin.of(value.getOrigin().toByteArray()));
   }
 
   public static ChunkSealProto toProto(ChunkSeal value) {

@@ -72,6 +72,7 @@ public final class ReportPageCodec {
         && report.seal().isPresent()
         && report.seal().get().lengthBytes() == report.lengthBytes()
         && report.lastSerial() == report.committedSerial()
+        && report.spec().origin().isEmpty()
         && !report.mendable()
         && !report.condemned();
   }

@@ -300,6 +300,13 @@ public record ChunkEntry(
     return withContent(new ChunkContent.Lost(fixedLength.orElse(0) + 1), false);
   }
 
+  /** Describes a chunk that the log lacks as a lost one in this one's place. */
+  public ChunkEntry standInFor(ChunkHandle other) {
+    ChunkSpec renamed = new ChunkSpec(other, spec.file(), spec.capacityBytes(), spec.durability());
+    return sealed(renamed, index, List.of(), new ChunkContent.Lost(1).toSeal().orElseThrow())
+        .inGeneration(ChunkVersion.decode(lastVersion).generation());
+  }
+
   public ChunkEntry withLearners(List<Learner> newLearners) {
     return new ChunkEntry(
         spec,

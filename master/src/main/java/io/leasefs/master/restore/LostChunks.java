@@ -1,0 +1,188 @@
+package io.leasefs.master.restore;
+
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.AdoptReplicas;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkReference;
+import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.term.ChunkProposals;
+import io.leasefs.master.term.LeaderContext;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Recovers the files of a restored chunk whose replicas are gone, from a stripe or from the chunks
+ * that replaced it after the backup (protocol, section 3). Control loop only.
+ */
+final class LostChunks {
+  private static final Logger logger = LoggerFactory.getLogger(LostChunks.class);
+
+  private final LeaderContext context;
+  private final ChunkProposals proposals;
+  private final Consumer<ChunkHandle> sync;
+  private final OriginIndex index;
+  private final LostStripes stripes;
+
+  LostChunks(LeaderContext context, ChunkProposals proposals, Consumer<ChunkHandle> sync) {
+    this.context = context;
+    this.proposals = proposals;
+    this.sync = sync;
+    this.index = new OriginIndex(context);
+    this.stripes = new LostStripes(context, index);
+  }
+
+  void tick() {
+    stripes.tick();
+  }
+
+  /** Starts a step if the chunk needs one and it is possible. Returns whether to wait for it. */
+  boolean recover(RestorePlanner.Facts facts) {
+    ChunkEntry entry = facts.entry();
+    List<ChunkReference> positions = context.read(view -> view.references().of(entry));
+    if (RestorePlanner.newerContent(facts)
+        .filter(newer -> !entry.isSealed() || !newer.seal().equals(entry.seal()))
+        .isPresent()) {
+      // Only the owner gets that content.
+      return positions.stream().skip(1).anyMatch(position -> replace(facts, position));
+    }
+    if (positions.isEmpty() || RestorePlanner.hasContent(facts) || isReconstructible(entry)) {
+      return false;
+    }
+    return stripes
+            .find(entry.handle())
+            .filter(found -> mayAdopt(facts, found.coded()))
+            .map(found -> stripes.rebuild(found, entry))
+            .orElse(false)
+        || (isKnownLost(entry)
+            && positions.stream().anyMatch(position -> replace(facts, position)));
+  }
+
+  private static boolean mayAdopt(RestorePlanner.Facts facts, Origin.Coded coded) {
+    ChunkEntry entry = facts.entry();
+    long version = entry.active().version();
+    return coded.version() >= version
+        && !entry.isOfAnotherFile(coded.version())
+        && (entry.seal().equals(Optional.of(coded.seal()))
+            || (facts.replaceable()
+                && (coded.version() > version || !entry.isSealed() || entry.isLost())));
+  }
+
+  private boolean replace(RestorePlanner.Facts facts, ChunkReference position) {
+    ChunkEntry lost = facts.entry().at(position);
+    if (!context.read(
+        view ->
+            view.restores().isUnwritten(position.file())
+                && view.featureLevel().has(Feature.CHUNK_ORIGINS))) {
+      return false;
+    }
+    // A copy continues the serials of its source, so one with fewer was abandoned before the
+    // backup.
+    long serial =
+        lost.seal()
+            .filter(_ -> !lost.isLost())
+            .map(ChunkSeal::serial)
+            .orElse(lost.active().firstSerial());
+    for (var candidate : index.replacementsOf(lost, position).entrySet()) {
+      ChunkHandle handle = candidate.getKey();
+      var copy =
+          new RestorePlanner.Facts(
+              lost.standInFor(handle),
+              liveReports(handle),
+              Set.of(),
+              true,
+              facts.minReplicas(),
+              facts.wallMillis());
+      Optional<AdoptReplicas> found = RestorePlanner.newerContent(copy);
+      if (found
+          .filter(
+              one ->
+                  one.committedSerial() >= serial
+                      && one.lengthBytes() <= lost.spec().capacityBytes())
+          .isPresent()) {
+        propose(
+            new Operation.AdoptReplacement(
+                position.file(),
+                position.index(),
+                lost.handle(),
+                found.orElseThrow(),
+                candidate.getValue() instanceof Origin.Rewrite));
+        return true;
+      }
+      if (found.isEmpty()
+          && stripes
+              .find(handle)
+              .filter(one -> one.coded().seal().serial() >= serial && mayAdopt(copy, one.coded()))
+              .map(one -> stripes.rebuild(one, lost))
+              .orElse(false)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void propose(Operation.AdoptReplacement operation) {
+    List<ChunkHandle> before = chunksOf(operation.file());
+    ChunkHandle adopted = operation.replicas().chunk();
+    proposals.propose(
+        operation.lost(),
+        operation,
+        () -> {
+          logger.info(
+              "restored chunk was replaced after the backup chunk={} replacement={} file={}",
+              operation.lost(),
+              adopted,
+              operation.file());
+          sync.accept(adopted);
+          before
+              .subList(Math.min(before.size(), chunksOf(operation.file()).size()), before.size())
+              .forEach(sync);
+        });
+  }
+
+  private List<ChunkHandle> chunksOf(FileId file) {
+    return context.read(view -> view.file(file)).map(FileEntry::chunks).orElse(List.of());
+  }
+
+  private boolean isReconstructible(ChunkEntry entry) {
+    return context
+        .stripe(entry.handle())
+        .filter(stripe -> missingFromStripe(entry).count() <= stripe.scheme().parity())
+        .isPresent();
+  }
+
+  /** An outage alone must not change the content of a file. */
+  private boolean isKnownLost(ChunkEntry entry) {
+    return Stream.concat(Stream.of(entry), missingFromStripe(entry))
+        .flatMap(chunk -> chunk.active().members().stream())
+        .map(Member::server)
+        .anyMatch(server -> context.session(server).isPresent() || context.draining(server));
+  }
+
+  private Stream<ChunkEntry> missingFromStripe(ChunkEntry entry) {
+    return context.read(view -> view.stripes().members(entry.handle())).stream()
+        .filter(
+            member ->
+                liveReports(member.handle()).values().stream()
+                    .noneMatch(report -> report.seal().equals(member.seal())));
+  }
+
+  Map<ServerId, ReplicaReport> liveReports(ChunkHandle chunk) {
+    Map<ServerId, ReplicaReport> live = new TreeMap<>(context.replicas.of(chunk));
+    live.keySet().removeIf(server -> context.session(server).isEmpty());
+    return live;
+  }
+}

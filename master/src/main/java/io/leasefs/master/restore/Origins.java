@@ -1,0 +1,101 @@
+package io.leasefs.master.restore;
+
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkOrigin;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.ErasureScheme;
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FileId;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.term.LeaderContext;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Chooses the origin that a new replica records. Control loop only. */
+public final class Origins {
+  private final LeaderContext context;
+
+  public Origins(LeaderContext context) {
+    this.context = context;
+  }
+
+  /** For a copy on write of this chunk, as it appears in the file. A hole is never lost. */
+  public ChunkOrigin ofCopy(ChunkEntry source) {
+    return encode(source.isHole() ? Origin.UNKNOWN : position(source));
+  }
+
+  /** For the parity at this index of a stripe. */
+  public ChunkOrigin ofParity(ErasureScheme scheme, int index, List<ChunkHandle> data) {
+    List<Origin.Coded> coded = new ArrayList<>();
+    for (ChunkHandle handle : data) {
+      ChunkEntry chunk = context.chunk(handle);
+      if (chunk == null || !chunk.isSealed()) {
+        return ChunkOrigin.NONE;
+      }
+      coded.add(
+          new Origin.Coded(
+              handle,
+              chunk.active().version(),
+              chunk.active().firstSerial(),
+              chunk.seal().orElseThrow(),
+              inherited(chunk)));
+    }
+    return encode(new Origin.Parity(scheme, index, coded));
+  }
+
+  /** Describes a further replica of a logged chunk. */
+  public ChunkSpec specOf(ChunkEntry chunk) {
+    ChunkHandle handle = chunk.handle();
+    return chunk
+        .spec()
+        .withOrigin(
+            context
+                .stripe(handle)
+                .filter(stripe -> !stripe.data().contains(handle))
+                .map(
+                    stripe ->
+                        ofParity(stripe.scheme(), stripe.members().indexOf(handle), stripe.data()))
+                .orElseGet(() -> encode(inherited(chunk))));
+  }
+
+  /** Only replicas show whether a chunk has replaced another, so that is assumed without one. */
+  private Origin inherited(ChunkEntry chunk) {
+    List<Origin> reported =
+        context.replicas.of(chunk.handle()).values().stream()
+            .filter(report -> !report.replica().equals(ReplicaReport.UNKNOWN))
+            .map(report -> OriginCodec.decode(report.spec()))
+            .toList();
+    if (reported.isEmpty()) {
+      return position(chunk);
+    }
+    return reported.stream()
+        .filter(
+            one ->
+                one instanceof Origin.Replacement known && known.file().equals(chunk.spec().file()))
+        .findFirst()
+        .orElse(Origin.UNKNOWN);
+  }
+
+  private Origin position(ChunkEntry chunk) {
+    FileId file = chunk.spec().file();
+    return context.read(
+        view ->
+            chunk.hasOwner()
+                    && view.file(file)
+                        .filter(
+                            now ->
+                                chunk.index() < now.chunks().size()
+                                    && now.chunks().get(chunk.index()).equals(chunk.handle()))
+                        .isPresent()
+                ? new Origin.Copy(file, view.fileOffset(file, chunk.index()))
+                : Origin.UNKNOWN);
+  }
+
+  private ChunkOrigin encode(Origin origin) {
+    return context.read(StateView::featureLevel).has(Feature.CHUNK_ORIGINS)
+        ? OriginCodec.encode(origin)
+        : ChunkOrigin.NONE;
+  }
+}
