@@ -18,10 +18,13 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +40,9 @@ final class BackupDirectory {
 
   private final Path directory;
   private final String prefix;
+
+  /** Whether each backup was intact, least recently verified first. */
+  private final SequencedMap<Instant, Boolean> verdicts = new LinkedHashMap<>();
 
   BackupDirectory(Path directory, String cluster) {
     this.directory = directory;
@@ -66,21 +72,32 @@ final class BackupDirectory {
       Files.deleteIfExists(temporary);
     }
     CheckpointStore.force(directory);
+    verdicts.putLast(time.truncatedTo(ChronoUnit.SECONDS), true);
     logger.info("backup written file={}", file(time));
   }
 
+  /** Has the next {@link #prune} read the newest backup again, and one other in turn. */
+  void expireVerdicts() {
+    verdicts.keySet().stream().max(Comparator.naturalOrder()).ifPresent(verdicts::remove);
+    verdicts.pollFirstEntry();
+  }
+
   /**
-   * Verifies the backups, and deletes those that are older than {@code keep} intact ones. Backups
-   * from the future are ignored, so that a clock that was wrong displaces no later ones.
+   * Verifies the backups without a verdict, and deletes those that are older than {@code keep}
+   * intact ones. Backups from the future are ignored, so that a clock that was wrong displaces no
+   * later ones.
    *
    * @return the time of the newest intact one
    */
   Optional<Instant> prune(int keep, Instant now) throws IOException {
     List<Instant> intact = new ArrayList<>();
-    for (Instant time : timesUntil(now)) {
+    List<Instant> times = timesUntil(now);
+    verdicts.keySet().retainAll(times);
+    for (Instant time : times) {
       if (intact.size() == keep) {
         Files.deleteIfExists(file(time));
-      } else if (isIntact(file(time))) {
+        verdicts.remove(time);
+      } else if (verdicts.computeIfAbsent(time, _ -> isIntact(file(time)))) {
         intact.add(time);
       }
     }

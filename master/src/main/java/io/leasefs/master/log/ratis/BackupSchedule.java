@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +25,7 @@ public final class BackupSchedule {
 
   private final Settings settings;
   private final MasterGroup group;
+  private @Nullable BackupDirectory backups;
   private Instant newest = Instant.EPOCH;
   private Instant verified = Instant.EPOCH;
   private Instant failed = Instant.EPOCH;
@@ -49,9 +51,13 @@ public final class BackupSchedule {
     if (isRecent(failed, now) && now.isBefore(failed.plus(RETRY_AFTER))) {
       return;
     }
-    BackupDirectory directory = new BackupDirectory(Path.of(settings.directory()), cluster);
+    if (backups == null) {
+      backups = new BackupDirectory(Path.of(settings.directory()), cluster);
+    }
+    BackupDirectory directory = backups;
     try {
       if (!isRecent(verified, now)) {
+        directory.expireVerdicts();
         prune(directory, now);
       }
       if (serving && !isRecent(newest, now)) {

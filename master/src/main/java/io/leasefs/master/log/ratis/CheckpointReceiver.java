@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -28,12 +29,18 @@ final class CheckpointReceiver implements ServerInterceptor {
   private static final Duration WARNING_INTERVAL = Duration.ofSeconds(10);
 
   private final Path staging;
+  private final AtomicLong furthestBytes = new AtomicLong();
   private volatile @Nullable Path complete;
   private volatile long nextWarningNanos = System.nanoTime();
 
   /** Ratis writes each transfer to a directory under {@code staging}, and deletes none. */
   CheckpointReceiver(Path staging) {
     this.staging = staging;
+  }
+
+  /** The longest transfer since the last installation. One that keeps failing does not raise it. */
+  long receivedBytes() {
+    return furthestBytes.get();
   }
 
   /** Deletes the transfers that a crash interrupted. Call it while holding the log's lock. */
@@ -47,6 +54,7 @@ final class CheckpointReceiver implements ServerInterceptor {
 
   /** Makes the checkpoint that is about to be installed durable, which Ratis does not. */
   void sync() throws IOException {
+    furthestBytes.set(0);
     Path transfer = complete;
     if (transfer != null) {
       try (Stream<Path> paths = Files.walk(transfer)) {
@@ -140,6 +148,7 @@ final class CheckpointReceiver implements ServerInterceptor {
   private final class Transfer {
     final Path directory;
     private final CheckpointVerifier verifier = new CheckpointVerifier();
+    private long bytes;
 
     Transfer(String requestId) throws IOException {
       try {
@@ -152,7 +161,9 @@ final class CheckpointReceiver implements ServerInterceptor {
     void verify(InstallSnapshotRequestProto.SnapshotChunkProto request) throws IOException {
       for (FileChunkProto piece : request.getFileChunksList()) {
         verifier.update(piece.getData().asReadOnlyByteBuffer());
+        bytes += piece.getData().size();
       }
+      furthestBytes.accumulateAndGet(bytes, Math::max);
       if (request.getDone()) {
         verifier.finish();
         complete = directory;

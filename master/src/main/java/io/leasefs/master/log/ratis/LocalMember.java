@@ -128,7 +128,8 @@ final class LocalMember {
         withAddresses ? endpoints : Optional.empty(),
         withAddresses ? admin : Optional.empty(),
         Release.CURRENT,
-        backups);
+        backups,
+        ((LogStateMachine) division.getStateMachine()).receivedBytes());
   }
 
   @SuppressWarnings(

@@ -295,4 +295,9 @@ final class LogStateMachine extends BaseStateMachine {
     logger.error("{}", line, cause);
     fatal.failed(line, cause);
   }
+
+  /** See {@link CheckpointReceiver#receivedBytes}. */
+  long receivedBytes() {
+    return receiver.receivedBytes();
+  }
 }

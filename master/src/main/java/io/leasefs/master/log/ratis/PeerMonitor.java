@@ -74,7 +74,9 @@ final class PeerMonitor implements AutoCloseable {
 
   /** Asks every peer for its status and passes on the answers. */
   void poll(Consumer<PeerStatus> listener) {
-    stuck.sample(list(Endpoints::internal));
+    stuck.sample(
+        list(Endpoints::internal),
+        id -> (id.equals(self.id) ? self.status(false) : peer(id).status).receivedBytes());
     appliedAtPoll = self.status(false).appliedIndex();
     for (ServerId id : addresses().keySet()) {
       if (id.equals(self.id)) {

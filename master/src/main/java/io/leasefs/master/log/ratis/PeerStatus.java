@@ -13,6 +13,7 @@ import java.util.Optional;
  *
  * @param cluster empty until the master knows its cluster
  * @param members empty unless this is the leader and no membership change is in progress
+ * @param receivedBytes how much of the leader's checkpoint has arrived
  */
 record PeerStatus(
     ServerId id,
@@ -25,7 +26,8 @@ record PeerStatus(
     Optional<Endpoints> endpoints,
     Optional<ServerAddress> admin,
     Release release,
-    BackupStatus backups) {
+    BackupStatus backups,
+    long receivedBytes) {
   enum Phase {
     /** Ratis is not running yet. */
     STARTING,
@@ -50,6 +52,7 @@ record PeerStatus(
         Optional.empty(),
         Optional.empty(),
         Release.CURRENT,
-        BackupStatus.NONE);
+        BackupStatus.NONE,
+        0);
   }
 }

@@ -24,6 +24,7 @@ final class PeerStatusCodec {
             .setPhase(status.phase().name())
             .setTerm(status.term())
             .setHasLog(status.hasLog())
+            .setReceivedBytes(status.receivedBytes())
             .setBackups(ProtoCodec.toProto(status.backups()))
             .setKnowsCurrentRules(status.release().supports(FeatureLevel.AUTOMATIC))
             .setRelease(ProtoCodec.toProto(status.release()))
@@ -63,6 +64,7 @@ final class PeerStatusCodec {
         !from.hasRelease() && from.getKnowsCurrentRules()
             ? new Release("", FeatureLevel.AUTOMATIC)
             : ProtoCodec.toModel(from.getRelease()),
-        ProtoCodec.toModel(from.getBackups()));
+        ProtoCodec.toModel(from.getBackups()),
+        from.getReceivedBytes());
   }
 }

@@ -8,9 +8,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ToLongFunction;
 
 /**
- * Finds the followers that are behind the leader and have stopped applying entries. Thread-safe.
+ * Finds the followers that are behind the leader and neither apply entries nor receive a
+ * checkpoint. Thread-safe.
  */
 final class StuckFollowers {
   private final int limit;
@@ -22,7 +24,7 @@ final class StuckFollowers {
     this.limit = limit;
   }
 
-  synchronized void sample(List<MasterStatus> masters) {
+  synchronized void sample(List<MasterStatus> masters, ToLongFunction<ServerId> receivedBytes) {
     long leaderIndex =
         masters.stream()
             .filter(master -> master.state() == MasterState.LEADER)
@@ -35,7 +37,9 @@ final class StuckFollowers {
         detectors.remove(master.id());
       } else if (detectors
           .computeIfAbsent(master.id(), _ -> new StallDetector(limit))
-          .sample(master.appliedIndex(), master.appliedIndex() < leaderIndex)) {
+          .sample(
+              master.appliedIndex() + receivedBytes.applyAsLong(master.id()),
+              master.appliedIndex() < leaderIndex)) {
         found.add(master.id());
       }
     }

@@ -92,6 +92,24 @@ class BackupScheduleTest {
     assertThat(status().isOverdue(minute(125).toEpochMilli())).isFalse();
   }
 
+  @Test
+  void backupsAreReadAgainInTurn() throws IOException {
+    BackupDirectory backups = new BackupDirectory(directory, "c");
+    for (int minute = 0; minute < 4; minute++) {
+      backups.write(log.group().api(Endpoints::internal), minute(minute));
+    }
+    for (Path file : files()) {
+      Files.writeString(file, "corrupt");
+    }
+    assertThat(backups.prune(4, minute(9))).contains(minute(3));
+    for (int round = 0; round < 2; round++) {
+      backups.expireVerdicts();
+      assertThat(backups.prune(4, minute(9))).contains(minute(2));
+    }
+    backups.expireVerdicts();
+    assertThat(backups.prune(4, minute(9))).isEmpty();
+  }
+
   private void restart() {
     schedule =
         new BackupSchedule(

@@ -13,6 +13,15 @@ import org.junit.jupiter.api.Test;
 
 class StuckFollowersTest {
   private final StuckFollowers stuck = new StuckFollowers(2);
+  private long receivedBytes;
+
+  @Test
+  void followerIsNotStuckWhileACheckpointArrives() {
+    for (receivedBytes = 1; receivedBytes < 5; receivedBytes++) {
+      assertThat(sample(MasterState.LEADER, 5)).containsExactly(false);
+    }
+    assertThat(sample(MasterState.LEADER, 5, 5)).containsExactly(false, true);
+  }
 
   @Test
   void followerIsStuckUntilItAppliesAnEntry() {
@@ -32,7 +41,9 @@ class StuckFollowersTest {
   private List<Boolean> sample(MasterState other, long... applied) {
     List<Boolean> results = new ArrayList<>();
     for (long index : applied) {
-      stuck.sample(List.of(master("a", other, 9), master("b", MasterState.FOLLOWER, index)));
+      stuck.sample(
+          List.of(master("a", other, 9), master("b", MasterState.FOLLOWER, index)),
+          _ -> receivedBytes);
       results.add(stuck.contains(new ServerId("b")));
     }
     return results;
