@@ -7,6 +7,7 @@ import io.leasefs.common.api.SnapshotApi.Difference;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.SnapshotSchedule;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -84,6 +85,29 @@ public final class Snapshots {
   /** Returns the differences between two snapshots of a directory. */
   public Stream<Difference> diff(String directory, String from, String to) {
     return diff(parse(directory, from), from, Optional.of(to));
+  }
+
+  /** Has the master take and expire snapshots of the directory. Replaces an earlier schedule. */
+  public void setSchedule(String directory, SnapshotSchedule schedule) {
+    changeSchedule(FilePath.parse(directory), Optional.of(schedule));
+  }
+
+  /** Removes the directory's schedule, if any. Its snapshots stay, and no longer expire. */
+  public void clearSchedule(String directory) {
+    changeSchedule(FilePath.parse(directory), Optional.empty());
+  }
+
+  /** Returns the schedules of a directory and of those below it that the caller may list. */
+  public List<SnapshotApi.ScheduleStatus> schedules(String directory) {
+    FilePath path = FilePath.parse(directory);
+    return masters.ask(
+        "snapshot schedules of " + path, master -> master.listSnapshotSchedules(path));
+  }
+
+  private void changeSchedule(FilePath path, Optional<SnapshotSchedule> schedule) {
+    masters.change(
+        "schedule snapshots of " + path,
+        (master, id) -> master.setSnapshotSchedule(id, path, schedule));
   }
 
   private List<SnapshotStatus> list(FilePath directory, boolean recursive) {

@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs snapshot create|ls|diff|restore|rename|rm}. */
+/** {@code leasefs snapshot create|ls|diff|restore|rename|rm}, and the {@link ScheduleCommands}. */
 @Command(
     description = "Take, compare and restore snapshots of directories.",
     subcommands = {
@@ -32,7 +32,10 @@ import picocli.CommandLine.Parameters;
       SnapshotCommand.Diff.class,
       SnapshotCommand.Restore.class,
       SnapshotCommand.Rename.class,
-      SnapshotCommand.Rm.class
+      SnapshotCommand.Rm.class,
+      ScheduleCommands.Schedule.class,
+      ScheduleCommands.Unschedule.class,
+      ScheduleCommands.Schedules.class
     },
     footer =
         """

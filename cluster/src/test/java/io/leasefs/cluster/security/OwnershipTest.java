@@ -159,6 +159,8 @@ class OwnershipTest {
     withRequestId("CreateSnapshot", id -> master.createSnapshot(id, PATH, "a"));
     withRequestId("DeleteSnapshot", id -> master.deleteSnapshot(id, PATH, "a"));
     withRequestId("RenameSnapshot", id -> master.renameSnapshot(id, PATH, "a", "b"));
+    withRequestId(
+        "SetSnapshotSchedule", id -> master.setSnapshotSchedule(id, PATH, Optional.empty()));
     withRequestId("RestoreSnapshot", id -> master.restoreSnapshot(id, PATH, "a"));
     withRequestId("Clone", id -> master.cloneTree(id, path(writable), PATH, CloneMode.CREATE));
     withRequestId("ReserveChunks", id -> master.reserveChunks(id, 1, 1, List.of()));

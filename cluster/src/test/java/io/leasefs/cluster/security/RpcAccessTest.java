@@ -67,7 +67,7 @@ class RpcAccessTest {
       ua-m LockService OpenLockSession RenewLockSession CloseLockSession AcquireLock ReleaseLock
       ua-m LockService RevokeLock GetLock ListLocks SetRangeLock TestRangeLock
       ua-m SnapshotService CreateSnapshot DeleteSnapshot RenameSnapshot RestoreSnapshot Clone
-      ua-m SnapshotService ListSnapshots DiffSnapshots
+      ua-m SnapshotService ListSnapshots DiffSnapshots SetSnapshotSchedule ListSnapshotSchedules
       ua-m AdminService Status Nodes
       -a-m AdminService Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
       -a-m AdminService DeleteQuarantined AcceptMixedFiles CacheHolders Rebalance MoveLease

@@ -7,6 +7,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.SnapshotSchedule;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -86,6 +87,15 @@ public interface SnapshotApi {
     }
   }
 
+  /**
+   * A directory's schedule.
+   *
+   * @param snapshots how many of its snapshots will expire
+   * @param lastMillis when it last took one; 0 if never
+   */
+  record ScheduleStatus(
+      FilePath directory, SnapshotSchedule schedule, int snapshots, long lastMillis) {}
+
   /** The path of a snapshot. Throws INVALID_PATH unless the name is a valid file name. */
   static FilePath path(FilePath directory, String name) {
     if (name.isEmpty() || name.contains("/") || name.startsWith(FilePath.HIDDEN_PREFIX)) {
@@ -139,6 +149,17 @@ public interface SnapshotApi {
   /** Makes a writable copy of a file or directory tree and returns the copy's status. */
   default CompletableFuture<FileStatus> cloneTree(
       RequestId id, FilePath source, FilePath target, CloneMode mode) {
+    return unsupported();
+  }
+
+  /** Sets or removes a directory's schedule, and returns the directory's status. */
+  default CompletableFuture<FileStatus> setSnapshotSchedule(
+      RequestId id, FilePath directory, Optional<SnapshotSchedule> schedule) {
+    return unsupported();
+  }
+
+  /** Lists the schedules at and below a directory that the caller may list, by path. */
+  default CompletableFuture<List<ScheduleStatus>> listSnapshotSchedules(FilePath directory) {
     return unsupported();
   }
 

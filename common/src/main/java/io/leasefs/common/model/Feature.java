@@ -9,6 +9,7 @@ public enum Feature {
   SPARE_CHUNKS(1, "spare chunks"),
   ERASURE_CODING(1, "erasure coding"),
   CHUNK_ORIGINS(2, "the origins of copies and parity"),
+  SNAPSHOT_SCHEDULES(2, "scheduled snapshots"),
   STORED_LEVEL(2, "storing the level in checkpoints and data directories"),
   CLEAN_STOPS(2, "logging clean stops"),
   READMISSION(2, "readmitting replicas"),

@@ -76,6 +76,8 @@ final class WriteSet {
       case Operation.ReplaceChunk o -> modifies(view, o.file());
       case Operation.CopyTree o -> replaces(view, o.target());
       case Operation.DeleteSnapshot o -> replaces(view, o.snapshot().parent());
+      case Operation.ExpireSnapshot o -> replaces(view, o.snapshot().parent());
+      case Operation.SetSnapshotSchedule o -> reaches(view, o.directory(), false);
       case Operation.RenameSnapshot o -> replaces(view, o.snapshot().parent());
       case Operation.AdoptReplicas o -> mayReopen(view, o.chunk());
       case Operation.AdoptReplacement o -> modifies(view, o.file());

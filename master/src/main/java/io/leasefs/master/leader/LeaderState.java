@@ -21,6 +21,7 @@ import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.replication.Decommissioner;
 import io.leasefs.master.replication.ReplicationMonitor;
 import io.leasefs.master.restore.RollbackGuard;
+import io.leasefs.master.snapshot.SnapshotScheduler;
 import io.leasefs.master.snapshot.TreeCopies;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.SessionEntry;
@@ -61,6 +62,7 @@ public final class LeaderState {
   private final RollbackGuard rollbackGuard;
   private final LockManager locks;
   private final TreeCopies copies;
+  private final SnapshotScheduler schedules;
   private long nextExpiryNanos = Long.MAX_VALUE;
   private long nextRepeatNanos = Long.MIN_VALUE;
 
@@ -95,6 +97,7 @@ public final class LeaderState {
         new StripeConverter(
             context, changes, placer, replication.health(), orphans, replication::repairComesFirst);
     copies = new TreeCopies(context, changes, closer, mutations::mutate, replication);
+    schedules = new SnapshotScheduler(context, caches.gate(), copies, environment.random());
   }
 
   /** Begins to serve; the first entry of the term has been applied. */
@@ -174,6 +177,7 @@ public final class LeaderState {
     changes.leases().revokeUnusedSpares();
     edits.tick();
     copies.tick();
+    schedules.tick();
     trash.tick();
     decommissioner.handOverLeases();
     endedClients.tick(context.clock.nanos());

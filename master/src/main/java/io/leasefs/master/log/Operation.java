@@ -22,6 +22,7 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.common.security.Identity;
 import java.util.List;
 import java.util.Optional;
@@ -607,7 +608,13 @@ public sealed interface Operation {
       RESTORE,
       CLONE,
       CLONE_REPLACING,
-      CLONE_INTO_EMPTY
+      CLONE_INTO_EMPTY,
+      /** A snapshot that is due by its directory's schedule, and will expire. */
+      SCHEDULED_SNAPSHOT;
+
+      public boolean isSnapshot() {
+        return this == SNAPSHOT || this == SCHEDULED_SNAPSHOT;
+      }
     }
   }
 
@@ -619,6 +626,14 @@ public sealed interface Operation {
 
   /** Deletes the staged copy, if there is one. */
   record DropStagedCopy() implements SnapshotOperation {}
+
+  /** Sets or removes a directory's schedule. */
+  record SetSnapshotSchedule(
+      ClientCall call, FilePath directory, Optional<SnapshotSchedule> schedule)
+      implements SnapshotOperation, NamespaceOperation {}
+
+  /** Deletes a snapshot, provided that it is a scheduled one and has expired at this time. */
+  record ExpireSnapshot(FilePath snapshot, long wallMillis) implements SnapshotOperation {}
 
   /** Marks a snapshot for purging. */
   record DeleteSnapshot(ClientCall call, FilePath snapshot, long wallMillis)

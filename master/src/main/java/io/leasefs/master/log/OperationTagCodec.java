@@ -84,6 +84,8 @@ final class OperationTagCodec {
       case DROP_STAGED_COPY -> new Operation.DropStagedCopy();
       case DELETE_SNAPSHOT -> SnapshotOperationCodec.toModel(from.getDeleteSnapshot());
       case RENAME_SNAPSHOT -> SnapshotOperationCodec.toModel(from.getRenameSnapshot());
+      case SET_SNAPSHOT_SCHEDULE -> SnapshotOperationCodec.toModel(from.getSetSnapshotSchedule());
+      case EXPIRE_SNAPSHOT -> SnapshotOperationCodec.toModel(from.getExpireSnapshot());
       case RESERVE_COPY -> SnapshotOperationCodec.toModel(from.getReserveCopy());
       case ABANDON_COPY -> SnapshotOperationCodec.toModel(from.getAbandonCopy());
       case REPLACE_CHUNK -> SnapshotOperationCodec.toModel(from.getReplaceChunk(), false);

@@ -7,6 +7,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.codec.EnumTable;
 import io.leasefs.common.rpc.codec.ProtoCodec;
+import io.leasefs.common.rpc.codec.SnapshotsCodec;
 import io.leasefs.master.log.Operation.AbandonCopy;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.Operation.DeleteSnapshot;
@@ -17,6 +18,7 @@ import io.leasefs.master.log.Operation.ReserveCopy;
 import io.leasefs.master.log.Operation.SnapshotOperation;
 import io.leasefs.master.log.Operation.StageCopy;
 import io.leasefs.proto.v1.OperationProto;
+import java.util.Optional;
 
 /** Converts the operations on snapshots, clones and shared chunks to and from their messages. */
 final class SnapshotOperationCodec {
@@ -44,6 +46,12 @@ final class SnapshotOperationCodec {
                   .setCall(SharedFieldsCodec.toProto(o.call()))
                   .setSnapshot(o.snapshot().text())
                   .setName(o.name())
+                  .setWallMillis(o.wallMillis()));
+      case Operation.SetSnapshotSchedule o -> to.setSetSnapshotSchedule(message(o));
+      case Operation.ExpireSnapshot o ->
+          to.setExpireSnapshot(
+              OperationProto.ExpireSnapshot.newBuilder()
+                  .setSnapshot(o.snapshot().text())
                   .setWallMillis(o.wallMillis()));
       case ReserveCopy o ->
           to.setReserveCopy(
@@ -79,6 +87,28 @@ final class SnapshotOperationCodec {
         .setSlice(o.slice())
         .setWallMillis(o.wallMillis())
         .build();
+  }
+
+  private static OperationProto.SetSnapshotSchedule message(Operation.SetSnapshotSchedule o) {
+    var to =
+        OperationProto.SetSnapshotSchedule.newBuilder()
+            .setCall(SharedFieldsCodec.toProto(o.call()))
+            .setDirectory(o.directory().text());
+    o.schedule().ifPresent(one -> to.setSchedule(SnapshotsCodec.fromSchedule(one)));
+    return to.build();
+  }
+
+  static Operation toModel(OperationProto.SetSnapshotSchedule from) {
+    return new Operation.SetSnapshotSchedule(
+        SharedFieldsCodec.toModel(from.getCall()),
+        new FilePath(from.getDirectory()),
+        from.hasSchedule()
+            ? Optional.of(SnapshotsCodec.toSchedule(from.getSchedule()))
+            : Optional.empty());
+  }
+
+  static Operation toModel(OperationProto.ExpireSnapshot from) {
+    return new Operation.ExpireSnapshot(new FilePath(from.getSnapshot()), from.getWallMillis());
   }
 
   static CopyTree toModel(OperationProto.CopyTree from) {

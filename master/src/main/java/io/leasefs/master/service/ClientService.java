@@ -30,6 +30,7 @@ import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
@@ -635,6 +636,17 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<DiffPage> diffSnapshots(
       FilePath directory, String from, Optional<String> to, Optional<String> cursor) {
     return snapshots.diffSnapshots(directory, from, to, cursor);
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> setSnapshotSchedule(
+      RequestId id, FilePath directory, Optional<SnapshotSchedule> schedule) {
+    return snapshots.setSnapshotSchedule(id, directory, schedule);
+  }
+
+  @Override
+  public CompletableFuture<List<ScheduleStatus>> listSnapshotSchedules(FilePath directory) {
+    return snapshots.listSnapshotSchedules(directory);
   }
 
   @Override

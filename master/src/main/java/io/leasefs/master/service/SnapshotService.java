@@ -3,13 +3,16 @@ package io.leasefs.master.service;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.Operation.DeleteSnapshot;
 import io.leasefs.master.log.Operation.RenameSnapshot;
@@ -105,6 +108,25 @@ final class SnapshotService implements SnapshotApi {
     return requests.lookUp(
         new Scope(directory, true),
         view -> view.snapshots().diff(view.access(caller), directory, from, to, cursor));
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> setSnapshotSchedule(
+      RequestId id, FilePath directory, Optional<SnapshotSchedule> schedule) {
+    return requests.mutateFile(
+        id,
+        (leader, call) -> {
+          leader.context().require(Feature.SNAPSHOT_SCHEDULES, call);
+          return new Operation.SetSnapshotSchedule(call, directory, schedule);
+        });
+  }
+
+  @Override
+  public CompletableFuture<List<ScheduleStatus>> listSnapshotSchedules(FilePath directory) {
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUp(
+        new Scope(directory, true),
+        view -> view.snapshots().schedules().list(view.access(caller), directory));
   }
 
   /** The paths are built on the control loop, so that an invalid name fails the reply. */

@@ -196,7 +196,7 @@ public final class TreeCopies {
     if (!job.announced
         && (large
             || !source.unsettled().isEmpty()
-            || job.request.kind == CopyTree.Kind.SNAPSHOT
+            || job.request.kind.isSnapshot()
             || job.request.kind == CopyTree.Kind.RESTORE)) {
       announce(job, source.unsettled());
     }
@@ -404,7 +404,7 @@ public final class TreeCopies {
     fields.put(
         "operation",
         switch (job.request.kind) {
-          case SNAPSHOT -> "snapshot";
+          case SNAPSHOT, SCHEDULED_SNAPSHOT -> "snapshot";
           case RESTORE -> "restore";
           case CLONE, CLONE_REPLACING, CLONE_INTO_EMPTY -> "clone";
         });

@@ -244,6 +244,14 @@ public final class MetadataState extends StateView {
               at,
               term,
               _ -> fileChanges.touched(snapshotChanges.rename(o, access(o.call().caller()))));
+      case Operation.SetSnapshotSchedule o ->
+          once(
+              o.call(),
+              at,
+              term,
+              _ -> fileChanges.touched(snapshotChanges.schedule(o, access(o.call().caller()))));
+      case Operation.ExpireSnapshot o ->
+          applied(snapshotChanges.expire(o, access(Optional.empty())));
       case ReserveCopy o -> applied(copyOnWrite.reserve(o, at));
       case AbandonCopy o -> applied(copyOnWrite.abandon(o));
       case ReplaceChunk o -> applied(copyOnWrite.replace(o, at));

@@ -20,6 +20,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.leader.World.FakeServer;
 import io.leasefs.master.log.Operation;
 import java.util.List;
@@ -76,6 +77,24 @@ class SnapshotScenariosTest {
     world.pass(100 * MILLIS);
     assertThat(second).isNotDone();
     assertThat(world.state.exists(world.get(second).path().child("d").child("a"))).isTrue();
+  }
+
+  @Test
+  void scheduleFollowsItsDirectoryAndLeavesItsSnapshotsWhenRemoved() {
+    FilePath moved = FilePath.parse("/e");
+    world.get(world.client.mkdir(world.request(), DIR, false, 0755));
+    world.get(
+        world.client.setSnapshotSchedule(
+            world.request(), DIR, Optional.of(new SnapshotSchedule(2_000, 6_000))));
+    world.pass(3_000 * MILLIS);
+    String first = world.get(world.client.listSnapshots(DIR, false, "", 9)).getFirst().name();
+    world.get(world.client.rename(world.request(), DIR, moved, false));
+    world.pass(12_000 * MILLIS);
+    world.get(world.client.setSnapshotSchedule(world.request(), moved, Optional.empty()));
+    var kept = world.get(world.client.listSnapshots(moved, false, "", 9));
+    assertThat(kept).hasSize(3).noneMatch(one -> one.name().equals(first));
+    world.pass(12_000 * MILLIS);
+    assertThat(world.get(world.client.listSnapshots(moved, false, "", 9))).isEqualTo(kept);
   }
 
   @Test

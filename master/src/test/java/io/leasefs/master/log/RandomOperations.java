@@ -34,6 +34,7 @@ import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
@@ -239,7 +240,13 @@ public final class RandomOperations {
     if (state.activeReservation(reservedCopy).isPresent()) {
       return random.nextInt(4) == 0 ? new AbandonCopy(reservedCopy) : replaceChunk();
     }
-    return switch (random.nextInt(10)) {
+    return switch (random.nextInt(12)) {
+      case 10 ->
+          new Operation.SetSnapshotSchedule(
+              call(),
+              writtenPath().parent(),
+              Optional.of(new SnapshotSchedule(1_000, 2_000)).filter(_ -> random.nextInt(4) > 0));
+      case 11 -> new Operation.ExpireSnapshot(someSnapshot(), wall);
       case 0 -> new DeleteSnapshot(call(), someSnapshot(), wall);
       case 1 -> new RenameSnapshot(call(), someSnapshot(), NAMES[random.nextInt(4)], wall);
       case 2 -> {
@@ -256,13 +263,13 @@ public final class RandomOperations {
     CopyTree.Kind kind = kinds.get(random.nextInt(kinds.size()));
     FilePath source =
         switch (kind) {
-          case SNAPSHOT -> writtenPath().parent();
+          case SNAPSHOT, SCHEDULED_SNAPSHOT -> writtenPath().parent();
           case RESTORE -> someSnapshot();
           default -> random.nextBoolean() ? writtenPath() : path();
         };
     FilePath target =
         switch (kind) {
-          case SNAPSHOT -> SnapshotApi.path(source, NAMES[random.nextInt(4)]);
+          case SNAPSHOT, SCHEDULED_SNAPSHOT -> SnapshotApi.path(source, NAMES[random.nextInt(4)]);
           case RESTORE -> source.parent().parent();
           default -> path();
         };

@@ -10,8 +10,11 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.DiffPage;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.Operation.CopyTree;
@@ -299,6 +302,69 @@ class SnapshotStateTest {
         admin.restore("/.before-restore"),
         alice.open("/.before-restore/new"),
         alice.open("/a/sub/g"));
+  }
+
+  @Test
+  void onlyTheOwnerSchedulesAndOnlyOlderScheduledSnapshotsExpire() throws IOException {
+    ok(admin.run(_ -> new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST)));
+    assertThat(schedule(bob)).isEqualTo("PERMISSION");
+    ok(
+        schedule(alice),
+        snapshot(alice, "/a", "manual"),
+        scheduled("x", 1_000),
+        scheduled("y", 2_000),
+        scheduled("z", 3_000));
+    ok(alice.run(call -> new Operation.RenameSnapshot(call, path("/a/.snapshot/y"), "kept", 0)));
+    assertThat(
+            List.of(
+                scheduled("early", 3_999),
+                expire("x", 5_999),
+                expire("manual", 99_000),
+                expire("kept", 99_000),
+                expire("z", 99_000)))
+        .containsOnly("INVALID_ARGUMENT");
+    assertThat(
+            reloaded()
+                .snapshots()
+                .schedules()
+                .due(admin.stat("/a").id(), 6_000)
+                .orElseThrow()
+                .expired())
+        .contains(path("/a/.snapshot/x"));
+    ok(expire("x", 6_000));
+  }
+
+  @Test
+  void schedulePausesInTheTrashAndEndsWithItsDirectory() throws IOException {
+    ok(admin.run(_ -> new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST)), schedule(alice));
+    FileId id = admin.stat("/a").id();
+    ok(alice.delete("/a"));
+    assertThat(state.snapshots().schedules().due(id, 1_000)).isEmpty();
+    purge();
+    assertThat(reloaded().snapshots().schedules().directories()).isEmpty();
+  }
+
+  private static String schedule(StateClient client) {
+    return client.run(
+        call ->
+            new Operation.SetSnapshotSchedule(
+                call, path("/a"), Optional.of(new SnapshotSchedule(1_000, 5_000))));
+  }
+
+  private String scheduled(String name, long millis) {
+    return admin.run(
+        call ->
+            new CopyTree(
+                call,
+                Kind.SCHEDULED_SNAPSHOT,
+                path("/a"),
+                path("/a/.snapshot/" + name),
+                100,
+                millis));
+  }
+
+  private String expire(String name, long millis) {
+    return admin.run(_ -> new Operation.ExpireSnapshot(path("/a/.snapshot/" + name), millis));
   }
 
   private static String snapshot(StateClient client, String directory, String name) {

@@ -1,9 +1,14 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.master.state.StateView;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** One client's requests for snapshots and clones, each reported to the {@link SnapshotRules}. */
@@ -23,6 +28,18 @@ final class Copies {
         .change(
             "snapshot " + copy.target, (master, id) -> master.createSnapshot(id, directory, name))
         .thenApply(_ -> copy);
+  }
+
+  /** Schedules snapshots of the root. The master refuses until the upgrade is finalized. */
+  static CompletableFuture<?> schedule(ClientStack client, Optional<SnapshotSchedule> schedule) {
+    return ClientStack.tolerate(
+        client.router.change(
+            "schedule", (master, id) -> master.setSnapshotSchedule(id, FilePath.ROOT, schedule)),
+        Set.of(ErrorCode.INVALID_ARGUMENT));
+  }
+
+  static boolean hasSchedule(StateView view) {
+    return !view.snapshots().schedules().directories().isEmpty();
   }
 
   /** Makes a clone that will not be written. */

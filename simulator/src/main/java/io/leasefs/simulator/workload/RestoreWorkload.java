@@ -160,7 +160,11 @@ public final class RestoreWorkload {
     MasterBackup restored = requireNonNull(backup);
     ReplicatedState saved = new ReplicatedState();
     restored.loadInto(saved);
-    List<FileStatus> files = saved.read(Trees::everything).stream().filter(Trees::isFile).toList();
+    List<FileStatus> files =
+        saved.read(Trees::everything).stream()
+            .filter(Trees::isFile)
+            .filter(file -> !Trees.isInScheduledSnapshot(file.path()))
+            .toList();
     files.forEach(
         file ->
             entry(file.id()).ifPresent(last -> fencingTokens.put(file.id(), last.fenceFloor())));
@@ -195,6 +199,7 @@ public final class RestoreWorkload {
     List<FileStatus> reported = new ArrayList<>();
     readOrFindReported(client, files, readable, reported);
     rules.checkMixedAreReported(reportedPaths(client, RestoreWorkload::isMixed));
+    deleteScheduledSnapshots(client);
     reported.forEach(file -> delete(client, file.path()));
     emptyTrash(client);
     Collections.shuffle(readable, random);
@@ -219,6 +224,17 @@ public final class RestoreWorkload {
     if (chunks > 0) {
       violated(chunks + " chunks are left after all files were deleted");
     }
+  }
+
+  /** A restored schedule runs on, so its snapshots may expire while they are read. */
+  private void deleteScheduledSnapshots(ClientStack client) {
+    if (world.state().read(Copies::hasSchedule)) {
+      await("removing the schedule", Copies.schedule(client, Optional.empty()));
+    }
+    world.state().read(Trees::everything).stream()
+        .map(FileStatus::path)
+        .filter(Trees::isInScheduledSnapshot)
+        .forEach(path -> delete(client, path));
   }
 
   private ClientStack newClient() {

@@ -33,6 +33,9 @@ public final class SnapshotAudit {
   /** Reads every file of every copy and of the {@link CloneWorkload}s, until that succeeds. */
   public void read(Runnable done) {
     List<CompletableFuture<?>> reads = new ArrayList<>();
+    if (world.state().read(Copies::hasSchedule)) {
+      reads.add(Copies.schedule(client, Optional.empty()));
+    }
     // Concurrently, because there may be hundreds of files and a round trip may take 0.1 s.
     rules
         .kept()

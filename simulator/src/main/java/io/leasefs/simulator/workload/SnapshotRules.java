@@ -122,6 +122,15 @@ public final class SnapshotRules implements Checks.LogObserver {
     if (operation instanceof Operation.ReplaceChunk replace && result.isApplied()) {
       originals.put(replace.copy(), original(replace.source()));
     }
+    if (operation instanceof Operation.CopyTree copy
+        && copy.kind() == Operation.CopyTree.Kind.SCHEDULED_SNAPSHOT
+        && result.isApplied()
+        && !view.restores().hasResumed()) {
+      expect(copy.source(), copy.target()).mayBeDeleted();
+    }
+    if (operation instanceof Operation.ExpireSnapshot && result.isApplied()) {
+      loop.evaluated("I17.expiry");
+    }
     if (!(operation instanceof Operation.Barrier)) {
       copies.removeIf(copy -> !follow(copy, operation, view));
     }

@@ -2,9 +2,11 @@ package io.leasefs.simulator.workload;
 
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.SnapshotSchedule;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +28,7 @@ public final class SnapshotWorkload extends SteppedWorkload {
 
   private final Copies requests;
   private final List<SnapshotRules.Copy> own = new ArrayList<>();
+  private boolean scheduled;
 
   public SnapshotWorkload(ClientStack client, SnapshotRules rules, Random random) {
     super(SnapshotRules.NAME, client, random, STEPS, Set.of());
@@ -40,12 +43,25 @@ public final class SnapshotWorkload extends SteppedWorkload {
   @Override
   protected CompletableFuture<?> step() {
     return switch (random.nextInt(own.isEmpty() ? 4 : 10)) {
-      case 0, 1 -> snapshotRoot();
+      case 0 -> snapshotRoot();
+      case 1 -> own.size() == 1 ? schedule() : snapshotRoot();
       case 2, 3 -> cloneIfExists(pick(CLONED));
       case 4 -> clone(pick(own).target);
       case 5, 6 -> readSome(pick(own));
       default -> readAndDelete(own.remove(random.nextInt(own.size())));
     };
+  }
+
+  @Override
+  protected CompletableFuture<?> end() {
+    return scheduled ? Copies.schedule(client, Optional.empty()) : super.end();
+  }
+
+  private CompletableFuture<?> schedule() {
+    scheduled = true;
+    long interval = Math.max(1_000, client.swarm.loadNanos() / 1_000_000 / STEPS);
+    return Copies.schedule(
+        client, Optional.of(new SnapshotSchedule(interval, interval * random.nextInt(1, 3))));
   }
 
   private CompletableFuture<?> snapshotRoot() {

@@ -62,6 +62,10 @@ final class Trees {
     return snapshotOf(path).equals(Optional.of(path));
   }
 
+  static boolean isInScheduledSnapshot(FilePath path) {
+    return snapshotOf(path).filter(root -> root.name().startsWith("auto-")).isPresent();
+  }
+
   /** The root of the snapshot that contains the path. */
   static Optional<FilePath> snapshotOf(FilePath path) {
     List<String> names = path.names();

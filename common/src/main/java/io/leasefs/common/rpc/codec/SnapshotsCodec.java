@@ -1,17 +1,21 @@
 package io.leasefs.common.rpc.codec;
 
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.api.SnapshotApi.DiffPage;
 import io.leasefs.common.api.SnapshotApi.Difference;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.proto.v1.CloneModeProto;
 import io.leasefs.proto.v1.DiffSnapshotsResponse;
 import io.leasefs.proto.v1.DifferenceKindProto;
 import io.leasefs.proto.v1.DifferenceProto;
+import io.leasefs.proto.v1.ListSnapshotSchedulesResponse;
 import io.leasefs.proto.v1.ListSnapshotsResponse;
 import io.leasefs.proto.v1.SnapshotRequest;
+import io.leasefs.proto.v1.SnapshotScheduleProto;
 import io.leasefs.proto.v1.SnapshotStatusProto;
 import java.util.List;
 import java.util.Optional;
@@ -92,5 +96,40 @@ public final class SnapshotsCodec {
                 new Difference(
                     DIFFERENCE_KIND.toModel(one.getKind()), one.getPath(), one.getDirectory())),
         from.hasNext() ? Optional.of(from.getNext()) : Optional.empty());
+  }
+
+  public static SnapshotScheduleProto fromSchedule(SnapshotSchedule schedule) {
+    return SnapshotScheduleProto.newBuilder()
+        .setIntervalMillis(schedule.intervalMillis())
+        .setExpiryMillis(schedule.expiryMillis())
+        .build();
+  }
+
+  public static SnapshotSchedule toSchedule(SnapshotScheduleProto from) {
+    return new SnapshotSchedule(from.getIntervalMillis(), from.getExpiryMillis());
+  }
+
+  public static ListSnapshotSchedulesResponse fromSchedules(
+      List<SnapshotApi.ScheduleStatus> schedules) {
+    var to = ListSnapshotSchedulesResponse.newBuilder();
+    for (SnapshotApi.ScheduleStatus one : schedules) {
+      to.addEntriesBuilder()
+          .setDirectory(one.directory().text())
+          .setSchedule(fromSchedule(one.schedule()))
+          .setSnapshots(one.snapshots())
+          .setLastMillis(one.lastMillis());
+    }
+    return to.build();
+  }
+
+  public static List<SnapshotApi.ScheduleStatus> toSchedules(ListSnapshotSchedulesResponse from) {
+    return ProtoCodec.each(
+        from.getEntriesList(),
+        one ->
+            new SnapshotApi.ScheduleStatus(
+                new FilePath(one.getDirectory()),
+                toSchedule(one.getSchedule()),
+                one.getSnapshots(),
+                one.getLastMillis()));
   }
 }

@@ -4,6 +4,7 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.SnapshotsCodec;
@@ -11,8 +12,10 @@ import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.CloneRequest;
 import io.leasefs.proto.v1.DeleteSnapshotResponse;
 import io.leasefs.proto.v1.DiffSnapshotsRequest;
+import io.leasefs.proto.v1.ListSnapshotSchedulesRequest;
 import io.leasefs.proto.v1.ListSnapshotsRequest;
 import io.leasefs.proto.v1.RenameSnapshotRequest;
+import io.leasefs.proto.v1.SetSnapshotScheduleRequest;
 import io.leasefs.proto.v1.SnapshotRequest;
 import io.leasefs.proto.v1.SnapshotServiceGrpc;
 import java.util.List;
@@ -170,5 +173,42 @@ public interface SnapshotRpcs extends SnapshotApi {
             .setTarget(target.text())
             .setMode(SnapshotsCodec.toProto(mode))
             .build());
+  }
+
+  Rpc<SetSnapshotScheduleRequest, FileStatus> SET_SNAPSHOT_SCHEDULE =
+      TABLE.addStatus(
+          SnapshotServiceGrpc.getSetSnapshotScheduleMethod(),
+          Access.CLIENTS.withAudit(),
+          (api, request) ->
+              api.setSnapshotSchedule(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getDirectory()),
+                  request.hasSchedule()
+                      ? Optional.of(SnapshotsCodec.toSchedule(request.getSchedule()))
+                      : Optional.empty()));
+
+  @Override
+  default CompletableFuture<FileStatus> setSnapshotSchedule(
+      RequestId id, FilePath directory, Optional<SnapshotSchedule> schedule) {
+    var request =
+        SetSnapshotScheduleRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setDirectory(directory.text());
+    schedule.ifPresent(one -> request.setSchedule(SnapshotsCodec.fromSchedule(one)));
+    return SET_SNAPSHOT_SCHEDULE.call(calls(), request.build());
+  }
+
+  Rpc<ListSnapshotSchedulesRequest, List<ScheduleStatus>> LIST_SNAPSHOT_SCHEDULES =
+      TABLE.add(
+          SnapshotServiceGrpc.getListSnapshotSchedulesMethod(),
+          Access.CLIENTS,
+          (api, request) -> api.listSnapshotSchedules(new FilePath(request.getDirectory())),
+          SnapshotsCodec::fromSchedules,
+          SnapshotsCodec::toSchedules);
+
+  @Override
+  default CompletableFuture<List<ScheduleStatus>> listSnapshotSchedules(FilePath directory) {
+    return LIST_SNAPSHOT_SCHEDULES.call(
+        calls(), ListSnapshotSchedulesRequest.newBuilder().setDirectory(directory.text()).build());
   }
 }

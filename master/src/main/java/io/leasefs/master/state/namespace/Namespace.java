@@ -55,6 +55,7 @@ public final class Namespace {
   public final FormerAncestors formerAncestors = new FormerAncestors();
   private final RestoreTable restores = new RestoreTable();
   private final ErasurePolicies erasurePolicies = new ErasurePolicies(this);
+  private final ScheduleTable schedules = new ScheduleTable(this);
   public final InodeTree tree;
   private final SnapshotTable snapshots;
   private final HardLinks links;
@@ -102,6 +103,7 @@ public final class Namespace {
     }
     formerAncestors.read(source, inodes);
     erasurePolicies.read(source);
+    schedules.read(source);
   }
 
   // ---------------------------------------------------------------- feature level
@@ -324,6 +326,10 @@ public final class Namespace {
 
   public ErasurePolicies erasurePolicies() {
     return erasurePolicies;
+  }
+
+  public ScheduleTable schedules() {
+    return schedules;
   }
 
   public HardLinks links() {
@@ -737,6 +743,7 @@ public final class Namespace {
     references.capture(snapshot);
     formerAncestors.capture(snapshot);
     erasurePolicies.capture(snapshot);
+    schedules.capture(snapshot);
   }
 
   /** Follows the chunks in a checkpoint, because charges are computed from their lengths. */

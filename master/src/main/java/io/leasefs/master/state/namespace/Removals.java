@@ -256,6 +256,7 @@ public final class Removals {
     namespace.restores().forget(inode.id);
     namespace.references().forget(inode.id);
     namespace.erasurePolicies().forget(inode.id);
+    namespace.schedules().remove(inode);
     namespace.recentDeletions().remove(inode);
     if (inode instanceof Inode.Link link) {
       namespace.links().purged(link, origin);

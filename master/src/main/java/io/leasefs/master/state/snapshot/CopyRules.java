@@ -19,6 +19,7 @@ import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.InodeTree;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.OperationPermissions;
+import io.leasefs.master.state.namespace.ScheduleTable;
 import io.leasefs.master.state.namespace.SnapshotTable;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +53,7 @@ final class CopyRules {
     access.check(target, 0);
     return switch (copy.kind()) {
       case SNAPSHOT -> checkSnapshot();
+      case SCHEDULED_SNAPSHOT -> checkDue(checkSnapshot());
       case RESTORE -> checkRestore();
       case CLONE, CLONE_REPLACING -> checkClone();
       case CLONE_INTO_EMPTY -> checkCloneInto();
@@ -82,7 +84,7 @@ final class CopyRules {
   }
 
   static boolean isClone(CopyTree copy) {
-    return copy.kind() != CopyTree.Kind.SNAPSHOT && copy.kind() != CopyTree.Kind.RESTORE;
+    return !copy.kind().isSnapshot() && copy.kind() != CopyTree.Kind.RESTORE;
   }
 
   /** The snapshot at this path, if the caller may manage it. */
@@ -93,7 +95,7 @@ final class CopyRules {
     return SnapshotReads.require(directory, path);
   }
 
-  private static void requireOwner(FileAccess access, FilePath path, Inode directory) {
+  static void requireOwner(FileAccess access, FilePath path, Inode directory) {
     if (!access.isUnrestricted() && !access.owns(directory)) {
       throw access.denied(path, "does not own " + access.describe(directory));
     }
@@ -121,6 +123,17 @@ final class CopyRules {
       throw limit("a cluster has at most " + SnapshotApi.MAX_SNAPSHOTS + " snapshots");
     }
     namespace.quotas().checkSnapshot(directory);
+    return directory;
+  }
+
+  private Inode checkDue(Inode directory) {
+    if (namespace
+        .schedules()
+        .due(new FileId(directory.id), copy.wallMillis())
+        .filter(ScheduleTable.Due::snapshot)
+        .isEmpty()) {
+      throw invalid(copy.source() + ": no snapshot is due");
+    }
     return directory;
   }
 

@@ -2,11 +2,14 @@ package io.leasefs.master.state.snapshot;
 
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.Operation.DeleteSnapshot;
 import io.leasefs.master.log.Operation.RenameSnapshot;
@@ -59,7 +62,7 @@ public final class SnapshotChanges {
       snapshots.staged = null;
     }
     return switch (operation.kind()) {
-      case SNAPSHOT ->
+      case SNAPSHOT, SCHEDULED_SNAPSHOT ->
           addSnapshot(operation, extend(operation, begun, slice, ordinal).root, ordinal);
       case RESTORE -> restore(operation, extend(operation, begun, slice, ordinal).root, ordinal);
       case CLONE, CLONE_REPLACING ->
@@ -90,10 +93,40 @@ public final class SnapshotChanges {
     return Done.DONE;
   }
 
-  public Value delete(DeleteSnapshot operation, FileAccess access) {
+  public Inode schedule(Operation.SetSnapshotSchedule operation, FileAccess access) {
+    FilePath path = operation.directory();
+    namespace.featureLevel().require(Feature.SNAPSHOT_SCHEDULES);
+    access.check(path, 0);
+    Inode.Directory directory = namespace.requireDirectory(path);
+    CopyRules.requireOwner(access, path, directory);
+    if (snapshots.isReadOnly(directory)) {
+      throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
+    }
+    operation
+        .schedule()
+        .ifPresentOrElse(
+            schedule -> namespace.schedules().set(directory, schedule),
+            () -> namespace.schedules().remove(directory));
+    return directory;
+  }
+
+  public Value expire(Operation.ExpireSnapshot operation, FileAccess access) {
     Inode.Directory snapshot = CopyRules.requireSnapshot(namespace, access, operation.snapshot());
+    if (!namespace.schedules().hasExpired(snapshot, operation.wallMillis())) {
+      throw LeaseFsException.invalid(operation.snapshot() + ": has not expired");
+    }
+    return delete(snapshot, operation.wallMillis());
+  }
+
+  public Value delete(DeleteSnapshot operation, FileAccess access) {
+    return delete(
+        CopyRules.requireSnapshot(namespace, access, operation.snapshot()), operation.wallMillis());
+  }
+
+  private Value delete(Inode.Directory snapshot, long wallMillis) {
     Inode.Directory holder = Objects.requireNonNull(snapshot.parent);
-    namespace.removals().deletePermanently(snapshot, operation.wallMillis());
+    namespace.schedules().release(snapshot);
+    namespace.removals().deletePermanently(snapshot, wallMillis);
     if (holder.children.size() == 0) {
       snapshots.remove(holder);
       namespace.removals().purge(holder);
@@ -109,6 +142,7 @@ public final class SnapshotChanges {
     if (!InodeTree.pathsFit(snapshot, Namespace.bytes(target.text()).length)) {
       throw InodeTree.tooLong(target);
     }
+    namespace.schedules().release(snapshot);
     namespace.tree.unlink(snapshot);
     return attach(holder, snapshot, target, operation.wallMillis());
   }
@@ -209,6 +243,9 @@ public final class SnapshotChanges {
     namespace
         .removals()
         .charge(attach(holder, root, operation.target(), operation.wallMillis()), holder);
+    if (operation.kind() == CopyTree.Kind.SCHEDULED_SNAPSHOT) {
+      namespace.schedules().add(directory, root, operation.wallMillis());
+    }
     return root;
   }
 

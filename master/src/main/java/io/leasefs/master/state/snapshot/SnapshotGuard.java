@@ -57,7 +57,7 @@ public final class SnapshotGuard {
 
   public void checkNotFrozen(CopyTree copy) {
     TreeCopy staged = snapshots.staged;
-    if (staged != null && !staged.isFor(copy) && copy.kind() != CopyTree.Kind.SNAPSHOT) {
+    if (staged != null && !staged.isFor(copy) && !copy.kind().isSnapshot()) {
       checkNotFrozen(List.of(new Touch.Replaces(copy.target())));
     }
   }

@@ -18,6 +18,7 @@ import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.ScheduleTable;
 import io.leasefs.master.state.namespace.SnapshotTable;
 import java.util.Arrays;
 import java.util.List;
@@ -152,5 +153,9 @@ public final class SnapshotReads {
 
   public boolean hasStagedCopy() {
     return namespace.snapshots().staged != null;
+  }
+
+  public ScheduleTable schedules() {
+    return namespace.schedules();
   }
 }

@@ -1,0 +1,140 @@
+package io.leasefs.cli.namespace;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.SnapshotSchedule;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs snapshot schedule|unschedule|schedules}. */
+final class ScheduleCommands {
+  private ScheduleCommands() {}
+
+  /** A subcommand whose argument is a directory. */
+  abstract static class OnDirectory extends BaseCommand {
+    @Override
+    protected boolean isClusterPath(String label, int index, int count) {
+      return label.equals("DIR");
+    }
+  }
+
+  @Command(
+      name = "schedule",
+      description = "Take snapshots of a directory regularly, and expire them.",
+      footer =
+          """
+
+          They are named auto-TIME. Rename one to keep it.
+
+          Examples:
+            leasefs mkdir -p /reports
+            leasefs snapshot schedule /reports --every 1h --keep 7d
+          """)
+  static final class Schedule extends OnDirectory {
+    @Parameters(paramLabel = "DIR", description = "The directory.")
+    private String directory = "";
+
+    @Option(
+        names = "--every",
+        required = true,
+        paramLabel = "DURATION",
+        description = "The interval, at least 1s.")
+    private String every = "";
+
+    @Option(
+        names = "--keep",
+        required = true,
+        paramLabel = "DURATION",
+        description = "When they expire, after 1 to 200 intervals.")
+    private String keep = "";
+
+    @Override
+    protected int run() {
+      var schedule =
+          new SnapshotSchedule(
+              Quantities.parseDuration(every) / 1_000_000,
+              Quantities.parseDuration(keep) / 1_000_000);
+      client().snapshots().setSchedule(directory, schedule);
+      out().jsonAnswer("scheduled", FilePath.parse(directory).text());
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
+      name = "unschedule",
+      description = "Remove a schedule. Its snapshots stay.",
+      footer =
+          """
+
+          Examples:
+            leasefs mkdir -p /reports
+            leasefs snapshot unschedule /reports
+          """)
+  static final class Unschedule extends OnDirectory {
+    @Parameters(paramLabel = "DIR", description = "The directory.")
+    private String directory = "";
+
+    @Override
+    protected int run() {
+      client().snapshots().clearSchedule(directory);
+      out().jsonAnswer("unscheduled", FilePath.parse(directory).text());
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
+      name = "schedules",
+      description = "List the schedules at and below a directory.",
+      footer =
+          """
+
+          Examples:
+            leasefs snapshot schedules
+            leasefs snapshot schedules / --json
+          """)
+  static final class Schedules extends OnDirectory {
+    @Parameters(paramLabel = "DIR", arity = "0..1", description = "Default: /")
+    private String directory = "/";
+
+    @Override
+    protected int run() {
+      Listing listing = out().listing(">EVERY", ">KEEP", ">SNAPSHOTS", "LAST", "PATH");
+      client().snapshots().schedules(directory).forEach(status -> add(listing, status));
+      listing.finish();
+      return ExitCode.DONE;
+    }
+
+    private static void add(Listing listing, SnapshotApi.ScheduleStatus status) {
+      String path = status.directory().text();
+      SnapshotSchedule schedule = status.schedule();
+      Map<String, Object> object =
+          Json.object(
+              "directory",
+              path,
+              "intervalMillis",
+              schedule.intervalMillis(),
+              "expiryMillis",
+              schedule.expiryMillis(),
+              "snapshots",
+              status.snapshots());
+      if (status.lastMillis() != 0) {
+        object.put("last", Quantities.instant(status.lastMillis()));
+      }
+      listing.add(
+          path,
+          object,
+          Quantities.duration(schedule.intervalMillis() * 1_000_000),
+          Quantities.duration(schedule.expiryMillis() * 1_000_000),
+          Integer.toString(status.snapshots()),
+          status.lastMillis() == 0 ? "never" : Quantities.minute(status.lastMillis()),
+          path);
+    }
+  }
+}

@@ -1,0 +1,144 @@
+package io.leasefs.master.snapshot;
+
+import com.google.common.base.Throwables;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.edge.RandomSource;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.master.cache.CacheGate;
+import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.CopyTree;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.namespace.ScheduleTable;
+import io.leasefs.master.term.LeaderContext;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes and expires scheduled snapshots, one at a time. It acts as a client with an id of its own,
+ * and the log checks each step against the schedule again. Control loop only.
+ */
+public final class SnapshotScheduler {
+  private static final Logger logger = LoggerFactory.getLogger(SnapshotScheduler.class);
+  private static final long RETRY_NANOS = 60_000_000_000L;
+  private static final DateTimeFormatter NAME =
+      DateTimeFormatter.ofPattern("'auto-'uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
+
+  /** The directories that the current round has yet to visit. */
+  private final Deque<FileId> round = new ArrayDeque<>();
+
+  /** When a snapshot failed. An attempt can pause writers, so it is not repeated at once. */
+  private final Map<FileId, Long> failures = new HashMap<>();
+
+  private final LeaderContext context;
+  private final CacheGate gate;
+  private final TreeCopies copies;
+  private final RandomSource random;
+  private @Nullable ClientId client;
+  private long sequence;
+  private boolean busy;
+
+  public SnapshotScheduler(
+      LeaderContext context, CacheGate gate, TreeCopies copies, RandomSource random) {
+    this.context = context;
+    this.gate = gate;
+    this.copies = copies;
+    this.random = random;
+  }
+
+  /** Called once a second. */
+  public void tick() {
+    if (!busy) {
+      failures.values().removeIf(nanos -> context.clock.nanos() - nanos >= RETRY_NANOS);
+      round.addAll(context.read(view -> view.snapshots().schedules().directories()));
+      advance();
+    }
+  }
+
+  private void advance() {
+    busy = false;
+    while (!busy && !round.isEmpty()) {
+      FileId directory = round.removeFirst();
+      long wallMillis = context.clock.wallMillis();
+      context
+          .read(view -> view.snapshots().schedules().due(directory, wallMillis))
+          .ifPresent(due -> start(due, wallMillis));
+    }
+  }
+
+  /** Expiry comes first, because it may make room within a quota. */
+  private void start(ScheduleTable.Due due, long wallMillis) {
+    if (due.expired().isPresent()) {
+      busy = true;
+      context.propose(
+          new Operation.ExpireSnapshot(due.expired().get(), wallMillis),
+          (committed, _) -> {
+            if (committed != null && committed.result().isApplied()) {
+              round.addLast(due.id());
+            }
+            context.background(this::advance);
+          });
+    } else if (!failures.containsKey(due.id())) {
+      busy = true;
+      var _ =
+          take(due.directory(), wallMillis)
+              .thenApply(OperationResult::valueOrThrow)
+              .whenComplete((_, failure) -> context.background(() -> ended(due, failure)));
+    }
+  }
+
+  private CompletableFuture<OperationResult> take(FilePath directory, long wallMillis) {
+    CompletableFuture<OperationResult> result = new CompletableFuture<>();
+    gate.afterRecall(
+        _ -> List.of(new Scope(directory, true)),
+        Optional.empty(),
+        result,
+        answer -> {
+          FilePath target =
+              SnapshotApi.path(directory, NAME.format(Instant.ofEpochMilli(wallMillis)));
+          var request =
+              new TreeCopies.Request(
+                  nextId(), Optional.empty(), CopyTree.Kind.SCHEDULED_SNAPSHOT, directory, target);
+          var _ =
+              copies
+                  .copy(request)
+                  .thenApply(answer::complete)
+                  .exceptionally(answer::completeExceptionally);
+        });
+    return result;
+  }
+
+  private RequestId nextId() {
+    if (client == null) {
+      client = new ClientId(random.nextLong(), random.nextLong());
+    }
+    sequence++;
+    return new RequestId(client, sequence, sequence, context.read(StateView::lastApplied));
+  }
+
+  private void ended(ScheduleTable.Due due, @Nullable Throwable failure) {
+    if (failure != null) {
+      failures.put(due.id(), context.clock.nanos());
+      logger.warn(
+          "scheduled snapshot failed directory={} reason=\"{}\"",
+          due.directory(),
+          Throwables.getRootCause(failure).getMessage());
+    }
+    advance();
+  }
+}
