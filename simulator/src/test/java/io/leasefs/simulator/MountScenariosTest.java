@@ -6,10 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.lock.RangeSession;
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.simulator.log.MasterBackup;
+import io.leasefs.simulator.workload.ClientStack;
 import io.leasefs.simulator.workload.ScriptedMount;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
@@ -187,6 +192,36 @@ class MountScenariosTest {
     RangeSession locks = await(mount.openLocks());
     assertThat(await(mount.tryLock(locks, file))).isTrue();
     return locks;
+  }
+
+  @Test
+  void restoreAdoptsARewriteAndHasItReported() {
+    Descriptor file = await(holder.create(directory, "rewritten", 10));
+    await(file.sync());
+    var backup =
+        new MasterBackup(
+            script.world.state(), script.world.checks().newestTerm(), script.loop.steps());
+    await(file.write(10, ByteBuffer.allocate(5)).thenCompose(_ -> file.release()));
+    await(holder.unmount());
+    script.pass(5 * SECOND);
+
+    script.world.masters().restore(backup);
+    script.pass(2 * script.world.terms().grantorValidityNanos());
+    script.world.kill(script.clientHost(1));
+    var operator = new ClientStack(script.world, script.clientHost(1).begin(this), script.swarm);
+    await(operator.router.askAdmin("raise", 0, AdminApi::raiseGeneration));
+    script.pass(10 * SECOND);
+
+    FileId id = file.file().id();
+    assertThat(script.world.state().read(view -> view.stat(id)).orElseThrow().lengthBytes())
+        .isEqualTo(15);
+    List<AdminApi.Finding> findings =
+        await(
+            operator.router.askAdmin(
+                "fsck", 0, admin -> admin.check(directory.path().child("rewritten"), "", 9)));
+    assertThat(findings)
+        .extracting(AdminApi.Finding::severity)
+        .containsExactly(AdminApi.Severity.DAMAGED);
   }
 
   private CompletableFuture<Void> save(String name, int bytes) {

@@ -12,12 +12,17 @@ import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
+import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.edge.DiskFullException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkOrigin;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ReplicaId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -230,6 +235,34 @@ class SealedStoreTest {
           assertThat(store.contains(FIRST)).isFalse();
         });
     assertThat(fixture.disk.exists(PACK)).isFalse();
+  }
+
+  @Test
+  void originsOfAnyLengthSurviveRetirementCompactionAndRestarts() throws IOException {
+    List<ChunkSpec> specs = new ArrayList<>();
+    for (int length : new int[] {1, 28, 29, ChunkOrigin.MAX_BYTES}) {
+      byte[] origin = new byte[length];
+      Arrays.fill(origin, (byte) 7);
+      WholeChunk plain = chunk(100 + length, 900);
+      specs.add(plain.spec().withOrigin(ChunkOrigin.of(origin)));
+      retire(
+          Samples.install(
+              store,
+              WholeChunk.created(
+                  specs.getLast(),
+                  new ChunkSeal(1, 900, Crc32c.of(plain.content())),
+                  plain.content()),
+              1));
+    }
+    put(chunks(1, 20, 900), true);
+    restart(false);
+    delete(chunks(1, 20, 900));
+    maintain();
+    restart(true);
+
+    assertThat(fixture.disk.exists(PACK)).isFalse();
+    assertThat(specs)
+        .allMatch(spec -> requireNonNull(store.sealed(spec.handle())).report().spec().equals(spec));
   }
 
   @Test

@@ -83,6 +83,9 @@ class HelpExamplesTest {
   @AfterEach
   void emptyTheCluster() {
     try (LeaseFs client = cluster.client()) {
+      var snapshots = client.snapshots();
+      snapshots.schedules("/").forEach(one -> snapshots.clearSchedule(one.directory().text()));
+      snapshots.listBelow("/").forEach(one -> snapshots.delete(one.directory().text(), one.name()));
       client.list("/").forEachRemaining(entry -> client.delete(entry.path().text(), true, true));
     }
   }

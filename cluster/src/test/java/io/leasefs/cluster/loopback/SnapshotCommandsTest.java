@@ -7,6 +7,7 @@ import com.google.gson.JsonObject;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FilePath;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -95,6 +96,20 @@ class SnapshotCommandsTest {
     ok("snapshot rm /d b");
     ok("snapshot rm /d z");
     assertThat(ok("snapshot ls /d --json").out()).isEqualTo("[]\n");
+  }
+
+  @Test
+  void scheduleIsListedUntilItIsRemoved() {
+    ok("mkdir /hourly");
+    ok("snapshot schedule /hourly --every 1h --keep 1d");
+    assertThat(object("snapshot schedules").toString())
+        .startsWith(
+            "{\"directory\":\"/hourly\",\"intervalMillis\":3600000,\"expiryMillis\":86400000,");
+    ok("snapshot unschedule /hourly");
+    assertThat(ok("snapshot schedules --json").out()).isEqualTo("[]\n");
+    ok("snapshot ls /hourly -o name")
+        .outLines()
+        .forEach(path -> ok("snapshot rm /hourly " + FilePath.parse(path).name()));
   }
 
   @Test

@@ -35,14 +35,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class SnapshotScheduler {
   private static final Logger logger = LoggerFactory.getLogger(SnapshotScheduler.class);
-  private static final long RETRY_NANOS = 60_000_000_000L;
+  private static final long MAX_RETRY_MILLIS = 60_000;
   private static final DateTimeFormatter NAME =
       DateTimeFormatter.ofPattern("'auto-'uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
 
   /** The directories that the current round has yet to visit. */
   private final Deque<FileId> round = new ArrayDeque<>();
 
-  /** When a snapshot failed. An attempt can pause writers, so it is not repeated at once. */
+  /** When a failed snapshot is tried again. Each attempt can pause writers. */
   private final Map<FileId, Long> failures = new HashMap<>();
 
   private final LeaderContext context;
@@ -64,7 +64,7 @@ public final class SnapshotScheduler {
   /** Called once a second. */
   public void tick() {
     if (!busy) {
-      failures.values().removeIf(nanos -> context.clock.nanos() - nanos >= RETRY_NANOS);
+      failures.values().removeIf(nanos -> context.clock.nanos() >= nanos);
       round.addAll(context.read(view -> view.snapshots().schedules().directories()));
       advance();
     }
@@ -133,7 +133,8 @@ public final class SnapshotScheduler {
 
   private void ended(ScheduleTable.Due due, @Nullable Throwable failure) {
     if (failure != null) {
-      failures.put(due.id(), context.clock.nanos());
+      long pauseMillis = Math.min(MAX_RETRY_MILLIS, due.schedule().intervalMillis());
+      failures.put(due.id(), context.clock.nanos() + pauseMillis * 1_000_000);
       logger.warn(
           "scheduled snapshot failed directory={} reason=\"{}\"",
           due.directory(),

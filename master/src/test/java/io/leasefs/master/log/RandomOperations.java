@@ -240,6 +240,23 @@ public final class RandomOperations {
     if (state.activeReservation(reservedCopy).isPresent()) {
       return random.nextInt(4) == 0 ? new AbandonCopy(reservedCopy) : replaceChunk();
     }
+    var schedules = state.snapshots().schedules();
+    var due =
+        schedules.directories().stream()
+            .flatMap(id -> schedules.due(id, wall).stream())
+            .findFirst();
+    if (due.isPresent() && random.nextInt(4) == 0) {
+      FilePath directory = due.get().directory();
+      return due.get().expired().isPresent()
+          ? new Operation.ExpireSnapshot(due.get().expired().get(), wall)
+          : new CopyTree(
+              call(),
+              CopyTree.Kind.SCHEDULED_SNAPSHOT,
+              directory,
+              SnapshotApi.path(directory, "t" + wall),
+              100,
+              wall);
+    }
     return switch (random.nextInt(12)) {
       case 10 ->
           new Operation.SetSnapshotSchedule(

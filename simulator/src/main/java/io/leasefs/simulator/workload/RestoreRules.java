@@ -140,8 +140,8 @@ final class RestoreRules implements Checks.LogObserver {
       truncations.put(hole.file(), view.lastApplied());
     } else if (operation instanceof Operation.WriteFiles write) {
       write.batch().members().forEach(this::noteLength);
-    } else if (operation instanceof Operation.AdoptReplacement) {
-      loop.evaluated("RESTORE.replacement");
+    } else if (operation instanceof Operation.AdoptReplacement adopted) {
+      loop.evaluated(adopted.unconfirmed() ? "RESTORE.rewrite" : "RESTORE.copy");
     }
   }
 

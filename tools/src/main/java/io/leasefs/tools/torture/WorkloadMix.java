@@ -80,6 +80,7 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(TrashWorkload.NAME, new TrashWorkload());
     workloads.put(SnapshotWorkload.NAME, new SnapshotWorkload());
     workloads.put(SnapshotAllWorkload.NAME, new SnapshotAllWorkload(clients, root));
+    workloads.put(ScheduleWorkload.NAME, new ScheduleWorkload(clients));
     workloads.put(AttributeWorkload.NAME, new AttributeWorkload());
     workloads.put(FileIdWorkload.NAME, new FileIdWorkload());
     workloads.put(PublishRaceWorkload.NAME, new PublishRaceWorkload(clients));

@@ -25,7 +25,12 @@ public final class ScheduleTable {
   private static final int MAX_SCHEDULES = 512;
 
   /** What a directory's schedule asks for now. */
-  public record Due(FileId id, FilePath directory, boolean snapshot, Optional<FilePath> expired) {}
+  public record Due(
+      FileId id,
+      FilePath directory,
+      SnapshotSchedule schedule,
+      boolean snapshot,
+      Optional<FilePath> expired) {}
 
   /** The ids of the snapshots are in the order in which they were taken. */
   private record Row(SnapshotSchedule schedule, long lastMillis, List<Long> snapshots) {
@@ -76,7 +81,9 @@ public final class ScheduleTable {
     Optional<FilePath> expired = expired(row, wallMillis).findFirst().map(namespace::pathOf);
     return (row.isDue(wallMillis) || expired.isPresent())
             && namespace.placeOf(directory) == FileEntry.Place.VISIBLE
-        ? Optional.of(new Due(id, namespace.pathOf(directory), row.isDue(wallMillis), expired))
+        ? Optional.of(
+            new Due(
+                id, namespace.pathOf(directory), row.schedule(), row.isDue(wallMillis), expired))
         : Optional.empty();
   }
 

@@ -22,6 +22,7 @@ import io.leasefs.tools.evidence.RecordCheck;
 import io.leasefs.tools.evidence.RecordWriters;
 import io.leasefs.tools.torture.Frontends;
 import io.leasefs.tools.torture.MixReport;
+import io.leasefs.tools.torture.ScheduleWorkload;
 import io.leasefs.tools.torture.WorkloadMix;
 import java.io.IOException;
 import java.time.Duration;
@@ -167,6 +168,7 @@ public final class Torture {
             .withMasters(masterCount)
             .withSecure(secure)
             .withOwnFlags(clocks.flags());
+    config = ScheduleWorkload.withBackups(config);
     tell(
         "starting "
             + Quantities.count(masterCount, "master", "masters")
