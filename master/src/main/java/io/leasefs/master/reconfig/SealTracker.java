@@ -3,6 +3,7 @@ package io.leasefs.master.reconfig;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Heartbeat.SettledCommand;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -14,12 +15,19 @@ import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.Outbox;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Logs the seals that replicas report, and tells lagging members what is committed. */
 public final class SealTracker {
   private static final int SETTLED_SENDS = 3;
+
+  private static final long WRITER_NANOS = 10_000_000;
+
+  /** For each chunk whose seal was just reported, whether its writer still has time to log it. */
+  private final Map<ChunkHandle, Boolean> grace = new HashMap<>();
 
   private final LeaderContext context;
   private final ChunkProposals proposals;
@@ -72,7 +80,9 @@ public final class SealTracker {
         && report.seal().isPresent()
         && report.seal().get().serial() > entry.active().firstSerial()
         && report.committedSerial() >= report.seal().get().serial()) {
-      logSeal(entry, report.seal().get());
+      if (!awaitsWriter(entry)) {
+        logSeal(entry, report.seal().get());
+      }
     }
   }
 
@@ -89,6 +99,30 @@ public final class SealTracker {
             && report.seal().equals(entry.seal())
             && isRestored(entry);
     return startsAfterRecord ? report.lastSerial() : entry.committedSerial();
+  }
+
+  /**
+   * A writer logs its own seal with its next request, which would have to wait for a separate
+   * entry.
+   */
+  private boolean awaitsWriter(ChunkEntry entry) {
+    ChunkHandle chunk = entry.handle();
+    if (entry.lease().isEmpty()
+        || entry.pending().isPresent()
+        || context.outbox.has(chunk, Outbox.Slot.HOLDER)) {
+      return false;
+    }
+    Boolean waits = grace.putIfAbsent(chunk, true);
+    if (waits == null) {
+      context.after(WRITER_NANOS, () -> endGrace(chunk));
+    }
+    return waits == null || waits;
+  }
+
+  private void endGrace(ChunkHandle chunk) {
+    grace.put(chunk, false);
+    Optional.ofNullable(context.chunk(chunk)).ifPresent(this::adoptReportedSeal);
+    grace.remove(chunk);
   }
 
   private boolean isRestored(ChunkEntry entry) {

@@ -86,6 +86,11 @@ public final class Outbox {
     }
   }
 
+  /** Whether any server has a command in the chunk's slot. */
+  public boolean has(ChunkHandle chunk, Slot slot) {
+    return recipients.containsKey(new Key(chunk, slot));
+  }
+
   /** Withdraws a command. */
   public void drop(ServerId server, ChunkHandle chunk, Slot slot) {
     Key key = new Key(chunk, slot);
