@@ -147,16 +147,16 @@ final class CopyReceiver implements CopyTarget.Factory {
       CompletableFuture<Void> vacated =
           old == null
               ? CompletableFuture.allOf()
-              : CompletableFuture.runAsync(this::force, volume::execute)
+              : CompletableFuture.runAsync(() -> prepare(state), volume::execute)
                   .thenRunAsync(() -> replace(old), table.stripe(command.chunk()));
       return vacated
           .thenApplyAsync(_ -> makeDurable(state), volume::execute)
           .thenAcceptAsync(this::adoptUnlessDeleted, table.stripe(command.chunk()));
     }
 
-    private void force() {
+    private void prepare(Snapshot state) {
       try {
-        install.force();
+        install.prepare(command.version(), state);
       } catch (IOException e) {
         throw new CompletionException(e);
       }
@@ -173,7 +173,9 @@ final class CopyReceiver implements CopyTarget.Factory {
 
     private StoredChunk makeDurable(Snapshot state) {
       try {
-        return install.finish(command.version(), state, command.seal().isEmpty());
+        return replaced != null
+            ? install.commit()
+            : install.finish(command.version(), state, command.seal().isEmpty());
       } catch (IOException e) {
         throw new CompletionException(e);
       }

@@ -2,11 +2,13 @@ package io.leasefs.chunkserver.store;
 
 import static io.leasefs.chunkserver.store.journal.BlockTable.BLOCK;
 
+import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.chunkserver.store.journal.Fragments;
 import io.leasefs.chunkserver.store.journal.JournalHeader;
 import io.leasefs.chunkserver.store.journal.SparseWrites;
+import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.edge.DiskFile;
@@ -14,6 +16,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * A replica that is being copied to this disk: first the data, in order, then its snapshot. There
@@ -29,7 +32,6 @@ public final class ChunkInstall {
   private final boolean staged;
   private boolean claimed;
   private boolean partial;
-  private boolean forced;
   private boolean closed;
 
   /**
@@ -88,18 +90,24 @@ public final class ChunkInstall {
     partial |= checksum != Crc32c.ofZeros(length);
   }
 
-  /** Makes the data durable. No more may be written. */
-  public void force() throws IOException {
-    if (!forced) {
-      data.force();
-      forced = true;
-    }
+  /** Makes a staged replica of a sealed chunk durable, after which the old one may be deleted. */
+  public void prepare(long promised, Snapshot snapshot) throws IOException {
+    closeData(snapshot);
+    files.stageJournal(image(promised, snapshot, /* learner= */ false), table);
   }
 
   /** Reserves the chunk for a staged replica, once the old one is deleted. */
   public void claim() throws IOException {
     store.reserveStaged(header.spec().handle());
     claimed = true;
+  }
+
+  /** Puts a prepared and claimed replica in the old one's place. */
+  public StoredChunk commit() throws IOException {
+    StoredChunk chunk = store.replaced(header.spec().handle());
+    closed = true;
+    store.endStaging(header.spec().handle());
+    return chunk;
   }
 
   /** The CRC32C of the bytes received. */
@@ -115,24 +123,34 @@ public final class ChunkInstall {
    * @param learner false for a replica of a sealed chunk, which needs no version start
    */
   public StoredChunk finish(long promised, Snapshot snapshot, boolean learner) throws IOException {
+    closeData(snapshot);
+    if (partial) {
+      files.markPartial(header.spec().handle());
+    }
+    StoredChunk chunk = store.installed(image(promised, snapshot, learner), table);
+    closed = true; // set last, so that abandon() cleans up after a failure above
+    return chunk;
+  }
+
+  private void closeData(Snapshot snapshot) throws IOException {
     if (closed || snapshot.lengthBytes() != table.length()) {
       throw new IllegalStateException(
           table.length() + " of " + snapshot.lengthBytes() + " bytes have arrived");
     }
-    force();
+    data.force();
     data.close();
-    if (staged) {
-      files.renameStaged(header.spec().handle());
-    }
-    if (partial) {
-      files.markPartial(header.spec().handle());
-    }
-    StoredChunk chunk = store.installed(header, promised, snapshot, table, learner);
-    closed = true; // set last, so that abandon() cleans up after a failure above
-    if (staged) {
-      store.endStaging(header.spec().handle());
-    }
-    return chunk;
+  }
+
+  private ReplicaImage image(long promised, Snapshot snapshot, boolean learner) {
+    return new ReplicaImage(
+        header.spec(),
+        header.self(),
+        Math.max(promised, snapshot.accepted()),
+        learner,
+        Certainty.CERTAIN,
+        snapshot,
+        snapshot.serial(),
+        List.of());
   }
 
   /** Deletes the received data. Does nothing after a successful {@link #finish}. */

@@ -4,7 +4,6 @@ import io.leasefs.chunkserver.pack.PackEntry;
 import io.leasefs.chunkserver.pack.PackRecord;
 import io.leasefs.chunkserver.pack.PackStore;
 import io.leasefs.chunkserver.replica.ReplicaImage;
-import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
@@ -532,21 +531,14 @@ public final class ChunkStore {
     }
   }
 
-  StoredChunk installed(
-      JournalHeader header, long promised, Snapshot snapshot, BlockTable table, boolean learner)
-      throws IOException {
-    ReplicaImage image =
-        new ReplicaImage(
-            header.spec(),
-            header.self(),
-            Math.max(promised, snapshot.accepted()),
-            learner,
-            Certainty.CERTAIN,
-            snapshot,
-            snapshot.serial(),
-            List.of());
-    files.endCopy(header.spec().handle());
+  StoredChunk installed(ReplicaImage image, BlockTable table) throws IOException {
+    files.endCopy(image.spec().handle());
     return register(files.attachJournal(image, table));
+  }
+
+  StoredChunk replaced(ChunkHandle handle) throws IOException {
+    files.commitStaged(handle);
+    return register(files.recover(handle, /* afterPowerCut= */ false, null));
   }
 
   void dropInstall(ChunkHandle handle) throws IOException {

@@ -141,12 +141,7 @@ final class ReplicaFiles {
     ChunkNames names = new ChunkNames(image.spec().handle());
     DiskFile file = openNewJournal(names);
     try (var _ = openFiles.closeUnlessRenamed(file)) {
-      Journal journal = Journal.create(file, header(image));
-      var _ = journal.append(new Checkpoint(image.snapshot(), table.toArray()));
-      var _ = journal.append(new Promised(image.promised()));
-      var _ = journal.append(standing(image));
-      journal.writeWatermark(journal.end(), image.snapshot().serial());
-      file.force();
+      Journal journal = writeJournal(file, image, table);
       disk.rename(names.journal() + ChunkNames.NEW, names.journal());
       disk.forceFolder(names.folder());
       openFiles.renamed(file);
@@ -238,7 +233,63 @@ final class ReplicaFiles {
   }
 
   void deleteStaged(ChunkHandle handle) throws IOException {
+    ChunkNames names = new ChunkNames(handle);
+    if (disk.exists(names.stagedJournal())) {
+      // Without the staged data, it would stand for an interrupted replacement.
+      disk.delete(names.stagedJournal());
+      disk.forceFolder(names.folder());
+    }
     disk.delete(staged(handle));
+  }
+
+  /**
+   * Durably describes the synced, staged data, so that it survives a crash once the old replica is
+   * gone.
+   */
+  void stageJournal(ReplicaImage image, BlockTable table) throws IOException {
+    ChunkNames names = new ChunkNames(image.spec().handle());
+    String incomplete = names.stagedJournal() + ChunkNames.NEW;
+    disk.delete(incomplete);
+    try (DiskFile file = disk.open(incomplete, true)) {
+      var _ = writeJournal(file, image, table);
+    }
+    disk.forceFolder(names.folder());
+    disk.rename(incomplete, names.stagedJournal());
+    disk.forceFolder(names.folder());
+  }
+
+  /** Gives the staged data and journal their final names. May be repeated after a crash. */
+  void commitStaged(ChunkHandle handle) throws IOException {
+    ChunkNames names = new ChunkNames(handle);
+    if (disk.exists(staged(handle))) {
+      delete(handle, true);
+      renameStaged(handle);
+    }
+    disk.rename(names.stagedJournal(), names.journal());
+    disk.forceFolder(names.folder());
+  }
+
+  /** Ends a replacement that a crash interrupted. The old replica stays if it is still complete. */
+  void settleStaged(ChunkHandle handle, boolean hasPackRecord) throws IOException {
+    ChunkNames names = new ChunkNames(handle);
+    if (disk.exists(staged(handle))
+        && disk.exists(names.data())
+        && (hasPackRecord || disk.exists(names.journal()))) {
+      deleteStaged(handle);
+    } else {
+      commitStaged(handle);
+    }
+  }
+
+  private static Journal writeJournal(DiskFile file, ReplicaImage image, BlockTable table)
+      throws IOException {
+    Journal journal = Journal.create(file, header(image));
+    var _ = journal.append(new Checkpoint(image.snapshot(), table.toArray()));
+    var _ = journal.append(new Promised(image.promised()));
+    var _ = journal.append(standing(image));
+    journal.writeWatermark(journal.end(), image.snapshot().serial());
+    file.force();
+    return journal;
   }
 
   private static String staged(ChunkHandle handle) {

@@ -117,7 +117,7 @@ final class StartupScan {
   }
 
   private void scan(String directory) throws IOException {
-    Set<String> names = new TreeSet<>(disk.list(directory));
+    Set<String> names = listAfterReplacements(directory);
     for (String name : names) {
       String stem = name.substring(0, Math.max(0, name.indexOf('.')));
       Optional<ChunkHandle> handle = ChunkNames.ofJournal(stem + ChunkNames.JOURNAL);
@@ -144,6 +144,22 @@ final class StartupScan {
         recover(handle.get());
       }
     }
+  }
+
+  private Set<String> listAfterReplacements(String directory) throws IOException {
+    Set<String> names = new TreeSet<>(disk.list(directory));
+    List<ChunkHandle> staged =
+        names.stream()
+            .filter(name -> name.endsWith(ChunkNames.STAGED))
+            .flatMap(
+                name ->
+                    ChunkNames.ofJournal(name.replace(ChunkNames.STAGED, ChunkNames.JOURNAL))
+                        .stream())
+            .toList();
+    for (ChunkHandle handle : staged) {
+      files.settleStaged(handle, packs.find(handle) != null);
+    }
+    return staged.isEmpty() ? names : new TreeSet<>(disk.list(directory));
   }
 
   /** Keeps, deletes or quarantines a data file that has no journal. */

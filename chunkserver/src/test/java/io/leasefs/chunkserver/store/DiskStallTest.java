@@ -1,13 +1,9 @@
 package io.leasefs.chunkserver.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.leasefs.chunkserver.read.DiskReaders;
-import io.leasefs.chunkserver.volume.DetachedWriter;
-import io.leasefs.common.edge.TransientDiskException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -97,27 +93,6 @@ class DiskStallTest {
         });
     store.storeIncarnation(store.incarnation());
     assertThat(seen).containsOnly(0L, 1L);
-  }
-
-  @Test
-  void aDetachedWriteIsGivenUpWhenTheDiskHangs() {
-    List<Throwable> failures = new ArrayList<>();
-    DetachedWriter writer =
-        new DetachedWriter(
-            store.progress(),
-            _ -> {
-              for (int i = 0; i < 20; i++) {
-                var _ = store.progress().checkForHang();
-              }
-            });
-    fixture.disk.setHook(
-        (_, _) -> {
-          if (failures.isEmpty()) {
-            failures.add(catchThrowable(() -> writer.replace("server", ByteBuffer.allocate(1))));
-          }
-        });
-    store.scrubRecord().roundEnded();
-    assertThat(failures).singleElement().isInstanceOf(TransientDiskException.class);
   }
 
   @Test

@@ -5,12 +5,15 @@ import static io.leasefs.chunkserver.store.Samples.chunk;
 import static io.leasefs.chunkserver.store.Samples.chunks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
 import io.leasefs.chunkserver.store.directory.DiskProgress;
 import io.leasefs.chunkserver.store.directory.Incarnation;
 import io.leasefs.chunkserver.volume.VolumeSet;
+import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat.Certainty;
+import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ReplicaId;
@@ -144,6 +147,38 @@ class SeveralVolumesTest {
 
       assertThat(after.replicaCount()).isEqualTo(1);
       assertHolds(Objects.requireNonNull(after.holding(MOVED)), List.of(chunk));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aCrashAtAnyStepOfAReplacementLeavesOneIntactReplica(int disk) throws IOException {
+    WholeChunk old = chunk(MOVED.value(), 300_000);
+    WholeChunk rebuilt = Samples.asReplica(old, 9);
+    StoreFixture target = List.of(first, second).get(disk);
+    boolean crashed = true;
+    for (int run = 0; crashed; run++) {
+      List<ChunkStore> before = withSealed(old).all();
+      ChunkInstall install = before.get(disk).stage(rebuilt.spec(), rebuilt.replica());
+      install.write(0, Checksums.of(rebuilt.content(), Frame.PIECE), rebuilt.content().duplicate());
+      target.disk.dieAfter(run / 3);
+      Throwable crash =
+          catchThrowable(
+              () -> {
+                install.prepare(1, rebuilt.snapshot());
+                before.getFirst().delete(MOVED);
+                install.claim();
+                var _ = install.commit();
+              });
+      crashed = target.disk.isDead();
+      assertThat(crash != null).isEqualTo(crashed);
+      if (run % 3 > 0) {
+        first.cutPower();
+        second.cutPower();
+      }
+
+      ChunkStore holder = Objects.requireNonNull(start(first, second).holding(MOVED));
+      assertHolds(holder, List.of(crashed && holder.sealed(MOVED) != null ? old : rebuilt));
     }
   }
 

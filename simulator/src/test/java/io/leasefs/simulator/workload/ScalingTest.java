@@ -55,8 +55,24 @@ class ScalingTest {
     assertThat(4 * new Cluster(4, 4).appendRate()).isGreaterThan(0.75 * LINK);
   }
 
+  @Test
+  void writersLeaveASlowServerBehind() {
+    Cluster cluster = new Cluster(7, 1);
+    double usual = cluster.writeRate();
+    Host slow = cluster.world.chunkServers().nodes().getLast().host();
+    slow.setRates(new Rates(LINK / 20, MILLI, 200_000_000, 0));
+    assertThat(cluster.writeRate()).isLessThan(usual / 2);
+    for (int file = 0; file < 4; file++) {
+      var _ = cluster.writeRate();
+    }
+    assertThat(List.of(cluster.writeRate(), cluster.writeRate()))
+        .allMatch(rate -> rate > 0.8 * usual);
+  }
+
   private static final class Cluster {
     private final EventLoop loop = new EventLoop(1, null);
+    private final SimulatedWorld world;
+    private int round;
     private final List<BulkClient> clients = new ArrayList<>();
 
     Cluster(int servers, int clientCount) {
@@ -80,7 +96,7 @@ class ScalingTest {
               /* clocksInBound= */ true,
               /* powerCuts= */ 0,
               /* scrubs= */ false);
-      SimulatedWorld world = new SimulatedWorld(loop, swarm, 1);
+      world = new SimulatedWorld(loop, swarm, 1);
       world.hosts().forEach(host -> host.setRates(new Rates(LINK, MILLI, 200_000_000, 0)));
       world.startAll();
       runUntil(() -> loop.sinceTheBeginning() > 3 * SECOND);
@@ -92,6 +108,7 @@ class ScalingTest {
     }
 
     double writeRate() {
+      round++;
       return meanRate((client, path) -> client.writeFile(path, FILE_BYTES, CHUNK_BYTES, 128 << 10));
     }
 
@@ -124,7 +141,7 @@ class ScalingTest {
       for (BulkClient client : clients) {
         nanos.add(
             transfer
-                .apply(client, FilePath.parse("/f" + nanos.size()))
+                .apply(client, FilePath.parse("/f" + round + "-" + nanos.size()))
                 .thenApply(_ -> loop.now() - begun));
       }
       runUntil(() -> nanos.stream().allMatch(CompletableFuture::isDone));

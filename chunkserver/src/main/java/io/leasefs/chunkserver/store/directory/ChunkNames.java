@@ -27,6 +27,9 @@ public record ChunkNames(ChunkHandle handle) {
   /** Suffix of the marker beside a data file that is still being copied. */
   public static final String COPYING = ".copy" + NEW;
 
+  /** Suffix of the complete journal of a replica that is about to replace another. */
+  public static final String STAGED = ".staged" + NEW;
+
   public static String folder(int index) {
     return ROOT + "/" + HexFormat.of().toHexDigits((byte) index);
   }
@@ -41,6 +44,10 @@ public record ChunkNames(ChunkHandle handle) {
 
   public String journal() {
     return base() + JOURNAL;
+  }
+
+  public String stagedJournal() {
+    return base() + STAGED;
   }
 
   public String orphan() {

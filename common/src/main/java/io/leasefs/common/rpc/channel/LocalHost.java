@@ -1,4 +1,4 @@
-package io.leasefs.client.edge;
+package io.leasefs.common.rpc.channel;
 
 import com.google.common.net.InetAddresses;
 import io.leasefs.common.model.Locality;
