@@ -19,10 +19,12 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.leader.World.FakeServer;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationLog;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -95,6 +97,58 @@ class SnapshotScenariosTest {
     assertThat(kept).hasSize(3).noneMatch(one -> one.name().equals(first));
     world.pass(12_000 * MILLIS);
     assertThat(world.get(world.client.listSnapshots(moved, false, "", 9))).isEqualTo(kept);
+  }
+
+  @Test
+  void scheduleKeepsItsNewestSnapshotWhileAQuotaRefusesMore() {
+    schedule(2_000, 4_000);
+    world.pass(3 * SECOND);
+    world.get(world.client.setQuota(world.request(), DIR, Quota.NONE.withMaxRetainedBytes(0)));
+    List<String> before = snapshotNames();
+    assertThat(before).hasSize(2);
+
+    world.pass(10 * SECOND);
+    assertThat(snapshotNames()).containsExactly(before.getLast());
+
+    world.get(world.client.setQuota(world.request(), DIR, Quota.NONE.withMaxRetainedBytes(100)));
+    world.pass(5 * SECOND);
+    assertThat(snapshotNames()).isNotEmpty().doesNotContainAnyElementsOf(before);
+  }
+
+  @Test
+  void newLeaderContinuesAScheduleWithoutRepeatingOrCatchingUp() {
+    schedule(20_000, 40_000);
+    world.pass(2 * SECOND);
+    List<String> first = snapshotNames();
+    assertThat(first).hasSize(1);
+
+    world.log.lead();
+    world.pass(5 * SECOND);
+    assertThat(snapshotNames()).isEqualTo(first);
+
+    world.log.become(
+        new OperationLog.Role(world.log.role().term() + 1, false, false, Optional.empty()));
+    long end = world.state.lastApplied();
+    world.pass(60 * SECOND);
+    assertThat(world.state.lastApplied()).isEqualTo(end);
+
+    world.log.lead();
+    world.pass(5 * SECOND);
+    assertThat(snapshotNames()).hasSize(1).doesNotContainAnyElementsOf(first);
+  }
+
+  private void schedule(long intervalMillis, long expiryMillis) {
+    world.writeSmallFiles(List.of(FILE.text()));
+    world.get(
+        world.client.setSnapshotSchedule(
+            world.request(), DIR, Optional.of(new SnapshotSchedule(intervalMillis, expiryMillis))));
+  }
+
+  private List<String> snapshotNames() {
+    return world.get(world.client.listSnapshots(DIR, false, "", 9)).stream()
+        .map(one -> one.name())
+        .sorted()
+        .toList();
   }
 
   @Test
