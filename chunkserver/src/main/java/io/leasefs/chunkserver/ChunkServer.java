@@ -58,6 +58,8 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.peer.FailureDetector;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
 import io.leasefs.server.events.EventLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -301,7 +303,13 @@ public final class ChunkServer implements ChunkApi {
     forwarder = new SmallChunkForwarder(config.name(), session::leader, toPeers);
     smallChunks =
         new SmallChunkReceiver(
-            table, volumes, forwarder, frames, edges.clock, this::reportToMaster);
+            table,
+            volumes,
+            forwarder,
+            frames,
+            edges.clock,
+            record::featureLevel,
+            this::reportToMaster);
     retirer = new ReplicaRetirer(table, this::reportToMaster);
     monitors =
         new VolumeMonitors(
@@ -412,9 +420,10 @@ public final class ChunkServer implements ChunkApi {
           new LeaseFsException(ErrorCode.UNREACHABLE, config.name() + " is starting or stopping"));
     }
     clients.record();
+    Optional<Identity> caller = Caller.current();
     return faults.isPresent()
-        ? clientFaults.call(() -> smallChunks.store(disk, chunks, chain))
-        : smallChunks.store(disk, chunks, chain);
+        ? clientFaults.call(() -> smallChunks.store(caller, disk, chunks, chain))
+        : smallChunks.store(caller, disk, chunks, chain);
   }
 
   @Override

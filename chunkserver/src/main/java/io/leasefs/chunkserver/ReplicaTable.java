@@ -280,7 +280,10 @@ final class ReplicaTable {
       return loop;
     }
     LeaseGrant first = frame.birth().get();
-    return first.handle().equals(frame.chunk()) ? forGrant(first) : null;
+    // The master grants no origin, and a restored master would trust one.
+    return first.handle().equals(frame.chunk()) && first.spec().origin().isEmpty()
+        ? forGrant(first)
+        : null;
   }
 
   @Nullable ReplicaLoop forGrant(LeaseGrant grant) {

@@ -12,15 +12,24 @@ import io.leasefs.common.edge.DiskFullException;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkOrigin;
+import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.RewriteOrigins;
+import io.leasefs.common.security.Role;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Stores batches of small chunks that clients send whole. Thread-safe; does not block. */
 final class SmallChunkReceiver {
@@ -39,6 +48,7 @@ final class SmallChunkReceiver {
   private final FlightBudget budget;
   private final Consumer<HeartbeatUpdate> updates;
   private final Clock clock;
+  private final Supplier<FeatureLevel> level;
 
   // Guarded by this.
   private long second;
@@ -50,8 +60,10 @@ final class SmallChunkReceiver {
       SmallChunkForwarder forwarder,
       FlightBudget budget,
       Clock clock,
+      Supplier<FeatureLevel> level,
       Consumer<HeartbeatUpdate> updates) {
     this.clock = clock;
+    this.level = level;
     this.table = table;
     this.volumes = volumes;
     this.forwarder = forwarder;
@@ -59,7 +71,8 @@ final class SmallChunkReceiver {
     this.updates = updates;
   }
 
-  CompletableFuture<Void> store(DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
+  CompletableFuture<Void> store(
+      Optional<Identity> caller, DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
     // Streams keep the budget at its limit during an overload, and this batch has already arrived.
     if (budget.isOverrun()) {
       return CompletableFuture.failedFuture(
@@ -70,7 +83,7 @@ final class SmallChunkReceiver {
     budget.take(bytes);
     CompletableFuture<Void> answer = new CompletableFuture<>();
     var _ =
-        write(disk, chunks, chain)
+        write(caller, disk, chunks, chain)
             .whenComplete(
                 (_, failure) -> {
                   budget.release(bytes);
@@ -85,9 +98,14 @@ final class SmallChunkReceiver {
 
   /** Ends only when neither the disk nor the next server needs the content any more. */
   private CompletableFuture<Void> write(
-      DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
+      Optional<Identity> caller,
+      DiskId disk,
+      List<SmallFiles.Chunk> received,
+      List<ServerId> chain) {
     try {
-      SmallFiles.verify(chunks);
+      SmallFiles.verify(received);
+      List<SmallFiles.Chunk> chunks =
+          received.stream().map(chunk -> withWriter(chunk, caller)).toList();
       forwarder.verify(chain);
       ChunkStore volume = volumes.get(disk);
       if (volume.health().isNearlyFull() && volume.health().failure().isEmpty()) {
@@ -105,6 +123,19 @@ final class SmallChunkReceiver {
     } catch (IOException | LeaseFsException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  /** Replaces whichever writer a client states. A peer forwards the one that it has recorded. */
+  private static SmallFiles.Chunk withWriter(SmallFiles.Chunk chunk, Optional<Identity> caller) {
+    if (chunk.spec().origin().isEmpty()
+        || caller.isEmpty()
+        || caller.get().role() == Role.CHUNKSERVER) {
+      return chunk;
+    }
+    return new SmallFiles.Chunk(
+        chunk.spec().withOrigin(RewriteOrigins.of(caller.get())),
+        chunk.checksum(),
+        chunk.content());
   }
 
   private void report(List<ReplicaReport> reports) {
@@ -134,7 +165,11 @@ final class SmallChunkReceiver {
           "chunk " + handle + " was deleted, or was reserved before this server started");
     }
     volumes.requireAbsent(handle);
-    return WholeChunk.created(chunk.spec(), chunk.summary().seal(), chunk.content());
+    ChunkSpec spec =
+        level.get().has(Feature.CHUNK_ORIGINS)
+            ? chunk.spec()
+            : chunk.spec().withOrigin(ChunkOrigin.NONE);
+    return WholeChunk.created(spec, chunk.summary().seal(), chunk.content());
   }
 
   private static Throwable forClient(Throwable failure) {

@@ -27,6 +27,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ClusterEvent;
@@ -35,6 +36,7 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Member;
@@ -42,6 +44,10 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.RewriteOrigins;
+import io.leasefs.common.security.Role;
 import io.leasefs.server.events.EventLog;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import java.io.ByteArrayOutputStream;
@@ -57,6 +63,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -525,6 +532,87 @@ class ChunkServerTest {
     assertThat(server(CS3).copies()).isEmpty();
   }
 
+  @Test
+  void rewriteRecordsItsCallerAlongTheChain() {
+    Identity ann = new Identity("ann", Role.USER, List.of("analytics", "engineering", "staff"));
+    assertThat(storeRewrite(2, ChunkOrigin.REWRITE, ann))
+        .map(RewriteOrigins::writer)
+        .containsOnly(Optional.of(ann));
+  }
+
+  @Test
+  void clientCannotNameTheWriterOfARewrite() {
+    Identity ann = new Identity("ann", Role.USER);
+    assertThat(storeRewrite(2, RewriteOrigins.of(new Identity("ops", Role.ADMIN)), ann))
+        .containsOnly(RewriteOrigins.of(ann));
+  }
+
+  @Test
+  void forwardedRewriteKeepsItsWriter() {
+    ChunkOrigin origin = RewriteOrigins.of(new Identity("ann", Role.USER));
+    assertThat(storeRewrite(2, origin, new Identity("cs3", Role.CHUNKSERVER))).containsOnly(origin);
+  }
+
+  @Test
+  void rewriteHasNoOriginIfItsWriterDoesNotFit() {
+    List<String> groups = IntStream.range(0, 6).mapToObj(i -> "g".repeat(60) + i).toList();
+    assertThat(storeRewrite(2, ChunkOrigin.REWRITE, new Identity("ann", Role.USER, groups)))
+        .containsOnly(ChunkOrigin.NONE);
+  }
+
+  @Test
+  void rewriteHasNoOriginBeforeTheFeatureLevelAllowsIt() {
+    assertThat(storeRewrite(1, ChunkOrigin.REWRITE, new Identity("ann", Role.USER)))
+        .containsOnly(ChunkOrigin.NONE);
+  }
+
+  @Test
+  void grantFromAClientCreatesNoReplicaWithAnOrigin() {
+    sendFirstFrame(SPEC.withOrigin(ChunkOrigin.REWRITE));
+    assertThat(server(CS1).copies()).isEmpty();
+
+    sendFirstFrame(SPEC);
+    assertThat(server(CS1).copies()).hasSize(1);
+  }
+
+  private void sendFirstFrame(ChunkSpec spec) {
+    LeaseGrant real = grant(1, 0, CS1);
+    var birth = new LeaseGrant(spec, real.token(), real.configuration(), real.peers());
+    Frame frame = append(1, "first");
+    stream(CS1)
+        .send(
+            new Frame(
+                FILE,
+                CHUNK,
+                1,
+                0,
+                CLIENT,
+                frame.sequence(),
+                1,
+                0,
+                frame.kind(),
+                0,
+                false,
+                frame.checksums(),
+                frame.payload(),
+                Optional.of(birth)));
+    time.pass(50);
+  }
+
+  /** Returns the origins that two servers in a chain report. */
+  private List<ChunkOrigin> storeRewrite(int level, ChunkOrigin stated, Identity caller) {
+    master.level = new FeatureLevel(level);
+    time.pass(4_000);
+    reserveOn(CS1, CS2);
+    assertThat(storeWhole(SPEC.withOrigin(stated), Optional.of(caller), "small", CS2))
+        .isCompleted();
+    time.pass(4_000);
+    assertThat(master.replicas)
+        .extracting(Heartbeat.ReplicaReport::disk)
+        .containsOnly(member(CS1).disk(), member(CS2).disk());
+    return master.replicas.stream().map(report -> report.spec().origin()).toList();
+  }
+
   private void reserveOn(ServerId... targets) {
     for (ServerId id : targets) {
       master.targets.add(
@@ -533,13 +621,22 @@ class ChunkServerTest {
   }
 
   private CompletableFuture<Void> storeWhole(String text, ServerId... chain) {
+    return storeWhole(SPEC, Optional.empty(), text, chain);
+  }
+
+  private CompletableFuture<Void> storeWhole(
+      ChunkSpec spec, Optional<Identity> caller, String text, ServerId... chain) {
     ByteBuffer content = StandardCharsets.UTF_8.encode(text);
     CompletableFuture<Void> stored =
-        server(CS1)
-            .storeChunks(
-                member(CS1).disk(),
-                List.of(new SmallFiles.Chunk(SPEC, Crc32c.of(content), content)),
-                List.of(chain));
+        Caller.callAs(
+            caller,
+            Optional.empty(),
+            () ->
+                server(CS1)
+                    .storeChunks(
+                        member(CS1).disk(),
+                        List.of(new SmallFiles.Chunk(spec, Crc32c.of(content), content)),
+                        List.of(chain)));
     time.pass(10);
     return stored;
   }

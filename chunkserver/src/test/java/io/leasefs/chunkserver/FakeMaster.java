@@ -3,6 +3,7 @@ package io.leasefs.chunkserver;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.PageRequest;
 import io.leasefs.common.api.Heartbeat.ReportPage;
@@ -12,6 +13,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.ServerId;
@@ -52,6 +54,7 @@ final class FakeMaster implements ClusterApi {
   final List<Heartbeat.LeaseName> released = new ArrayList<>();
   final Map<ServerId, Long> incarnations = new TreeMap<>();
   final Map<ServerId, List<Heartbeat.ReplicaReport>> fullReports = new TreeMap<>();
+  FeatureLevel level = FeatureLevel.INITIAL;
   final List<Heartbeat.ReplicaReport> replicas = new ArrayList<>();
 
   private static final class Link {
@@ -157,7 +160,10 @@ final class FakeMaster implements ClusterApi {
             link.reportedIn.equals(link.session)
                 ? Optional.empty()
                 : Optional.of(new PageRequest(ReportPage.START, 10_000)),
-            List.of());
+            List.of(),
+            false,
+            Copies.Rate.DEFAULT,
+            level);
     link.grants.clear();
     link.revocations.clear();
     link.commands.clear();

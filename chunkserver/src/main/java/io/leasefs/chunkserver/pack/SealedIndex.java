@@ -2,6 +2,8 @@ package io.leasefs.chunkserver.pack;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSeal;
@@ -26,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 final class SealedIndex {
   private static final int PAGE_ROWS = 64;
   private static final int MAX_ROW_BYTES = 160;
+
+  /** All rewrites of one writer have the same origin. */
+  private static final Interner<ChunkOrigin> ORIGINS = Interners.newWeakInterner();
 
   /** The pages, keyed by the lowest handle that each may hold. */
   private final TreeMap<Long, Page> pages = new TreeMap<>();
@@ -63,7 +68,7 @@ final class SealedIndex {
     }
     page.splice(row, old == null ? row : row + 1, new long[] {handle}, encode(entry));
     ChunkOrigin origin = entry.summary().spec().origin();
-    origins.compute(entry.handle(), (_, _) -> origin.isEmpty() ? null : origin);
+    origins.compute(entry.handle(), (_, _) -> origin.isEmpty() ? null : ORIGINS.intern(origin));
     if (page.handles.length > PAGE_ROWS) {
       Page upper = page.split();
       pages.put(upper.handles[0], upper);

@@ -19,6 +19,7 @@ import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.RewriteOrigins;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.List;
@@ -309,7 +310,9 @@ public final class SmallFiles {
       requireRange("length of a small chunk", chunk.content().remaining(), 1, MAX_FILE_BYTES);
       bytes += chunk.content().remaining();
       ChunkOrigin origin = chunk.spec().origin();
-      if (!origin.isEmpty() && !origin.equals(ChunkOrigin.REWRITE)) {
+      if (!origin.isEmpty()
+          && !origin.equals(ChunkOrigin.REWRITE)
+          && RewriteOrigins.writer(origin).isEmpty()) {
         throw invalid("chunk " + handle + " has an origin that only the master may give");
       }
       if (!handles.add(handle)) {

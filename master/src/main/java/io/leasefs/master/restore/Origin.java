@@ -4,6 +4,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.security.Identity;
 import java.util.List;
 
 /** The meaning of a {@link ChunkOrigin}. */
@@ -20,6 +21,9 @@ sealed interface Origin {
 
   /** A client stored it as the new content of a small file, and may not have committed it. */
   record Rewrite(FileId file) implements Replacement {}
+
+  /** A rewrite that counts only if this writer may write the file. Only chunkservers record it. */
+  record Claim(Rewrite rewrite, Identity writer) implements Origin {}
 
   /** It holds the file's bytes from this offset on. */
   record Copy(FileId file, long offset) implements Replacement {}

@@ -9,14 +9,17 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.RewriteOrigins;
 import io.leasefs.master.state.format.VarintBuffer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /**
- * The format of an {@link Origin}. Numbers are varints.
+ * The format of an {@link Origin}. Numbers are varints. {@link RewriteOrigins} has that of a claim.
  *
  * <pre>
  * origin  = place | 3 data parity index coded* crc32c
@@ -50,6 +53,10 @@ final class OriginCodec {
     if (bytes.length == 0) {
       return Origin.UNKNOWN;
     }
+    Optional<Identity> writer = RewriteOrigins.writer(spec.origin());
+    if (writer.isPresent()) {
+      return new Origin.Claim(new Origin.Rewrite(spec.file()), writer.get());
+    }
     VarintBuffer in = new VarintBuffer(bytes);
     try {
       Origin origin = bytes[0] == PARITY ? readParity(in) : readPlace(in, spec.file());
@@ -68,7 +75,7 @@ final class OriginCodec {
 
   private static void write(VarintBuffer out, Origin origin) {
     switch (origin) {
-      case Origin.Unknown _ -> out.write(UNKNOWN);
+      case Origin.Unknown _, Origin.Claim _ -> out.write(UNKNOWN);
       case Origin.Rewrite _ -> out.write(REWRITE);
       case Origin.Copy copy -> {
         out.write(COPY);

@@ -9,13 +9,17 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.term.LeaderContext;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -27,6 +31,7 @@ import java.util.TreeMap;
 final class OriginIndex {
   private final SetMultimap<Origin, ChunkHandle> replacements = LinkedHashMultimap.create();
   private final Set<FileId> files = new HashSet<>();
+  private final Map<ChunkHandle, Identity> writers = new HashMap<>();
   private final SetMultimap<ChunkHandle, ChunkHandle> parityByData = LinkedHashMultimap.create();
   private final LeaderContext context;
 
@@ -63,13 +68,23 @@ final class OriginIndex {
                 one.compareTo(chunk.handle()) <= 0
                     || Ordinal.generation(one.value())
                         < Ordinal.generation(chunk.active().version())
-                    || context.chunk(one) != null);
+                    || context.chunk(one) != null
+                    || !isPermitted(one, file));
     return found;
   }
 
   /** The parity chunks outside the log that cover this one. */
   Set<ChunkHandle> parityOf(ChunkHandle data) {
     return parityByData.get(data);
+  }
+
+  private boolean isPermitted(ChunkHandle replacement, FileId file) {
+    Identity writer = writers.get(replacement);
+    return writer == null
+        || context.read(
+            view ->
+                !view.identities().isRevoked(writer.name())
+                    && view.access(Optional.of(writer)).mayRewrite(file));
   }
 
   private static boolean isOfSmallFile(ChunkSeal seal) {
@@ -90,6 +105,9 @@ final class OriginIndex {
     if (origin instanceof Origin.Replacement replacement) {
       files.add(replacement.file());
       replacements.put(origin, chunk);
+    } else if (origin instanceof Origin.Claim claim) {
+      writers.put(chunk, claim.writer());
+      add(chunk, claim.rewrite());
     } else if (origin instanceof Origin.Parity parity) {
       for (Origin.Coded data : parity.data()) {
         parityByData.put(data.chunk(), chunk);

@@ -66,6 +66,10 @@ public final class Origins {
         context.replicas.of(chunk.handle()).values().stream()
             .filter(report -> !report.replica().equals(ReplicaReport.UNKNOWN))
             .map(report -> OriginCodec.decode(report.spec()))
+            // The commit has checked the writer's permissions.
+            .map(
+                one ->
+                    one instanceof Origin.Claim claim && chunk.index() == 0 ? claim.rewrite() : one)
             .toList();
     if (reported.isEmpty()) {
       return position(chunk);

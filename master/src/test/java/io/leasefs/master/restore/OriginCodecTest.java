@@ -10,6 +10,9 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.RewriteOrigins;
+import io.leasefs.common.security.Role;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
@@ -42,6 +45,13 @@ class OriginCodecTest {
       bytes[bit / 8] ^= (byte) (1 << (bit % 8));
       assertThat(decode(ChunkOrigin.of(bytes))).isEqualTo(Origin.UNKNOWN);
     }
+  }
+
+  @Test
+  void aCorruptWriterIsNotAnUncheckedRewrite() {
+    byte[] bytes = RewriteOrigins.of(new Identity("ann", Role.USER)).toBytes();
+    bytes[1] = 0;
+    assertThat(decode(ChunkOrigin.of(bytes))).isEqualTo(Origin.UNKNOWN);
   }
 
   private static Origin.Parity parity(long handle, long offset) {

@@ -129,6 +129,12 @@ public final class FileAccess {
     return mayWrite(file) || (inode != null && mayAccess(inode, owns(inode) ? 0 : FileMode.WRITE));
   }
 
+  /** Like {@link #mayOpenForWrite}, but false for a file in a snapshot. */
+  public boolean mayRewrite(FileId file) {
+    Inode inode = namespace.find(file);
+    return inode != null && !namespace.snapshots().isReadOnly(inode) && mayOpenForWrite(file);
+  }
+
   public void checkOpenForWrite(FileId file) {
     if (!mayOpenForWrite(file)) {
       throw denied(file);
