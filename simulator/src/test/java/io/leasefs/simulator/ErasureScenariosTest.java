@@ -30,7 +30,6 @@ import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.replicated.Checkpoint;
 import io.leasefs.master.state.MetadataState;
-import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.log.MasterBackup;
@@ -480,8 +479,9 @@ class ErasureScenariosTest {
   }
 
   @Test
-  void membersThatReturnWithTheirRackReplaceTheRebuiltOnes() {
+  void rebuiltMembersAreCopiedToARackThatReturns() {
     List<List<ChunkNode>> racks = convertOnRacks();
+    List<Member> unverified = membersOn(racks.getFirst());
     long replicas = status().replicas();
     kill(racks.getFirst().toArray(ChunkNode[]::new));
     script.pass(15 * SECOND);
@@ -489,17 +489,41 @@ class ErasureScenariosTest {
     assertThat(fsck())
         .hasSize(FILES)
         .allMatch(one -> one.what().contains("stripe depends on rack"));
-    long newest = script.world.state().read(StateView::lastApplied);
 
     racks.getFirst().forEach(script::restart);
-    script.pass(10 * SECOND);
+    script.pass(12 * SECOND);
 
     assertEachRackMayFail(racks);
     assertThat(status().misplaced()).isEqualTo(AdminApi.Misplaced.NONE);
     assertThat(status().replicas()).isEqualTo(replicas);
-    assertThat(script.chunks())
-        .allMatch(one -> one.active().members().getFirst().replica().value() < newest);
+    assertThat(membersOn(racks.getFirst())).doesNotContainAnyElementsOf(unverified);
     readAll();
+  }
+
+  @Test
+  void aMemberThatWasAwayDoesNotReplaceTheRebuiltOne() {
+    List<ChunkNode> rack = convertOnRacks().get(1);
+    rack.forEach(script::stop);
+    script.pass(8 * SECOND);
+    List<Member> replaced =
+        script.chunks().stream()
+            .map(one -> one.active().members())
+            .filter(members -> members.size() > 1)
+            .map(List::getFirst)
+            .toList();
+    assertThat(replaced).isNotEmpty();
+
+    rack.forEach(script::restart);
+    script.pass(4 * SECOND);
+
+    assertThat(membersOn(rack)).doesNotContainAnyElementsOf(replaced);
+    readAll();
+  }
+
+  private List<Member> membersOn(List<ChunkNode> nodes) {
+    return script.chunks().stream()
+        .flatMap(one -> nodes.stream().flatMap(node -> one.active().memberAt(node.id()).stream()))
+        .toList();
   }
 
   @Test

@@ -106,6 +106,20 @@ class RackScenariosTest {
   }
 
   @Test
+  void aReadmittedReplicaStaysOnlyForItsRack() {
+    script.setRacks("aaaaaa");
+    script.world.kill(holder(0).host());
+    script.pass(12 * SECOND);
+    List<ChunkEntry> repaired = script.chunks();
+
+    script.heal();
+
+    assertSettles();
+    assertThat(script.told("readmitted")).isPositive();
+    assertThat(script.chunks()).isEqualTo(repaired);
+  }
+
+  @Test
   void anOutdatedReplicaIsCopiedAgain() {
     loseRack();
     append(0);

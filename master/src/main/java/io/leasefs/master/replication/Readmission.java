@@ -85,14 +85,14 @@ final class Readmission {
     return false;
   }
 
-  /** A chunk without redundancy keeps its replica, since the other may have unknown bad blocks. */
+  /** A chunk with one replica keeps it, since the other may have unknown bad blocks. */
   private boolean accepts(ChunkEntry entry) {
     return entry.seal().isPresent()
         && entry.pending().isEmpty()
         && context.read(StateView::featureLevel).has(Feature.READMISSION)
         && !context.isDeleted(entry)
         && (health.goal(entry) > 1
-            || context.stripe(entry.handle()).isPresent()
+            || facts.reliesOnDegradedStripe(entry.handle())
             || !facts.isHeldWhole(entry))
         && changes.restored().reconcile(entry);
   }

@@ -247,28 +247,47 @@ final class RepairScheduler {
 
   /**
    * Puts last a member that is unconfirmed, else one on the rack that has most of the chunk and its
-   * stripe, else the fullest.
+   * stripe, else a readmitted one, else the fullest. A replica that has returned may have unknown
+   * bad blocks, so a stripe keeps the newest one of each member on any rack.
    */
   private void sortForRemoval(ChunkEntry entry, List<Copy> members) {
-    record Rank(Copy copy, boolean unconfirmed, int onRack, double load) {}
+    record Rank(
+        Copy copy,
+        boolean unconfirmed,
+        boolean superseded,
+        int onRack,
+        boolean readmitted,
+        double load) {}
+    boolean coded = context.stripe(entry.handle()).isPresent() && health.goal(entry) == 1;
     List<String> racks = new ArrayList<>(misplacement.racksOfOtherMembers(entry));
     members.stream().filter(RepairScheduler::isGood).map(this::rack).forEach(racks::add);
     List<Rank> ranks = new ArrayList<>();
     for (Copy copy : members) {
       ServerId server = copy.member().server();
+      // The log appends a readmitted replica, so it follows the one that replaced it.
+      boolean readmitted = hasNewer(members.subList(0, ranks.size()), copy);
       ranks.add(
           new Rank(
               copy,
               !health.isUsable(entry, copy.member()),
+              coded && hasNewer(members, copy),
               Collections.frequency(racks, rack(copy)),
+              readmitted,
               placer.load(server, -membership.leavingBytes(server))));
     }
     ranks.sort(
         Comparator.comparing(Rank::unconfirmed)
+            .thenComparing(Rank::superseded)
             .thenComparingInt(Rank::onRack)
+            .thenComparing(Rank::readmitted)
             .thenComparingDouble(Rank::load));
     members.clear();
     ranks.forEach(rank -> members.add(rank.copy()));
+  }
+
+  private static boolean hasNewer(List<Copy> others, Copy copy) {
+    return others.stream()
+        .anyMatch(other -> other.member().replica().value() > copy.member().replica().value());
   }
 
   private String rack(Copy copy) {
