@@ -179,6 +179,11 @@ public final class ReplicaMap {
     }
   }
 
+  /** Whether listeners have yet to hear of some replicas of a forgotten server. */
+  public boolean isSweeping() {
+    return !toSweep.isEmpty();
+  }
+
   private void sweep() {
     Inventory inventory = toSweep.getFirst();
     PackedLongMap left = inventory.chunks.size() > 0 ? inventory.chunks : inventory.started;

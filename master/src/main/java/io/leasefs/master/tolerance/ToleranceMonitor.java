@@ -42,13 +42,13 @@ public final class ToleranceMonitor {
   }
 
   /**
-   * Valid once {@link ReplicationMonitor#refresh} has returned true; empty while stripes remain to
-   * be counted. Silence raises no checks, so each unresponsive server is taken to be the worst
-   * loss.
+   * Valid once {@link ReplicationMonitor#refresh} has returned true; empty while stripes or lost
+   * replicas remain to be counted. Silence raises no checks, so each unresponsive server is taken
+   * to be the worst loss.
    */
   public Optional<Tolerance> current() {
     countStripes();
-    if (!changedStripes.isEmpty()) {
+    if (!changedStripes.isEmpty() || context.replicas.isSweeping()) {
       return Optional.empty();
     }
     List<ServerId> running =

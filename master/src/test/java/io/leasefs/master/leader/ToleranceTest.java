@@ -43,6 +43,19 @@ class ToleranceTest {
   }
 
   @Test
+  void isUnknownUntilTheReplicasOfALostServerAreCounted() {
+    world.closed("/f");
+    Optional<Tolerance> atOnce =
+        world.get(
+            world.loop.ask(
+                leader -> {
+                  leader.context().replicas.forget(new ServerId("cs1"));
+                  return leader.tolerance().current();
+                }));
+    assertThat(atOnce).isEmpty();
+  }
+
+  @Test
   void corruptReplicaIsNotReliedOn() {
     ChunkHandle chunk = world.closed("/f");
     world.server("cs1").copy(chunk).state = ReplicaState.DAMAGED;
