@@ -147,7 +147,10 @@ final class PartScheduler {
       ChunkLayout chunk = reader.knownSealedChunk(from);
       Requests free = freeServer(chunk);
       if (free == null) {
-        i++;
+        long chunkEnd = chunk == null ? from : WritableChunks.end(chunk);
+        do {
+          i++;
+        } while (i < waiting.size() && waiting.get(i).from() < chunkEnd);
         continue;
       }
       long end = from + 1;
@@ -209,8 +212,16 @@ final class PartScheduler {
   }
 
   private void read(Part part, Requests requests) {
+    CompletableFuture<Integer> read;
+    try {
+      read =
+          reader.readFrom(requests.server, part.from(), part.loan().buffer().limit(part.bytes()));
+    } catch (RuntimeException failure) {
+      // This may be a network thread, and the reader waits only for the part.
+      read = CompletableFuture.failedFuture(failure);
+    }
     Futures.onDone(
-        reader.readFrom(requests.server, part.from(), part.loan().buffer().limit(part.bytes())),
+        read,
         count -> {
           ended(part, requests);
           dispatch();
