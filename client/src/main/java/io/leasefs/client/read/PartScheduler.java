@@ -46,7 +46,7 @@ final class PartScheduler {
   private final class Requests {
     final @Nullable ServerAddress server;
     int parts;
-    int runParts = 1;
+    int runParts = runLength((long) (RUN_NANOS * policy.singleRate()) / ReadWindow.PART);
     long deliveredAt = clock.nanos();
     long partNanos;
     long requestedBytes;
@@ -76,7 +76,7 @@ final class PartScheduler {
       receivedMark = parts == 0 ? received() : Math.min(received(), receivedMark + part.bytes());
       partNanos += (now - deliveredAt - partNanos) / (partNanos == 0 ? 1 : 4);
       deliveredAt = now;
-      runParts = (int) Math.max(1, Math.min(MAX_RUN_PARTS, RUN_NANOS / (partNanos + 1)));
+      runParts = runLength(RUN_NANOS / (partNanos + 1));
     }
   }
 
@@ -205,6 +205,10 @@ final class PartScheduler {
       requests.receivedMark = requests.received();
     }
     return requests;
+  }
+
+  private static int runLength(long parts) {
+    return (int) Math.max(1, Math.min(MAX_RUN_PARTS, parts));
   }
 
   private long busyServers() {

@@ -55,6 +55,11 @@ final class SpreadPolicy {
     return scope;
   }
 
+  /** The last rate of one server in bytes per nanosecond, or 0. */
+  double singleRate() {
+    return singleRate;
+  }
+
   /** How many servers may have requests at once. */
   int maxServers() {
     return trial ? TRIAL_SERVERS : MAX_SERVERS;
