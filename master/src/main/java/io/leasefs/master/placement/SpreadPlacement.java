@@ -29,7 +29,7 @@ public final class SpreadPlacement implements PlacementPolicy {
         rest.add(candidate);
       }
     }
-    Costs costs = new Costs(rest);
+    Costs costs = new Costs(rest, bytesNeeded);
     List<Candidate> chosen = new ArrayList<>();
     while (chosen.size() < count && !rest.isEmpty()) {
       Comparator<Candidate> bestFirst =
@@ -69,17 +69,24 @@ public final class SpreadPlacement implements PlacementPolicy {
   /** The cost of one more replica on each of some candidates. */
   private static final class Costs {
     /** Outweighs the differences between servers that take turns, but not a much fuller disk. */
-    private static final int CREATIONS_PER_STREAM = 8;
+    private static final double STREAM_COST = 0.16;
+
+    /**
+     * Servers differ by a few chunks all the time, which must not make their write loads differ.
+     */
+    private static final double EVEN_CHUNKS = 16;
 
     private static final double MAX_EXCESS_USE = 0.1;
     private static final int MAX_EXCESS_STREAMS = 4;
 
     private final OtherFiles otherFiles;
+    private final long chunkBytes;
     private final double meanUse;
     private final double meanStreams;
     private final double meanLoad;
 
-    Costs(List<Candidate> candidates) {
+    Costs(List<Candidate> candidates, long chunkBytes) {
+      this.chunkBytes = chunkBytes;
       otherFiles = new OtherFiles(candidates.stream().mapToDouble(Costs::otherUse));
       meanLoad = candidates.stream().mapToDouble(this::load).average().orElse(0);
       meanUse = candidates.stream().mapToDouble(Costs::used).average().orElse(0);
@@ -98,10 +105,12 @@ public final class SpreadPlacement implements PlacementPolicy {
      * writes.
      */
     double of(Candidate candidate) {
-      double relative = meanLoad > 0 ? load(candidate) / meanLoad : 1;
+      double even = EVEN_CHUNKS * chunkBytes / Math.max(1, candidate.totalBytes());
+      double relative = meanLoad > 0 ? (load(candidate) + even) / (meanLoad + even) : 1;
       double weight = Math.clamp(relative * relative, 1.0 / 3, 3);
-      int writes = candidate.recentCreations() + CREATIONS_PER_STREAM * candidate.streams();
-      return inSteps(used(candidate)) + 0.02 * weight * (writes + 1);
+      return inSteps(used(candidate))
+          + 0.02 * weight * (candidate.recentCreations() + 1)
+          + STREAM_COST * candidate.streams();
     }
 
     private double load(Candidate candidate) {
