@@ -22,6 +22,7 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.client.meta.RoutedAdmin;
+import io.leasefs.client.mutation.SendRate;
 import io.leasefs.client.mutation.WriteLimits;
 import io.leasefs.client.namespace.Lookups;
 import io.leasefs.client.overwrite.AsyncEditor;
@@ -113,7 +114,11 @@ public final class LeaseFs implements AutoCloseable {
   private final AtomicBoolean disconnected = new AtomicBoolean();
 
   private LeaseFs(
-      LeaseFsConfig config, Network network, RandomSource random, StreamBuffers buffers) {
+      LeaseFsConfig config,
+      Network network,
+      RandomSource random,
+      StreamBuffers buffers,
+      SendRate rate) {
     this.buffers = buffers;
     this.config = config;
     this.scheduler = new ThreadScheduler();
@@ -138,7 +143,7 @@ public final class LeaseFs implements AutoCloseable {
             WriteLimits.DEFAULT.silentNanos(),
             config.writesOn(),
             timeoutNanos);
-    this.openFiles = new OpenFiles(edges, router, session, limits);
+    this.openFiles = new OpenFiles(edges, router, session, limits, rate);
     this.smallFiles = new SmallFileClient(edges, router, session, openFiles, limits);
     this.locks = new LockClient(edges, router);
     this.metadata =
@@ -175,12 +180,14 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Creates a client over a custom transport, which it closes when it is closed. */
   public static LeaseFs connect(LeaseFsConfig config, Network network) {
-    return connect(config, network, StreamBuffers.forHeap(Runtime.getRuntime().maxMemory()));
+    return connect(
+        config, network, StreamBuffers.forHeap(Runtime.getRuntime().maxMemory()), new SendRate());
   }
 
-  static LeaseFs connect(LeaseFsConfig config, Network network, StreamBuffers buffers) {
+  static LeaseFs connect(
+      LeaseFsConfig config, Network network, StreamBuffers buffers, SendRate rate) {
     SecureRandom random = new SecureRandom();
-    return new LeaseFs(config, network, random::nextLong, buffers);
+    return new LeaseFs(config, network, random::nextLong, buffers, rate);
   }
 
   /** Creates a client that reports failed attempts to reach a master to a listener. */

@@ -3,10 +3,13 @@ package io.leasefs.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.fake.FakeNetwork;
 import io.leasefs.client.fake.Layouts;
 import io.leasefs.client.fake.MemoryCluster;
+import io.leasefs.client.mutation.SendRate;
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -52,7 +55,16 @@ abstract class ClientFixture {
   }
 
   final LeaseFs connect(Duration timeout) {
-    return LeaseFs.connect(LeaseFsConfig.of("m1:9000").withTimeout(timeout), network);
+    return LeaseFs.connect(
+        LeaseFsConfig.of("m1:9000").withTimeout(timeout),
+        network,
+        StreamBuffers.forHeap(Runtime.getRuntime().maxMemory()),
+        framesOf(Frame.MAX_PAYLOAD));
+  }
+
+  /** Keeps the size of frames independent of the machine's speed. */
+  static SendRate framesOf(int bytes) {
+    return new SendRate(bytes, bytes);
   }
 
   private <T> T intercepted(Class<T> api, T server) {

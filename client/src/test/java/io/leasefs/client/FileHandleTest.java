@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.buffer.BoundedBufferPool;
 import io.leasefs.client.buffer.StreamBuffers;
+import io.leasefs.common.api.Frame;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
@@ -21,7 +22,8 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("FutureReturnValueIgnored") // Interceptors return futures as Object.
 class FileHandleTest extends ClientFixture {
   private final StreamBuffers buffers = StreamBuffers.forHeap(16 * MIB);
-  private final LeaseFs client = LeaseFs.connect(LeaseFsConfig.of("m1:9000"), network, buffers);
+  private final LeaseFs client =
+      LeaseFs.connect(LeaseFsConfig.of("m1:9000"), network, buffers, framesOf(Frame.MAX_PAYLOAD));
   private final List<Integer> frames = new CopyOnWriteArrayList<>();
   private FileStatus file;
 

@@ -25,7 +25,8 @@ class StreamBuffersTest extends ClientFixture {
   private record Sent(int bytes, ByteBuffer buffer) {}
 
   private final StreamBuffers buffers = StreamBuffers.forHeap(16 * MIB);
-  private final LeaseFs client = LeaseFs.connect(LeaseFsConfig.of("m1:9000"), network, buffers);
+  private final LeaseFs client =
+      LeaseFs.connect(LeaseFsConfig.of("m1:9000"), network, buffers, framesOf(Frame.MAX_PAYLOAD));
   private final List<Sent> sent = new CopyOnWriteArrayList<>();
   private final byte[] content = new byte[3 * MIB + 100];
 
@@ -229,5 +230,21 @@ class StreamBuffersTest extends ClientFixture {
           return proceed.get();
         });
     return requested;
+  }
+
+  @Test
+  void streamIsCutButAFlushedBufferStaysWhole() {
+    int half = MIB / 2;
+    try (LeaseFs slow =
+        LeaseFs.connect(LeaseFsConfig.of("m1:9000"), network, buffers, framesOf(half))) {
+      try (FileWriter writer = slow.create("/f")) {
+        writer.write(content, 0, MIB);
+        writer.flush();
+        writer.write(content, MIB, content.length - MIB);
+      }
+      assertThat(sent).extracting(Sent::bytes).containsExactly(MIB, half, half, half, half, 100);
+      assertThat(buffers.frames().lent()).isZero();
+      assertThat(read("/f")).isEqualTo(content);
+    }
   }
 }

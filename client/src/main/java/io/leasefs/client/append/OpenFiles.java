@@ -29,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
  * openings of a file share one {@link WriteCore}. Thread-safe; never blocks.
  */
 public final class OpenFiles {
-  final SendRate rate = new SendRate();
+  final SendRate rate;
   private final ClientEdges edges;
   private final MasterRouter router;
   private final ClientSession session;
@@ -43,6 +43,16 @@ public final class OpenFiles {
 
   public OpenFiles(
       ClientEdges edges, MasterRouter router, ClientSession session, WriteLimits limits) {
+    this(edges, router, session, limits, new SendRate());
+  }
+
+  public OpenFiles(
+      ClientEdges edges,
+      MasterRouter router,
+      ClientSession session,
+      WriteLimits limits,
+      SendRate rate) {
+    this.rate = rate;
     this.edges = edges;
     this.router = router;
     this.session = session;

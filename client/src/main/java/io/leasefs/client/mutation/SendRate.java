@@ -16,10 +16,22 @@ public final class SendRate {
   /** Each member of a chain forwards a frame only when it is complete, which adds this delay. */
   private static final double FRAME_SECONDS = 0.01;
 
+  private final int minFrameBytes;
+  private final int maxFrameBytes;
   private int inFlight;
   private long measuredAt;
   private double recentBytes;
   private double recentNanos;
+
+  public SendRate() {
+    this(Frame.PIECE, Frame.MAX_PAYLOAD);
+  }
+
+  /** Both limits are powers of two. */
+  public SendRate(int minFrameBytes, int maxFrameBytes) {
+    this.minFrameBytes = minFrameBytes;
+    this.maxFrameBytes = maxFrameBytes;
+  }
 
   public synchronized void sent(long now) {
     if (inFlight++ == 0) {
@@ -44,8 +56,8 @@ public final class SendRate {
 
   /** Cuts a part of a stream into at least one frame, of a size that suits the rate. */
   public List<ByteBuffer> cut(ByteBuffer part) {
-    int wanted = (int) Math.min(Frame.MAX_PAYLOAD, bytesPerSecond() * FRAME_SECONDS);
-    int size = Integer.highestOneBit(Math.max(Frame.PIECE, wanted));
+    int wanted = (int) Math.min(maxFrameBytes, bytesPerSecond() * FRAME_SECONDS);
+    int size = Integer.highestOneBit(Math.max(minFrameBytes, wanted));
     // Chunkservers would take small frames of zeros for padding, and allocate no space for them.
     if (part.remaining() <= size || Zeros.areAll(part)) {
       return List.of(part);

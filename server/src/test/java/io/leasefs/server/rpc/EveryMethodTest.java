@@ -9,6 +9,7 @@ import io.leasefs.common.api.LockApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.fixture.RandomValues;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
@@ -96,9 +97,6 @@ class EveryMethodTest {
         .filter(method -> Modifier.isPublic(method.getModifiers()))
         .filter(method -> method.getReturnType() == CompletableFuture.class)
         .filter(method -> !List.of(method.getParameterTypes()).contains(ChunkApi.Sink.class))
-        // This overload arrives as the one with a chain; DataProtocolTest sends it.
-        .filter(
-            method -> !(method.getName().equals("storeChunks") && method.getParameterCount() == 2))
         .sorted(Comparator.comparing(Method::toGenericString));
   }
 
@@ -116,7 +114,15 @@ class EveryMethodTest {
       expected.set(new Exchange(method, Arrays.asList(arguments), answer));
       CompletableFuture<?> future = (CompletableFuture<?>) method.invoke(remote, arguments);
       assertThat((Object) future.get(20, TimeUnit.SECONDS)).as("seed %s", seed).isEqualTo(answer);
-      assertThat(seen.get()).as("seed %s", seed).isEqualTo(expected.get());
+      // An overload may arrive as a longer one, with neutral values for the further arguments.
+      Exchange arrived = seen.get();
+      List<Object> given = arrived.arguments();
+      assertThat(arrived.method().getName()).isEqualTo(method.getName());
+      assertThat(given.subList(0, arguments.length))
+          .as("seed %s", seed)
+          .isEqualTo(expected.get().arguments());
+      assertThat(given.subList(arguments.length, given.size()))
+          .isSubsetOf(0, List.of(), Locality.UNKNOWN);
     }
   }
 }
