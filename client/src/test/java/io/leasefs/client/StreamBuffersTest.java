@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import java.io.IOException;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -233,7 +234,7 @@ class StreamBuffersTest extends ClientFixture {
   }
 
   @Test
-  void streamIsCutButAFlushedBufferStaysWhole() {
+  void streamIsCutButAFlushedBufferStaysWhole() throws IOException {
     int half = MIB / 2;
     try (LeaseFs slow =
         LeaseFs.connect(LeaseFsConfig.of("m1:9000"), network, buffers, framesOf(half))) {
