@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -90,7 +91,8 @@ public final class VolumeSet implements IncarnationStore {
           }
         });
     if (volumes.size() > 1) {
-      onEachWorking(this::removeDuplicates);
+      Set<ChunkHandle> kept = ConcurrentHashMap.newKeySet();
+      onEachWorking(volume -> removeDuplicates(volume, kept));
     }
     store(incarnation.raised(1, random));
   }
@@ -99,25 +101,47 @@ public final class VolumeSet implements IncarnationStore {
    * Deletes the replicas that another volume has in a newer or equal copy. A chunk may have been
    * copied there while this volume was out of service, or a crash may have interrupted its move.
    */
-  private void removeDuplicates(ChunkStore volume) throws IOException {
+  private void removeDuplicates(ChunkStore volume, Set<ChunkHandle> kept) throws IOException {
     for (ChunkStore.Unreadable lost : volume.unreadable()) {
-      removeIfSuperseded(volume, lost.handle());
+      removeIfSuperseded(volume, lost.handle(), kept);
     }
     for (Optional<ChunkHandle> next = volume.handleAfter(new ChunkHandle(0));
         next.isPresent();
         next = volume.handleAfter(next.get())) {
-      removeIfSuperseded(volume, next.get());
+      removeIfSuperseded(volume, next.get(), kept);
     }
   }
 
-  private void removeIfSuperseded(ChunkStore volume, ChunkHandle chunk) throws IOException {
+  /**
+   * Copies of equal age are read, because a move may have ended before it verified its own.
+   *
+   * @param kept the chunks of which an earlier volume has proved to have the better copy
+   */
+  private void removeIfSuperseded(ChunkStore volume, ChunkHandle chunk, Set<ChunkHandle> kept)
+      throws IOException {
     for (ChunkStore other : volumes) {
-      if (other != volume
-          && other.contains(chunk)
-          && Age.OLDEST_FIRST.compare(age(other, chunk), age(volume, chunk)) >= 0) {
-        volume.delete(chunk);
-        return;
+      if (other != volume && other.contains(chunk)) {
+        int order = Age.OLDEST_FIRST.compare(age(other, chunk), age(volume, chunk));
+        if (order == 0
+            && !kept.contains(chunk)
+            && badBlocks(other, chunk) > badBlocks(volume, chunk)) {
+          kept.add(chunk);
+        } else if (order >= 0) {
+          volume.delete(chunk);
+          return;
+        }
       }
+    }
+  }
+
+  private static int badBlocks(ChunkStore volume, ChunkHandle chunk) throws IOException {
+    SealedReplica sealed = volume.sealed(chunk);
+    try {
+      return sealed == null ? 0 : sealed.badBlocks(0, Long.MAX_VALUE).size();
+    } catch (TransientDiskException e) {
+      throw e;
+    } catch (IOException e) {
+      return Integer.MAX_VALUE;
     }
   }
 

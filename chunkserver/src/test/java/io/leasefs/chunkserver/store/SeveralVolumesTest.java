@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
+import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.chunkserver.store.directory.DiskProgress;
 import io.leasefs.chunkserver.store.directory.Incarnation;
 import io.leasefs.chunkserver.volume.VolumeSet;
@@ -183,6 +184,19 @@ class SeveralVolumesTest {
           holder.chunk(MOVED).map(StoredChunk::replica).equals(Optional.of(rebuilt.replica()));
       assertHolds(holder, List.of(replaced || !crashed ? rebuilt : old));
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void ofAnInterruptedMoveTheIntactCopyStays(int corrupt) throws IOException {
+    WholeChunk chunk = chunk(MOVED.value(), 300_000);
+    assertThat(copy(withSealed(chunk))).isTrue();
+    List.of(first, second).get(corrupt).disk.flipBit(new ChunkNames(MOVED).data(), 100_000, 0);
+
+    VolumeSet after = start(first, second);
+
+    assertThat(after.replicaCount()).isEqualTo(1);
+    assertHolds(after.all().get(1 - corrupt), List.of(chunk));
   }
 
   @Test
