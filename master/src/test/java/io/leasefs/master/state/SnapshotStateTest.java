@@ -335,6 +335,15 @@ class SnapshotStateTest {
   }
 
   @Test
+  void aSnapshotDatedAheadDoesNotDelayExpiry() {
+    ok(admin.run(_ -> new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST)), schedule(alice));
+    ok(scheduled("ahead", 900_000), scheduled("x", 1_000), scheduled("y", 2_000));
+    assertThat(
+            state.snapshots().schedules().due(admin.stat("/a").id(), 6_000).orElseThrow().expired())
+        .contains(path("/a/.snapshot/x"));
+  }
+
+  @Test
   void schedulePausesInTheTrashAndEndsWithItsDirectory() throws IOException {
     ok(admin.run(_ -> new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST)), schedule(alice));
     FileId id = admin.stat("/a").id();

@@ -40,6 +40,10 @@ public final class ScheduleTable {
           wallMillis / schedule.intervalMillis() - lastMillis / schedule.intervalMillis();
       return lastMillis == 0 || intervals > 0 || intervals < -1;
     }
+
+    boolean isTooOld(Inode snapshot, long wallMillis) {
+      return wallMillis - snapshot.createdMillis >= schedule.expiryMillis();
+    }
   }
 
   private final SortedMap<Long, Row> rows = new TreeMap<>();
@@ -78,7 +82,13 @@ public final class ScheduleTable {
       return Optional.empty();
     }
     Inode directory = namespace.known(id.value());
-    Optional<FilePath> expired = expired(row, wallMillis).findFirst().map(namespace::pathOf);
+    // Only the oldest is examined. One that a wrong clock dated ahead must not hold up the others.
+    Optional<FilePath> expired =
+        expirable(row)
+            .filter(snapshot -> snapshot.createdMillis <= wallMillis)
+            .findFirst()
+            .filter(snapshot -> row.isTooOld(snapshot, wallMillis))
+            .map(namespace::pathOf);
     return (row.isDue(wallMillis) || expired.isPresent())
             && namespace.placeOf(directory) == FileEntry.Place.VISIBLE
         ? Optional.of(
@@ -133,15 +143,16 @@ public final class ScheduleTable {
 
   public boolean hasExpired(Inode snapshot, long wallMillis) {
     Row row = rows.get(directoryOf(snapshot));
-    return row != null && expired(row, wallMillis).anyMatch(one -> one.id == snapshot.id);
+    return row != null
+        && row.isTooOld(snapshot, wallMillis)
+        && expirable(row).anyMatch(one -> one.id == snapshot.id);
   }
 
   /** The newest never expires, so that one is left while no other can be taken. */
-  private Stream<Inode> expired(Row row, long wallMillis) {
+  private Stream<Inode> expirable(Row row) {
     return row.snapshots().stream()
         .limit(Math.max(0, row.snapshots().size() - 1))
-        .map(namespace::known)
-        .filter(snapshot -> wallMillis - snapshot.createdMillis >= row.schedule().expiryMillis());
+        .map(namespace::known);
   }
 
   private static long directoryOf(Inode snapshot) {
