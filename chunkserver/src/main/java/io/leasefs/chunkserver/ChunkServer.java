@@ -254,6 +254,7 @@ public final class ChunkServer implements ChunkApi {
             peers,
             copier,
             repair::repairBlocks,
+            chunk -> inspect(chunk, true),
             edges.scheduler,
             config.forgetNanos(),
             this::joined,

@@ -8,6 +8,7 @@ import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.session.MasterSession;
 import io.leasefs.chunkserver.session.SessionEvent;
 import io.leasefs.chunkserver.session.SessionListener;
+import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.edge.Scheduler;
@@ -21,9 +22,13 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +45,8 @@ final class MasterCommands implements SessionListener {
   private final Peers peers;
   private final ChunkCopier copier;
   private final BiConsumer<Heartbeat.RepairCommand, ReplicaLoop> repairer;
+  private final Function<ChunkHandle, CompletableFuture<ChunkApi.ReplicaStatus>> verifier;
+  private final Set<Heartbeat.VerifyCommand> verifying = ConcurrentHashMap.newKeySet();
   private final EndedSessionNotifier endedSessions;
   private final BiConsumer<SessionId, LeaseTerms> whenJoined;
   private final Consumer<LeaseFsException> whenRefused;
@@ -59,6 +66,7 @@ final class MasterCommands implements SessionListener {
       Peers peers,
       ChunkCopier copier,
       BiConsumer<Heartbeat.RepairCommand, ReplicaLoop> repairer,
+      Function<ChunkHandle, CompletableFuture<ChunkApi.ReplicaStatus>> verifier,
       Scheduler scheduler,
       long forgetNanos,
       BiConsumer<SessionId, LeaseTerms> whenJoined,
@@ -68,6 +76,7 @@ final class MasterCommands implements SessionListener {
     this.peers = peers;
     this.copier = copier;
     this.repairer = repairer;
+    this.verifier = verifier;
     this.endedSessions =
         new EndedSessionNotifier(
             scheduler, forgetNanos, (chunk, event) -> withReplica(chunk, loop -> loop.step(event)));
@@ -158,6 +167,7 @@ final class MasterCommands implements SessionListener {
       case Heartbeat.CopyCommand copy -> copy(copy);
       case Heartbeat.RepairCommand repair ->
           withReplica(repair.chunk(), loop -> repairer.accept(repair, loop));
+      case Heartbeat.VerifyCommand verify -> verify(verify);
       case Heartbeat.DeleteCommand delete -> delete(delete);
       case Heartbeat.CloseCommand close -> toCore(close);
       case Heartbeat.SettledCommand settled -> toCore(settled);
@@ -198,6 +208,27 @@ final class MasterCommands implements SessionListener {
   private void copy(Heartbeat.CopyCommand copy) {
     peers.learn(Map.of(copy.source().server(), copy.sourceAddress()));
     copier.copy(copy);
+  }
+
+  /** The master repeats the command until it has the answer. */
+  private void verify(Heartbeat.VerifyCommand command) {
+    if (!verifying.add(command)) {
+      return;
+    }
+    var _ =
+        verifier
+            .apply(command.chunk())
+            .whenComplete(
+                (status, failure) -> {
+                  boolean intact =
+                      failure == null
+                          && status.badBlocks().isEmpty()
+                          && status.report().replica().equals(command.replica());
+                  verifying.remove(command);
+                  report(
+                      new HeartbeatUpdate.Verified(
+                          new Heartbeat.VerifyAnswer(command.chunk(), command.replica(), intact)));
+                });
   }
 
   /** A deletion ends with its session, because the replica may be readmitted in the next one. */

@@ -501,6 +501,48 @@ class ErasureScenariosTest {
   }
 
   @Test
+  void aServerInMaintenanceTakesAMemberThatNoOtherCan() {
+    convert(6);
+    List<ChunkEntry> stripe =
+        script.world.state().read(view -> view.stripes().members(chunk(0).handle()));
+    List<ServerId> spare =
+        script.world.chunkServers().nodes().stream()
+            .map(ChunkNode::id)
+            .filter(id -> stripe.stream().allMatch(one -> one.active().memberAt(id).isEmpty()))
+            .toList();
+    script.admin(admin -> admin.setMaintenance(spare, 600_000));
+
+    kill(holder(0));
+    script.pass(15 * SECOND);
+
+    assertThat(spare).containsExactly(holder(0).id());
+  }
+
+  @Test
+  void aReplicaThatDecayedWhileItsRackWasAwayIsNotReadmitted() throws IOException {
+    badBlocks = true;
+    start(6);
+    script.setRacks("aaabbb");
+    writeFiles();
+    script.pass(SECOND);
+    List<ChunkNode> rack = script.world.chunkServers().onRack("b");
+    kill(rack.toArray(ChunkNode[]::new));
+    List<Member> corrupt =
+        membersOn(rack).stream().filter(chunk(5).active().members()::contains).toList();
+    for (Member member : corrupt) {
+      script.world.chunkServers().node(member.server()).disk().flipBit(dataFile(5), 0, 0);
+    }
+    script.pass(15 * SECOND);
+
+    rack.forEach(script::restart);
+    script.pass(12 * SECOND);
+
+    assertThat(script.told("readmitted")).isEqualTo(FILES - 1);
+    assertThat(chunk(5).active().members()).doesNotContainAnyElementsOf(corrupt);
+    assertThat(status().misplaced()).isEqualTo(AdminApi.Misplaced.NONE);
+  }
+
+  @Test
   void aMemberThatWasAwayDoesNotReplaceTheRebuiltOne() {
     List<ChunkNode> rack = convertOnRacks().get(1);
     rack.forEach(script::stop);

@@ -99,14 +99,14 @@ class RackScenariosTest {
         .allMatch(one -> one.what().startsWith("misplaced: all replicas are on rack a"));
     script.heal();
     assertSettles();
-    assertThat(script.told("readmitted")).isEqualTo(onRackB(written).size());
+    assertThat(script.told("readmitted")).isEqualTo(FILES);
     assertThat(script.chunks())
         .allSatisfy(
             chunk -> assertThat(onRackB(List.of(chunk))).isNotEmpty().isSubsetOf(onRackB(written)));
   }
 
   @Test
-  void aReadmittedReplicaStaysOnlyForItsRack() {
+  void aReplicaThatIsNotNeededIsNotReadmitted() {
     script.setRacks("aaaaaa");
     script.world.kill(holder(0).host());
     script.pass(12 * SECOND);
@@ -115,7 +115,7 @@ class RackScenariosTest {
     script.heal();
 
     assertSettles();
-    assertThat(script.told("readmitted")).isPositive();
+    assertThat(script.told("readmitted")).isZero();
     assertThat(script.chunks()).isEqualTo(repaired);
   }
 

@@ -304,6 +304,7 @@ public final class ReplicaCore {
       case Heartbeat.SettledCommand settled -> settled(settled.version(), settled.serial());
       case Heartbeat.CopyCommand copy -> {} // handled by ChunkCopier
       case Heartbeat.RepairCommand repair -> {} // handled by BlockRepairer
+      case Heartbeat.VerifyCommand verify -> {} // handled by MasterCommands
       case Heartbeat.DeleteCommand delete -> {} // handled by the caller; see mayDelete
     }
   }

@@ -82,6 +82,8 @@ final class HeartbeatExchange {
       case HeartbeatUpdate.Gone gone -> replicas.gone(gone);
       case HeartbeatUpdate.Released released -> release(leases, released.lease());
       case HeartbeatUpdate.Sealed sealed -> addRecoveryUpdate(update, sealed.answer().chunk());
+      case HeartbeatUpdate.Verified verified ->
+          addRecoveryUpdate(update, verified.answer().chunk());
       case HeartbeatUpdate.Started started -> addRecoveryUpdate(update, started.started().chunk());
       case HeartbeatUpdate.Failed(Heartbeat.FailedMember failed) ->
           addRecoveryUpdate(update, List.of(failed.chunk(), failed.version(), failed.member()));
@@ -172,7 +174,8 @@ final class HeartbeatExchange {
         deadWatermark,
         Copies.Report.NONE,
         Release.CURRENT,
-        stopping);
+        stopping,
+        select(update, HeartbeatUpdate.Verified.class, HeartbeatUpdate.Verified::answer));
   }
 
   private static <N, T> List<T> select(

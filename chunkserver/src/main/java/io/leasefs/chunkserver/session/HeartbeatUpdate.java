@@ -4,6 +4,7 @@ import io.leasefs.common.api.Heartbeat.FailedMember;
 import io.leasefs.common.api.Heartbeat.LeaseName;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.SealAnswer;
+import io.leasefs.common.api.Heartbeat.VerifyAnswer;
 import io.leasefs.common.api.Heartbeat.VersionStarted;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ReplicaId;
@@ -37,6 +38,9 @@ public sealed interface HeartbeatUpdate {
 
   /** A replica was added or changed its state, or a learner made progress. */
   record Changed(ReplicaReport report) implements HeartbeatUpdate {}
+
+  /** The answer to a verify command. */
+  record Verified(VerifyAnswer answer) implements HeartbeatUpdate {}
 
   /** A replica was deleted. */
   record Gone(ChunkHandle chunk, ReplicaId replica) implements HeartbeatUpdate {}

@@ -330,6 +330,7 @@ class SessionCoreTest {
           new Heartbeat.CopyCommand(spec, self, 9, self, M1, Optional.empty(), Optional.empty());
       case "RepairCommand" -> new Heartbeat.RepairCommand(CHUNK, self, List.of());
       case "DeleteCommand" -> new Heartbeat.DeleteCommand(CHUNK, new ReplicaId(9), 8);
+      case "VerifyCommand" -> new Heartbeat.VerifyCommand(CHUNK, new ReplicaId(9));
       case "CloseCommand" -> new Heartbeat.CloseCommand(CHUNK, 8);
       case "SettledCommand" -> new Heartbeat.SettledCommand(CHUNK, 8, 3);
       default -> throw new IllegalArgumentException("a kind that this test does not know: " + kind);

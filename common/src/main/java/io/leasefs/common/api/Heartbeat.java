@@ -55,7 +55,8 @@ public final class Heartbeat {
       long knownDeadWatermark,
       Copies.Report copies,
       Release release,
-      boolean stopping) {
+      boolean stopping,
+      List<VerifyAnswer> verifyAnswers) {
     /** A request of this release that says nothing about copies. */
     public Request(
         String clusterId,
@@ -107,7 +108,8 @@ public final class Heartbeat {
           knownDeadWatermark,
           Copies.Report.NONE,
           Release.CURRENT,
-          false);
+          false,
+          List.of());
     }
 
     public Request withCopies(Copies.Report report) {
@@ -137,7 +139,8 @@ public final class Heartbeat {
           knownDeadWatermark,
           report,
           release,
-          stopping);
+          stopping,
+          verifyAnswers);
     }
   }
 
@@ -557,6 +560,12 @@ public final class Heartbeat {
    */
   public record DeleteCommand(ChunkHandle chunk, ReplicaId replica, long highestVersion)
       implements Command {}
+
+  /** Tells a server to read a replica and verify its checksums. Sent from feature level 2. */
+  public record VerifyCommand(ChunkHandle chunk, ReplicaId replica) implements Command {}
+
+  /** The reply to a {@link VerifyCommand}. A replica that could not be read is not intact. */
+  public record VerifyAnswer(ChunkHandle chunk, ReplicaId replica, boolean intact) {}
 
   /** Tells the primary to seal the chunk with a SEAL mutation. */
   public record CloseCommand(ChunkHandle chunk, long version) implements Command {}

@@ -282,6 +282,7 @@ public final class HeartbeatService {
       context.replicas.started(id, start.chunk(), start.replica(), start.version());
       changes.driver().versionStarted(id, request.incarnation(), start);
     }
+    request.verifyAnswers().forEach(answer -> context.verifier.answered(id, answer));
     for (FailedMember failed : request.failedMembers()) {
       changes.failures().memberFailed(id, failed);
     }

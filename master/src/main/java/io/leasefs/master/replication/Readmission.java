@@ -16,10 +16,11 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ChunkSet;
 import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.ReplicaVerifier;
 import java.util.Map;
 
 /**
- * Makes the intact replicas of a returning server members again.
+ * Makes the useful replicas of a returning server members again, once it has verified them.
  *
  * <p>No delete command may be on its way to such a replica. A command ends with its session, so it
  * is enough that the session began in this term, that this leader has sent none, and that it sends
@@ -61,37 +62,58 @@ final class Readmission {
   }
 
   void forget(ChunkHandle chunk) {
-    returned.remove(chunk);
+    if (returned.remove(chunk)) {
+      context.verifier.forget(chunk);
+    }
   }
 
   /** Starts the next readmission, if any. Returns whether repair and collection must wait. */
-  boolean check(ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
+  boolean check(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, boolean misplaced) {
     ChunkHandle chunk = entry.handle();
     if (!returned.contains(chunk)) {
       return false;
     }
-    if (accepts(entry)) {
+    boolean retry = false;
+    if (accepts(entry, misplaced)) {
       if (membership.isBusy(chunk)) {
         return true;
       }
       for (Map.Entry<ServerId, ReplicaReport> one : reports.entrySet()) {
         if (isIntact(entry, one.getKey(), one.getValue()) && mayHold(entry, one.getKey())) {
-          readmit(entry, one.getKey(), one.getValue());
-          return true;
+          ReplicaVerifier.Result result =
+              context.verifier.verify(
+                  one.getKey(), chunk, one.getValue().replica(), lacksReplicas(entry));
+          if (result == ReplicaVerifier.Result.INTACT) {
+            readmit(entry, one.getKey(), one.getValue());
+          }
+          if (result != ReplicaVerifier.Result.FAILED) {
+            return true;
+          }
+          // The failure may be transient, and this may be the last whole replica.
+          retry = !facts.isHeldWhole(entry);
         }
       }
     }
-    forget(chunk);
+    if (!retry) {
+      forget(chunk);
+    }
     return false;
   }
 
-  /** A chunk with one replica keeps it, since the other may have unknown bad blocks. */
-  private boolean accepts(ChunkEntry entry) {
+  private boolean lacksReplicas(ChunkEntry entry) {
+    return entry.active().members().stream()
+            .filter(member -> health.isUsable(entry, member) && !context.draining(member.server()))
+            .count()
+        < health.goal(entry);
+  }
+
+  /** A replica that would be removed again as excess is not worth reading. */
+  private boolean accepts(ChunkEntry entry, boolean misplaced) {
     return entry.seal().isPresent()
         && entry.pending().isEmpty()
         && context.read(StateView::featureLevel).has(Feature.READMISSION)
         && !context.isDeleted(entry)
-        && (health.goal(entry) > 1
+        && ((health.goal(entry) > 1 && (misplaced || lacksReplicas(entry)))
             || facts.reliesOnDegradedStripe(entry.handle())
             || !facts.isHeldWhole(entry))
         && changes.restored().reconcile(entry);

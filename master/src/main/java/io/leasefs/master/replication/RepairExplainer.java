@@ -171,7 +171,7 @@ final class RepairExplainer {
     Set<ServerId> excluded = context.read(view -> view.stripes().excludedServers(entry));
     if (!excluded.isEmpty()) {
       String next =
-          placer.choose(entry, placer.candidates(excluded)).isPresent()
+          placer.choose(entry, placer.candidatesForMember(entry, excluded)).isPresent()
               ? "repair is queued"
               : "each member needs its own chunkserver: start or add one, free space, undo a drain,"
                   + " or use 'leasefs ec clear'";

@@ -247,8 +247,8 @@ final class RepairScheduler {
 
   /**
    * Puts last a member that is unconfirmed, else one on the rack that has most of the chunk and its
-   * stripe, else a readmitted one, else the fullest. A replica that has returned may have unknown
-   * bad blocks, so a stripe keeps the newest one of each member on any rack.
+   * stripe, else a readmitted one, else the fullest. A member that was away may have unknown bad
+   * blocks, so a stripe keeps the newest one of each member on any rack.
    */
   private void sortForRemoval(ChunkEntry entry, List<Copy> members) {
     record Rank(
@@ -305,7 +305,7 @@ final class RepairScheduler {
   private void start(ChunkEntry entry, AddCopy add, int priority, List<Candidate> all) {
     Set<ServerId> excluded = context.read(view -> view.stripes().excludedServers(entry));
     List<Candidate> candidates =
-        all.stream().filter(one -> !excluded.contains(one.server())).toList();
+        excluded.isEmpty() ? all : placer.candidatesForMember(entry, excluded);
     Set<ServerId> occupied = new HashSet<>(add.without());
     occupied.addAll(context.replicas.of(entry.handle()).keySet());
     List<Candidate> eligible =

@@ -102,6 +102,7 @@ public final class ReplicationMonitor {
   public void tick(long now) {
     updateServers(now);
     deleter.expire(now);
+    context.verifier.expire(now);
     queue.tick(now);
     schedule();
   }
@@ -214,6 +215,7 @@ public final class ReplicationMonitor {
     deferred = new ChunkSet();
     queue.take(SLICE).forEach(chunk -> check(chunk, true, now));
     deleter.refill();
+    context.verifier.refill();
     return scheduler.dispatch(now) || !queue.isEmpty();
   }
 
@@ -248,7 +250,7 @@ public final class ReplicationMonitor {
       // Repairing an open chunk stalls its writers, so it is paced by the tick and not by events.
       boolean due = entry.isSealed() || periodic;
       learners.check(entry, due, now);
-      if (readmission.check(entry, reports) || !due) {
+      if (readmission.check(entry, reports, misplaced) || !due) {
         return;
       }
       repair(entry, now);

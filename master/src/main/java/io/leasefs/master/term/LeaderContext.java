@@ -64,6 +64,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
   public final WriteStreams streams = new WriteStreams();
   public final SlowServers slowServers = new SlowServers();
   public final MaintenanceTimers maintenance = new MaintenanceTimers();
+  public final ReplicaVerifier verifier = new ReplicaVerifier(this);
   public final Outbox outbox;
   public final CopyPolicy copies;
   public final EndedSessions endedSessions;

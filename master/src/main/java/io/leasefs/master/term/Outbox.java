@@ -23,6 +23,7 @@ public final class Outbox {
     HOLDER,
     COPY,
     REPAIR,
+    VERIFY,
     DELETE,
     SETTLED
   }

@@ -160,12 +160,35 @@ public final class ReplicaPlacer {
     return bytes / Math.max(1, server == null ? 0 : server.totalBytes());
   }
 
+  /** The targets for a stripe's member. Servers in maintenance count if no other can take it. */
+  public List<Candidate> candidatesForMember(ChunkEntry entry, Set<ServerId> without) {
+    List<Candidate> all =
+        running(Locality.UNKNOWN).stream().filter(one -> !without.contains(one.server())).toList();
+    List<Candidate> inService =
+        all.stream().filter(one -> !context.inMaintenance(one.server())).toList();
+    Set<ServerId> holders = context.replicas.of(entry.handle()).keySet();
+    List<Candidate> free =
+        inService.stream().filter(one -> !holders.contains(one.server())).toList();
+    return inService.size() == all.size() || choose(entry, free).isEmpty() ? all : inService;
+  }
+
   /** The servers that can take a replica now, except the given ones. */
   public List<Candidate> candidates(Set<ServerId> without) {
     return candidates(without, Locality.UNKNOWN);
   }
 
   private List<Candidate> candidates(Set<ServerId> without, Locality writer) {
+    List<Candidate> candidates = running(writer);
+    // Maintenance must not block writes while its servers are still running.
+    List<Candidate> inService = new ArrayList<>(candidates);
+    inService.removeIf(one -> context.inMaintenance(one.server()));
+    List<Candidate> usable =
+        inService.size() >= ControlSettings.minReplicas(candidates.size()) ? inService : candidates;
+    usable.removeIf(one -> without.contains(one.server()));
+    return usable;
+  }
+
+  private List<Candidate> running(Locality writer) {
     Distances distances =
         new Distances(writer, Lists.transform(context.servers.all(), Server::logged));
     List<Candidate> candidates = new ArrayList<>();
@@ -190,12 +213,6 @@ public final class ReplicaPlacer {
                 context.slowServers.all().contains(server.id())));
       }
     }
-    // Maintenance must not block writes while its servers are still running.
-    List<Candidate> inService = new ArrayList<>(candidates);
-    inService.removeIf(one -> context.inMaintenance(one.server()));
-    List<Candidate> usable =
-        inService.size() >= ControlSettings.minReplicas(candidates.size()) ? inService : candidates;
-    usable.removeIf(one -> without.contains(one.server()));
-    return usable;
+    return candidates;
   }
 }

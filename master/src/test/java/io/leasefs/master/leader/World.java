@@ -579,6 +579,7 @@ final class World {
 
     // what the next request tells
     private final List<SealAnswer> sealAnswers = new ArrayList<>();
+    private final List<Heartbeat.VerifyAnswer> verifyAnswers = new ArrayList<>();
     private final List<VersionStarted> starts = new ArrayList<>();
     private final List<FailedMember> failed = new ArrayList<>();
     final List<LeaseName> released = new ArrayList<>();
@@ -731,11 +732,13 @@ final class World {
               0,
               new Copies.Report(progressing(), false, Copies.Rate.DEFAULT, List.of()),
               release,
-              false);
+              false,
+              List.copyOf(verifyAnswers));
       sendFull = false;
       released.clear();
       acknowledged.clear();
       sealAnswers.clear();
+      verifyAnswers.clear();
       starts.clear();
       failed.clear();
       gone.clear();
@@ -860,6 +863,9 @@ final class World {
                 false,
                 copy.certainty));
         return true;
+      }
+      if (command instanceof Heartbeat.VerifyCommand verify) {
+        verifyAnswers.add(new Heartbeat.VerifyAnswer(verify.chunk(), verify.replica(), true));
       }
       if (command instanceof CloseCommand close && holds(close.chunk())) {
         close(close.chunk());

@@ -38,6 +38,8 @@ import io.leasefs.proto.v1.SealAnswerProto;
 import io.leasefs.proto.v1.SealCommandProto;
 import io.leasefs.proto.v1.SettledCommandProto;
 import io.leasefs.proto.v1.TargetProto;
+import io.leasefs.proto.v1.VerifyAnswerProto;
+import io.leasefs.proto.v1.VerifyCommandProto;
 import io.leasefs.proto.v1.VersionStartedProto;
 import java.util.Optional;
 
@@ -145,6 +147,7 @@ public final class ClusterCodec {
             .setKnownDeadWatermark(value.knownDeadWatermark())
             .setCopies(CopiesCodec.toProto(value.copies()))
             .setStopping(value.stopping())
+            .addAllVerifyAnswers(each(value.verifyAnswers(), ClusterCodec::toProto))
             .setRelease(ProtoCodec.toProto(value.release()));
     value.page().ifPresent(page -> builder.setPage(ReportPageCodec.toProto(page)));
     value
@@ -185,7 +188,8 @@ public final class ClusterCodec {
         value.getKnownDeadWatermark(),
         CopiesCodec.toModel(value.getCopies()),
         ProtoCodec.toModel(value.getRelease()),
-        value.getStopping());
+        value.getStopping(),
+        each(value.getVerifyAnswersList(), ClusterCodec::toModel));
   }
 
   public static HeldLeaseProto toProto(Heartbeat.HeldLease value) {
@@ -210,6 +214,19 @@ public final class ClusterCodec {
 
   public static Heartbeat.LeaseName toModel(LeaseNameProto value) {
     return new Heartbeat.LeaseName(new ChunkHandle(value.getChunk()), value.getVersion());
+  }
+
+  public static VerifyAnswerProto toProto(Heartbeat.VerifyAnswer value) {
+    return VerifyAnswerProto.newBuilder()
+        .setChunk(value.chunk().value())
+        .setReplica(value.replica().value())
+        .setIntact(value.intact())
+        .build();
+  }
+
+  public static Heartbeat.VerifyAnswer toModel(VerifyAnswerProto value) {
+    return new Heartbeat.VerifyAnswer(
+        new ChunkHandle(value.getChunk()), new ReplicaId(value.getReplica()), value.getIntact());
   }
 
   public static SealAnswerProto toProto(Heartbeat.SealAnswer value) {
@@ -461,6 +478,11 @@ public final class ClusterCodec {
               .setChunk(delete.chunk().value())
               .setReplica(delete.replica().value())
               .setHighestVersion(delete.highestVersion()));
+    } else if (value instanceof Heartbeat.VerifyCommand verify) {
+      builder.setVerify(
+          VerifyCommandProto.newBuilder()
+              .setChunk(verify.chunk().value())
+              .setReplica(verify.replica().value()));
     } else if (value instanceof Heartbeat.CloseCommand close) {
       builder.setClose(
           CloseCommandProto.newBuilder()
@@ -540,6 +562,10 @@ public final class ClusterCodec {
               new ChunkHandle(value.getDelete().getChunk()),
               new ReplicaId(value.getDelete().getReplica()),
               value.getDelete().getHighestVersion());
+      case VERIFY ->
+          new Heartbeat.VerifyCommand(
+              new ChunkHandle(value.getVerify().getChunk()),
+              new ReplicaId(value.getVerify().getReplica()));
       case CLOSE ->
           new Heartbeat.CloseCommand(
               new ChunkHandle(value.getClose().getChunk()), value.getClose().getVersion());
