@@ -1,5 +1,6 @@
 package io.leasefs.master.replication;
 
+import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
@@ -403,11 +404,21 @@ final class RepairScheduler {
   /** Servers with room, except those where an orphan must be deleted first. */
   private Set<ServerId> takers(ChunkEntry entry) {
     Set<ServerId> takers = servers(placer.candidates(Set.of()));
-    for (ServerId server : context.replicas.of(entry.handle()).keySet()) {
-      if (entry.active().memberAt(server).isEmpty()) {
-        takers.remove(server);
-      }
-    }
+    context
+        .replicas
+        .of(entry.handle())
+        .forEach(
+            (server, report) -> {
+              // A replica that only a full disk has stopped is intact, and must not make room for a
+              // copy.
+              boolean resumes =
+                  report.state() == Heartbeat.ReplicaState.DAMAGED
+                      && !report.condemned()
+                      && !report.mendable();
+              if (resumes || entry.active().memberAt(server).isEmpty()) {
+                takers.remove(server);
+              }
+            });
     return takers;
   }
 

@@ -64,6 +64,17 @@ class BlockRepairTest {
         .doesNotContain(rotten.id);
   }
 
+  @Test
+  void replicaThatAFullDiskHasStoppedIsNotGivenUpToMakeRoom() {
+    world.servers.values().stream()
+        .filter(server -> !server.copies.containsKey(chunk))
+        .forEach(FakeServer::kill);
+    rotten.copy(chunk).state = ReplicaState.DAMAGED;
+    rotten.copy(chunk).awaitsRoom = true;
+    world.pass(60 * SECOND);
+    assertThat(world.chunk(chunk).active().members()).isEqualTo(members);
+  }
+
   /** The others are only believed to be whole: they may lack just what this one has. */
   @Test
   void copyThatCanBeReadIsNeverGivenUpToMakeRoomForAnother() {

@@ -488,6 +488,8 @@ final class World {
     /** Damaged in blocks of its content alone. */
     boolean mendable;
 
+    boolean awaitsRoom;
+
     Certainty certainty = Certainty.CERTAIN;
     Heartbeat.ReplicaState state = Heartbeat.ReplicaState.OPEN;
     Optional<ChunkSeal> seal = Optional.empty();
@@ -510,7 +512,7 @@ final class World {
           length,
           seal,
           mendable,
-          false);
+          state == Heartbeat.ReplicaState.DAMAGED && !mendable && !awaitsRoom);
     }
   }
 
