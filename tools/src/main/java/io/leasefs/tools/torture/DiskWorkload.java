@@ -3,6 +3,7 @@ package io.leasefs.tools.torture;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.DiskChange;
+import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -16,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Replaces the second disk of a running chunkserver. The other workloads check the data. */
 final class DiskWorkload implements Workload {
@@ -29,6 +31,7 @@ final class DiskWorkload implements Workload {
   private final Map<String, Integer> numbers = new HashMap<>();
 
   private final Set<String> draining = new HashSet<>();
+  private @Nullable String unfinished;
 
   DiskWorkload(MiniCluster cluster, Clients clients) {
     this.cluster = cluster;
@@ -40,10 +43,35 @@ final class DiskWorkload implements Workload {
     return List.of(new Step("replace-disk", this::replace));
   }
 
-  /** An interrupted replacement continues when its server is next chosen. */
+  /** An interrupted replacement continues in the next step. */
   private void replace(CheckedDirectory directory) throws InterruptedException {
     List<ServerChild> servers = cluster.chunkServers();
-    String server = servers.get(directory.random().nextInt(servers.size())).name();
+    String server =
+        unfinished != null
+            ? unfinished
+            : servers.get(directory.random().nextInt(servers.size())).name();
+    unfinished = server;
+    try {
+      replaceAt(server);
+      unfinished = null;
+    } catch (LeaseFsException e) {
+      // A disk that hangs through a registration is out of service until the next restart.
+      if (e.code() == ErrorCode.INVALID_ARGUMENT
+          && Waiting.until(LIMIT, () -> hasLostFirstDisk(server))) {
+        unfinished = null;
+        throw new LeaseFsException(ErrorCode.BUSY, server + " has a failed disk", null, e);
+      }
+      throw e;
+    }
+  }
+
+  private boolean hasLostFirstDisk(String server) {
+    return node(server).diskReports().stream()
+        .filter(DiskReport::failed)
+        .anyMatch(disk -> disk.details().path().equals(path(server)));
+  }
+
+  private void replaceAt(String server) throws InterruptedException {
     int number = numbers.getOrDefault(server, 2);
     if (!Waiting.until(LIMIT, () -> send(server, DiskChange.ADD, number + 1))) {
       throw new LeaseFsException(ErrorCode.TIMED_OUT, server + " cannot add a disk yet");
@@ -63,15 +91,9 @@ final class DiskWorkload implements Workload {
 
   /** Returns false while a fault, the feature level or a remaining replica prevents the change. */
   private boolean send(String server, DiskChange change, int number) {
-    String path =
-        cluster.folder().resolve(server + "-disk" + number).toAbsolutePath().normalize().toString();
+    String path = path(server + "-disk" + number);
     try {
-      NodeStatus node =
-          LeaseFs.join(admin.admin().nodes()).stream()
-              .filter(one -> one.server().name().equals(server))
-              .findFirst()
-              .orElseThrow();
-      LeaseFs.join(admin.chunkServer(node.address()).changeDisk(change, path));
+      LeaseFs.join(admin.chunkServer(node(server).address()).changeDisk(change, path));
       return true;
     } catch (LeaseFsException e) {
       if (change == DiskChange.REMOVE && e.code() == ErrorCode.NOT_FOUND) {
@@ -85,5 +107,16 @@ final class DiskWorkload implements Workload {
       }
       throw e;
     }
+  }
+
+  private String path(String name) {
+    return cluster.folder().resolve(name).toAbsolutePath().normalize().toString();
+  }
+
+  private NodeStatus node(String server) {
+    return LeaseFs.join(admin.admin().nodes()).stream()
+        .filter(one -> one.server().name().equals(server))
+        .findFirst()
+        .orElseThrow();
   }
 }

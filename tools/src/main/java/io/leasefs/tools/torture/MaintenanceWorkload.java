@@ -18,7 +18,10 @@ import java.util.Optional;
  */
 final class MaintenanceWorkload implements Workload {
   static final String NAME = "maintenance";
-  private static final long LONG_MAINTENANCE_MILLIS = 600_000;
+
+  /** Longer than a new leader's wall clock can be ahead of the old one's. */
+  private static final long LONG_MAINTENANCE_MILLIS = Duration.ofDays(3).toMillis();
+
   private static final long MAINTENANCE_MILLIS = 5_000;
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(30);
   private static final Duration REBALANCE_LIMIT = Duration.ofSeconds(15);
