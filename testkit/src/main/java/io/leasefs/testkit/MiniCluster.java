@@ -392,9 +392,14 @@ public final class MiniCluster implements AutoCloseable {
     if (masters.contains(server)) {
       startMasters(List.of(server));
     } else {
-      launch(server);
-      server.awaitReady(START_LIMIT_NANOS);
+      restartChunkServers(List.of(server));
     }
+  }
+
+  /** Starts stopped or killed chunkservers at the same time and waits until they serve. */
+  public void restartChunkServers(List<ServerChild> down) {
+    down.forEach(this::launch);
+    down.forEach(server -> server.awaitReady(START_LIMIT_NANOS));
   }
 
   /**

@@ -102,7 +102,11 @@ final class FaultInjector {
   private static final long MAX_HANG_NANOS = 25_000 * MILLION;
   private static final long SLOW_START_NANOS = 5_000 * MILLION;
 
-  private record Healing(String server, Runnable act) {}
+  private record Healing(List<String> servers, Runnable act) {
+    Healing(String server, Runnable act) {
+      this(List.of(server), act);
+    }
+  }
 
   private final MiniCluster cluster;
   private final RaftLinks links;
@@ -258,12 +262,11 @@ final class FaultInjector {
   }
 
   private void killRack(long restartAtNanos) {
-    for (int i = 0; i < SMALL_RACK.size(); i++) {
-      ServerChild server = cluster.chunkServer(SMALL_RACK.get(i)).orElseThrow();
-      kill(server);
-      faulty.add(server.name());
-      healings.put(restartAtNanos + i, new Healing(server.name(), () -> cluster.restart(server)));
-    }
+    List<ServerChild> rack =
+        SMALL_RACK.stream().map(name -> cluster.chunkServer(name).orElseThrow()).toList();
+    rack.forEach(this::kill);
+    faulty.addAll(SMALL_RACK);
+    healings.put(restartAtNanos, new Healing(SMALL_RACK, () -> cluster.restartChunkServers(rack)));
     recordFault(Kind.RACK_OUTAGE, SMALL_RACK.getFirst(), " and " + SMALL_RACK.getLast());
   }
 
@@ -339,12 +342,13 @@ final class FaultInjector {
     try {
       healing.act().run();
     } catch (LeaseFsException | UncheckedIOException e) {
-      String line = healing.server() + " did not come up again: " + e.getMessage();
+      String line =
+          String.join(" or ", healing.servers()) + " did not come up again: " + e.getMessage();
       unhealed.add(line);
       story.accept(line);
     }
     healingSince = OptionalLong.empty();
-    faulty.remove(healing.server());
+    faulty.removeAll(healing.servers());
   }
 
   /**
