@@ -26,6 +26,7 @@ final class DiskWorkload implements Workload {
 
   private final MiniCluster cluster;
   private final LeaseFs admin;
+  private final Upgrade upgrade;
 
   /** The number in the name of each server's second disk. */
   private final Map<String, Integer> numbers = new HashMap<>();
@@ -33,9 +34,10 @@ final class DiskWorkload implements Workload {
   private final Set<String> draining = new HashSet<>();
   private @Nullable String unfinished;
 
-  DiskWorkload(MiniCluster cluster, Clients clients) {
+  DiskWorkload(MiniCluster cluster, Clients clients, Upgrade upgrade) {
     this.cluster = cluster;
     this.admin = clients.admin();
+    this.upgrade = upgrade;
   }
 
   @Override
@@ -45,6 +47,7 @@ final class DiskWorkload implements Workload {
 
   /** An interrupted replacement continues in the next step. */
   private void replace(CheckedDirectory directory) throws InterruptedException {
+    upgrade.finish();
     List<ServerChild> servers = cluster.chunkServers();
     String server =
         unfinished != null

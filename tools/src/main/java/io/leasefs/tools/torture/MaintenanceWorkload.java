@@ -6,7 +6,6 @@ import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerId;
 import java.time.Duration;
 import java.util.List;
@@ -33,10 +32,11 @@ final class MaintenanceWorkload implements Workload {
       new Rebalance.Request(Rebalance.Action.START, 1, 4 << 20);
 
   private final LeaseFs admin;
-  private FeatureLevel finalized = FeatureLevel.INITIAL;
+  private final Upgrade upgrade;
 
-  MaintenanceWorkload(Clients clients) {
+  MaintenanceWorkload(Clients clients, Upgrade upgrade) {
     this.admin = clients.admin();
+    this.upgrade = upgrade;
   }
 
   @Override
@@ -46,21 +46,7 @@ final class MaintenanceWorkload implements Workload {
         new Step("maintenance", this::maintain),
         new Step("rebalance", _ -> rebalance()),
         new Step("throttle", this::throttle),
-        new Step("finalize", _ -> finalizeUpgrade()));
-  }
-
-  /** The first success raises the level, which must then outlast every fault. */
-  private void finalizeUpgrade() {
-    FeatureLevel level = LeaseFs.join(admin.admin().status()).featureLevel().orElseThrow();
-    Violation.unless(!level.isBelow(finalized), "the feature level fell to " + level);
-    try {
-      finalized = LeaseFs.join(admin.admin().finalizeUpgrade());
-    } catch (LeaseFsException e) {
-      if (e.code() == ErrorCode.INVALID_ARGUMENT && level.isBelow(FeatureLevel.NEWEST)) {
-        throw new LeaseFsException(ErrorCode.BUSY, "a server is down: " + e.getMessage(), null, e);
-      }
-      throw e;
-    }
+        new Step("finalize", _ -> upgrade.finish()));
   }
 
   /** Sets a rate of 8 to 64 MiB/s or resets it. The rate stays for the following steps. */
@@ -85,7 +71,7 @@ final class MaintenanceWorkload implements Workload {
 
   /** Leaves the maintenance to run out during the following steps and faults. */
   private void maintain(CheckedDirectory directory) throws InterruptedException {
-    finalizeUpgrade();
+    upgrade.finish();
     List<NodeStatus> nodes = nodes();
     ServerId server = nodes.get(directory.random().nextInt(nodes.size())).server();
     try {

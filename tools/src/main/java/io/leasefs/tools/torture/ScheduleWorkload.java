@@ -5,7 +5,6 @@ import io.leasefs.client.Snapshots;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.tools.torture.Workload.Step;
@@ -28,9 +27,11 @@ public final class ScheduleWorkload implements Workload {
   private static final int FILE_BYTES = 16 << 10;
 
   private final LeaseFs admin;
+  private final Upgrade upgrade;
 
-  ScheduleWorkload(Clients clients) {
+  ScheduleWorkload(Clients clients, Upgrade upgrade) {
     this.admin = clients.admin();
+    this.upgrade = upgrade;
   }
 
   /** Gives each master a directory for scheduled backups. */
@@ -54,13 +55,7 @@ public final class ScheduleWorkload implements Workload {
   }
 
   private void takeAndExpire(CheckedDirectory directory) throws InterruptedException {
-    await(
-        "the upgrade",
-        () ->
-            LeaseFs.join(admin.admin().status())
-                .featureLevel()
-                .orElseThrow()
-                .has(Feature.SNAPSHOT_SCHEDULES));
+    upgrade.finish();
     String file = directory.newFile(FILE_BYTES);
     Snapshots snapshots = directory.client().snapshots();
     String root = directory.root();

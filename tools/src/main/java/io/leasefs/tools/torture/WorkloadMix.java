@@ -69,6 +69,7 @@ public final class WorkloadMix implements AutoCloseable {
   }
 
   private Map<String, Workload> workloadsByName() {
+    Upgrade upgrade = new Upgrade(clients);
     Map<String, Workload> workloads = new LinkedHashMap<>();
     workloads.put(StreamWorkload.NAME, new StreamWorkload());
     workloads.put(SmallFileWorkload.NAME, new SmallFileWorkload());
@@ -80,7 +81,7 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(TrashWorkload.NAME, new TrashWorkload());
     workloads.put(SnapshotWorkload.NAME, new SnapshotWorkload());
     workloads.put(SnapshotAllWorkload.NAME, new SnapshotAllWorkload(clients, root));
-    workloads.put(ScheduleWorkload.NAME, new ScheduleWorkload(clients));
+    workloads.put(ScheduleWorkload.NAME, new ScheduleWorkload(clients, upgrade));
     workloads.put(AttributeWorkload.NAME, new AttributeWorkload());
     workloads.put(FileIdWorkload.NAME, new FileIdWorkload());
     workloads.put(PublishRaceWorkload.NAME, new PublishRaceWorkload(clients));
@@ -89,8 +90,8 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(RangeLockWorkload.NAME, new RangeLockWorkload(clients));
     workloads.put(CacheWorkload.NAME, new CacheWorkload(clients));
     workloads.put(ReplicationWorkload.NAME, new ReplicationWorkload(cluster.chunkServers().size()));
-    workloads.put(MaintenanceWorkload.NAME, new MaintenanceWorkload(clients));
-    workloads.put(DiskWorkload.NAME, new DiskWorkload(cluster, clients));
+    workloads.put(MaintenanceWorkload.NAME, new MaintenanceWorkload(clients, upgrade));
+    workloads.put(DiskWorkload.NAME, new DiskWorkload(cluster, clients, upgrade));
     workloads.putAll(InterfaceWorkload.all(frontends));
     if (clients.isSecure()) {
       workloads.put(PermissionWorkload.NAME, new PermissionWorkload(clients));
