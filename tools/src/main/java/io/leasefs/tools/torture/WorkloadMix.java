@@ -178,9 +178,13 @@ public final class WorkloadMix implements AutoCloseable {
     clients.close();
   }
 
-  /** Whether the run is being extended for a workload, to which the others then leave the CPU. */
+  /**
+   * Whether the run is about to stop, or is being extended for a workload, to which the others then
+   * leave the CPU.
+   */
   private boolean isCatchingUp() {
-    return finishing && !loops.stream().allMatch(WorkloadLoop::hasRunEveryStep);
+    return finishing
+        && (tally.hasEverythingRun() || !loops.stream().allMatch(WorkloadLoop::hasRunEveryStep));
   }
 
   /** Gives up when no missing operation has run for a while. */
