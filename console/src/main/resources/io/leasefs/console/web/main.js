@@ -58,7 +58,7 @@ function header() {
       "tools",
       status &&
         `cluster ${status.clusterId.slice(0, 8)} · version ${status.version} · level ${status.featureLevel.number}`,
-      status.canFinalize && " (ready to finalize)",
+      status?.canFinalize && " (ready to finalize)",
     ),
     user && h("button", { onClick: logOut }, `Log out ${user}`),
   );
