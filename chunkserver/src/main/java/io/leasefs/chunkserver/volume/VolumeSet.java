@@ -204,7 +204,7 @@ public final class VolumeSet implements IncarnationStore {
     List<ChunkStore> configured = byConfigured.getOrDefault(true, List.of());
     if (configured.isEmpty()) {
       throw invalid(
-          "the server needs a working directory of its settings, where it records its other disks",
+          "one disk from 'data' or 'extra-data' must remain, because it lists the added ones",
           "list another disk in 'extra-data', and restart it");
     }
     List<IOException> failures = write(next, configured);
