@@ -1,6 +1,5 @@
 package io.leasefs.client;
 
-import java.io.IOException;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,6 +9,7 @@ import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.error.ErrorCode;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
