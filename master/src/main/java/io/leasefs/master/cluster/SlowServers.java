@@ -26,6 +26,10 @@ public final class SlowServers {
   private static final long HISTORY_NANOS = 2 * SLOW_NANOS;
   private static final long EVIDENCE_NANOS = 60_000_000_000L;
   private static final long CURRENT_NANOS = 1_500_000_000L;
+
+  /** A slow server holds back the writers, so its peers sustain less than they could. */
+  private static final int HEADROOM = 3;
+
   private static final int SLOW_FACTOR = 4;
   private static final int NORMAL_FACTOR = 2;
   private static final int MIN_PARTNERS = 2;
@@ -59,9 +63,9 @@ public final class SlowServers {
           received.values().stream().mapToDouble(Rate::bytesPerSecond).sum());
     }
 
-    /** Caches make short transfers fast, so only a rate that it has sustained counts. */
+    /** Caches make short transfers fast, so the rate is limited by what it has sustained. */
     double provenRate(long now) {
-      return Math.min(peak.bytesPerSecond, latest.within(HISTORY_NANOS, now));
+      return Math.min(HEADROOM * peak.bytesPerSecond, latest.within(HISTORY_NANOS, now));
     }
 
     void blame(SlowTransfer transfer) {
