@@ -577,7 +577,7 @@ class ChunkServerTest {
 
   private void sendFirstFrame(ChunkSpec spec) {
     LeaseGrant real = grant(1, 0, CS1);
-    var birth = new LeaseGrant(spec, real.token(), real.configuration(), real.peers());
+    var lease = new LeaseGrant(spec, real.token(), real.configuration(), real.peers());
     Frame frame = append(1, "first");
     stream(CS1)
         .send(
@@ -595,7 +595,7 @@ class ChunkServerTest {
                 false,
                 frame.checksums(),
                 frame.payload(),
-                Optional.of(birth)));
+                Optional.of(lease)));
     time.pass(50);
   }
 
