@@ -111,6 +111,11 @@ public final class FileHandle implements AutoCloseable {
 
   /** Fills the buffer unless the file ends first. Returns -1 at the end of the file. */
   public int read(long offset, ByteBuffer target) {
+    return read(offset, target, Long.MAX_VALUE);
+  }
+
+  /** Reads a part of a range, and does not read ahead beyond that range's end. */
+  public int read(long offset, ByteBuffer target, long rangeEnd) {
     int before = target.position();
     OptionalLong length = file.readInMemory(offset, target);
     if (length.isPresent()) {
@@ -125,6 +130,7 @@ public final class FileHandle implements AutoCloseable {
       if (sequential) {
         int start = target.position();
         current.seek(offset);
+        current.limitReadAhead(rangeEnd);
         while (target.hasRemaining()) {
           if (current.read(target) < 0) {
             return target.position() == start ? -1 : target.position() - start;

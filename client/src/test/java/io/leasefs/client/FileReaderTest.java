@@ -414,4 +414,17 @@ class FileReaderTest {
           .isEqualTo(Arrays.copyOfRange(content, end, content.length));
     }
   }
+
+  @Test
+  void aHandleDoesNotReadAheadOfItsRange() {
+    int end = 2 * MIB + 77;
+    FileReader reader = open();
+    try (FileHandle handle = files.handles().open(reader.status())) {
+      handle.readWith(reader, this::open);
+      ByteBuffer range = ByteBuffer.allocate(end);
+      assertThat(handle.read(0, range, end)).isEqualTo(end);
+      assertThat(range.array()).isEqualTo(Arrays.copyOf(content, end));
+      assertThat(requestedBytes).hasValue(end);
+    }
+  }
 }

@@ -1,5 +1,6 @@
 package io.leasefs.hadoop;
 
+import com.google.common.math.LongMath;
 import io.leasefs.client.FileReader;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.EOFException;
@@ -35,11 +36,15 @@ final class HadoopInputStream extends FSInputStream
   private static final Set<String> CAPABILITIES =
       Set.of(READBYTEBUFFER, PREADBYTEBUFFER, UNBUFFER, VECTOREDIO, IOSTATISTICS);
 
+  /** A record reader finishes the record that crosses the end of its split. */
+  private static final int LAST_RECORD_BYTES = 64 << 10;
+
   private final FileReader reader;
   private final InputStream sequential;
   private final FileSystem.Statistics statistics;
   private final AtomicLong bytesRead = new AtomicLong();
   private volatile boolean closed;
+  private volatile long readAheadEnd = Long.MAX_VALUE;
 
   HadoopInputStream(FileReader reader, FileSystem.Statistics statistics) {
     this.reader = reader;
@@ -47,9 +52,22 @@ final class HadoopInputStream extends FSInputStream
     this.statistics = statistics;
   }
 
+  /** Ends read-ahead shortly after this offset, unless the caller reads further. */
+  void splitEndsAt(long offset) {
+    readAheadEnd = LongMath.saturatedAdd(offset, LAST_RECORD_BYTES);
+    reader.limitReadAhead(readAheadEnd);
+  }
+
+  private void beforeSequentialRead() throws IOException {
+    checkOpen();
+    if (readAheadEnd != Long.MAX_VALUE && reader.position() >= readAheadEnd) {
+      splitEndsAt(Long.MAX_VALUE);
+    }
+  }
+
   @Override
   public int read() throws IOException {
-    checkOpen();
+    beforeSequentialRead();
     try {
       int value = sequential.read();
       count(value < 0 ? 0 : 1);
@@ -67,7 +85,7 @@ final class HadoopInputStream extends FSInputStream
 
   @Override
   public int read(ByteBuffer target) throws IOException {
-    checkOpen();
+    beforeSequentialRead();
     try {
       return count(reader.read(target));
     } catch (LeaseFsException failure) {

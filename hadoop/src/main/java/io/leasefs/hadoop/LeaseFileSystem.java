@@ -1,7 +1,9 @@
 package io.leasefs.hadoop;
 
 import static io.leasefs.hadoop.Failures.onEntry;
+import static org.apache.hadoop.fs.Options.OpenFileOptions.FS_OPTION_OPENFILE_SPLIT_END;
 
+import com.google.common.primitives.Longs;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
@@ -27,6 +29,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.apache.hadoop.HadoopIllegalArgumentException;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.BlockLocation;
@@ -53,6 +56,7 @@ import org.apache.hadoop.fs.RemoteIterator;
 import org.apache.hadoop.fs.StorageStatistics;
 import org.apache.hadoop.fs.XAttrSetFlag;
 import org.apache.hadoop.fs.impl.FileSystemMultipartUploaderBuilder;
+import org.apache.hadoop.fs.impl.OpenFileParameters;
 import org.apache.hadoop.fs.permission.FsAction;
 import org.apache.hadoop.fs.permission.FsPermission;
 import org.apache.hadoop.security.AccessControlException;
@@ -219,6 +223,22 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
     } catch (LeaseFsException failure) {
       throw Failures.of(failure);
     }
+  }
+
+  @Override
+  protected CompletableFuture<FSDataInputStream> openFileWithOptions(
+      Path path, OpenFileParameters parameters) throws IOException {
+    Long splitEnd = Longs.tryParse(parameters.getOptions().get(FS_OPTION_OPENFILE_SPLIT_END, ""));
+    return super.openFileWithOptions(path, parameters)
+        .thenApply(
+            in -> {
+              if (splitEnd != null
+                  && splitEnd >= 0
+                  && in.getWrappedStream() instanceof HadoopInputStream own) {
+                own.splitEndsAt(splitEnd);
+              }
+              return in;
+            });
   }
 
   private FSDataInputStream input(FileReader reader) {

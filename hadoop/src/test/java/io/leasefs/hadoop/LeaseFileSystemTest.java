@@ -82,6 +82,15 @@ class LeaseFileSystemTest {
     }
   }
 
+  @Test
+  void aReaderMayContinueBeyondItsSplit() throws Exception {
+    write(file, 0, DATA.length);
+    try (FSDataInputStream in =
+        files.openFile(file).opt("fs.option.openfile.split.end", "1000").build().get()) {
+      assertThat(Arrays.mismatch(in.readAllBytes(), DATA)).isEqualTo(-1);
+    }
+  }
+
   private void write(Path path, int from, int to) throws IOException {
     try (FSDataOutputStream out = files.create(path, true, 4096, (short) 3, CHUNK)) {
       out.write(DATA, from, to - from);

@@ -1,5 +1,6 @@
 package io.leasefs.client.nio;
 
+import com.google.common.math.LongMath;
 import io.leasefs.client.FileHandle;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
@@ -189,7 +190,8 @@ final class ClusterFileChannel extends FileChannel {
     checkOpen(target);
     ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(count, TRANSFER_BYTES));
     long done = 0;
-    while (done < count && read(clear(buffer, count - done), offset + done) > 0) {
+    long end = LongMath.saturatedAdd(offset, count);
+    while (done < count && readRange(clear(buffer, count - done), offset + done, end) > 0) {
       done += target.write(buffer.flip());
       if (buffer.hasRemaining()) {
         break; // A non-blocking target is full.
@@ -209,6 +211,10 @@ final class ClusterFileChannel extends FileChannel {
       done += write(buffer.flip(), offset + done);
     }
     return done;
+  }
+
+  private int readRange(ByteBuffer target, long offset, long end) throws IOException {
+    return io(() -> handle.read(offset, target, end));
   }
 
   private static ByteBuffer clear(ByteBuffer buffer, long maxBytes) {
