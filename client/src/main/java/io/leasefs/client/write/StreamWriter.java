@@ -46,6 +46,7 @@ public final class StreamWriter implements AutoCloseable {
   private final FileSync fileSync;
   private final SmallFileClient smallFiles;
   private final UnclosedWriters openWriters;
+  private final RecentFiles recent;
   private final StreamBuffers buffers;
   private final int maxUnderWay;
   private final boolean sealsAtClose;
@@ -92,6 +93,7 @@ public final class StreamWriter implements AutoCloseable {
       AsyncAppender appender,
       FileContext context,
       UnclosedWriters openWriters,
+      RecentFiles recent,
       boolean sealsAtClose,
       boolean endsSession) {
     this.appender = appender;
@@ -99,6 +101,7 @@ public final class StreamWriter implements AutoCloseable {
     this.fileSync = context.fileSync(appender);
     this.smallFiles = context.smallFiles();
     this.openWriters = openWriters;
+    this.recent = recent;
     this.buffers = context.buffers();
     this.maxUnderWay = context.framesInFlight();
     this.sealsAtClose = sealsAtClose;
@@ -506,6 +509,7 @@ public final class StreamWriter implements AutoCloseable {
     }
     closed = true;
     openWriters.remove(this);
+    recent.closed(failure == null ? written : 0);
     if (mayBeSmall
         && failure == null
         && written <= SmallFiles.MAX_FILE_BYTES

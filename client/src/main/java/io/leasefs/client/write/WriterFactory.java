@@ -30,6 +30,7 @@ public final class WriterFactory {
   private final Lookups lookups;
   private final UnclosedWriters openWriters;
   private final boolean shortLived;
+  private final RecentFiles recent = new RecentFiles();
 
   /**
    * @param shortLived whether closing a file also ends the client's session
@@ -52,6 +53,16 @@ public final class WriterFactory {
   }
 
   private StreamWriter create(SmallFiles.Create file, boolean endsSession) {
+    if (recent.predictLarge()) {
+      try {
+        return writer(createAlone(file, true), true, endsSession);
+      } catch (LeaseFsException failure) {
+        // A small file may still fit.
+        if (failure.code() != ErrorCode.NO_SPACE && failure.code() != ErrorCode.QUOTA_EXCEEDED) {
+          throw failure;
+        }
+      }
+    }
     return masters.greeting().smallFiles()
         ? writer(createInBatch(file), true, endsSession).allowingSmallFile()
         : writer(createAlone(file, true), true, endsSession);
@@ -181,7 +192,7 @@ public final class WriterFactory {
 
   private StreamWriter writer(AsyncAppender appender, boolean sealsAtClose, boolean endsSession) {
     StreamWriter writer =
-        new StreamWriter(appender, context, openWriters, sealsAtClose, endsSession);
+        new StreamWriter(appender, context, openWriters, recent, sealsAtClose, endsSession);
     openWriters.add(writer, writer::closeWithClient);
     return writer;
   }
