@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The non-blocking interface for appending to an open file. Appends take effect exactly once, in
@@ -26,6 +27,7 @@ public final class AsyncAppender {
   private final long token;
   private final WriteStream stream = new WriteStream();
   private final AtomicBoolean ended = new AtomicBoolean();
+  private final AtomicLong cutBytes = new AtomicLong();
 
   /** The opening to close at the master. After a session loss, that of the newest session. */
   private volatile long toClose;
@@ -91,7 +93,7 @@ public final class AsyncAppender {
 
   /** Cuts a part of a stream that need not be atomic into the frames for {@link #appendNext}. */
   public List<ByteBuffer> cut(ByteBuffer part) {
-    return owner.rate.cut(part);
+    return owner.rate.cut(part, cutBytes.getAndAdd(part.remaining()), status.chunkBytes());
   }
 
   /**

@@ -16,6 +16,11 @@ public final class SendRate {
   /** Each member of a chain forwards a frame only when it is complete, which adds this delay. */
   private static final double FRAME_SECONDS = 0.01;
 
+  /** A frame of this share of its chunk, and of the stream so far, delays neither noticeably. */
+  private static final int FRAMES_PER_CHUNK = 128;
+
+  private static final int FRAMES_PER_STREAM = 16;
+
   private final int minFrameBytes;
   private final int maxFrameBytes;
   private int inFlight;
@@ -54,9 +59,16 @@ public final class SendRate {
     return recentNanos == 0 ? Double.POSITIVE_INFINITY : recentBytes * 1e9 / recentNanos;
   }
 
-  /** Cuts a part of a stream into at least one frame, of a size that suits the rate. */
-  public List<ByteBuffer> cut(ByteBuffer part) {
-    int wanted = (int) Math.min(maxFrameBytes, bytesPerSecond() * FRAME_SECONDS);
+  /**
+   * Cuts a part of a stream into at least one frame, of a size that suits the rate.
+   *
+   * @param streamBytes the length of the stream before this part
+   */
+  public List<ByteBuffer> cut(ByteBuffer part, long streamBytes, long chunkBytes) {
+    double negligible =
+        Math.min((double) streamBytes / FRAMES_PER_STREAM, (double) chunkBytes / FRAMES_PER_CHUNK);
+    int wanted =
+        (int) Math.min(maxFrameBytes, Math.max(negligible, bytesPerSecond() * FRAME_SECONDS));
     int size = Integer.highestOneBit(Math.max(minFrameBytes, wanted));
     // Chunkservers would take small frames of zeros for padding, and allocate no space for them.
     if (part.remaining() <= size || Zeros.areAll(part)) {

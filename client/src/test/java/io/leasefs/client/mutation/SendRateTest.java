@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.Frame;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,7 +22,7 @@ class SendRateTest {
   @Test
   void aFastLinkKeepsWholeFramesHoweverLongTheWriterPauses() {
     for (long at = 0; at < 10_000 * MILLI; at += 1_000 * MILLI) {
-      assertThat(rate.cut(part)).hasSize(1);
+      assertThat(cut(part)).hasSize(1);
       rate.sent(at);
       rate.answered(Frame.MAX_PAYLOAD, at + 2 * MILLI);
     }
@@ -31,8 +32,8 @@ class SendRateTest {
   void aSlowLinkGetsTheSameBytesInSmallFrames() {
     rate.sent(0);
     rate.answered(Frame.MAX_PAYLOAD, 900 * MILLI);
-    assertThat(rate.cut(ByteBuffer.allocate(Frame.MAX_PAYLOAD))).as("zeros").hasSize(1);
-    assertThat(rate.cut(part.position(3).limit(Frame.PIECE + 10)))
+    assertThat(cut(ByteBuffer.allocate(Frame.MAX_PAYLOAD))).as("zeros").hasSize(1);
+    assertThat(cut(part.position(3).limit(Frame.PIECE + 10)))
         .containsExactly(part.slice(3, Frame.PIECE), part.slice(3 + Frame.PIECE, 7));
   }
 
@@ -40,6 +41,18 @@ class SendRateTest {
   void aFailureIsNoMeasurement() {
     rate.sent(0);
     rate.answered(0, 30_000 * MILLI);
-    assertThat(rate.cut(part)).hasSize(1);
+    assertThat(cut(part)).hasSize(1);
+  }
+
+  @Test
+  void aLongStreamInLargeChunksGetsLargeFrames() {
+    rate.sent(0);
+    rate.answered(Frame.MAX_PAYLOAD, 900 * MILLI);
+    assertThat(rate.cut(part, 32 << 20, 64 << 20)).hasSize(2);
+    assertThat(rate.cut(part, 32 << 20, 8 << 20)).hasSize(16);
+  }
+
+  private List<ByteBuffer> cut(ByteBuffer first) {
+    return rate.cut(first, 0, 64 << 20);
   }
 }
