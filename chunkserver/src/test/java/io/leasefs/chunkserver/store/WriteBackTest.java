@@ -102,21 +102,34 @@ class WriteBackTest {
   }
 
   @Test
-  void slowDiskIsWrittenThroughTheCacheForAWhile() throws IOException {
+  void streamsOfASlowDiskTakeTurnsForAWhile() throws IOException {
     StoredChunk chunk = create(1);
     uncachedNanos = 100 * MILLI;
-    for (int i = 0; i < 10; i++) {
+    for (int i = 0; i < 5; i++) {
       append(chunk, MIB);
     }
-    assertThat(calls).filteredOn("writeUncached"::equals).hasSize(5);
-
+    assertThat(threadsOfTwoStreams(2)).isEqualTo(1);
     fixture.pass(60_000 * MILLI);
-    calls.clear();
-    uncachedNanos = 9 * MILLI;
-    for (int i = 0; i < 60; i++) {
-      append(chunk, MIB);
-    }
-    assertThat(calls).filteredOn("writeUncached"::equals).hasSize(60);
+    assertThat(threadsOfTwoStreams(4)).isEqualTo(2);
+  }
+
+  private int threadsOfTwoStreams(long handle) throws IOException {
+    List<StoredChunk> chunks = List.of(create(handle), create(handle + 1));
+    Mutation first = model.add(MutationKind.APPEND, 0, content(MIB));
+    int before = fixture.blockingTasks;
+    chunks.forEach(chunk -> fixture.submit(chunk, new Append(1, first, false)));
+    fixture.runAll();
+    return fixture.blockingTasks - before;
+  }
+
+  @Test
+  void framesThatArriveWhileAStreamWaitsJoinItsWrite() throws IOException {
+    StoredChunk chunk = create(1);
+    fixture.submit(chunk, new Append(1, model.add(MutationKind.APPEND, 0, content(MIB)), false));
+    fixture.runOne();
+    append(chunk, MIB);
+    assertThat(calls).filteredOn("writeUncached"::equals).hasSize(1);
+    assertThat(fixture.doneThrough()).isEqualTo(2);
   }
 
   @Test

@@ -350,27 +350,42 @@ public final class ActionQueue {
   }
 
   private void run() {
-    List<Runnable> tasks;
-    boolean waitsForDevice = false;
+    List<Runnable> tasks = new ArrayList<>();
     List<Queued> batch = new ArrayList<>();
-    synchronized (this) {
-      tasks = new ArrayList<>(mail);
-      mail.clear();
-      long bytes = 0;
-      while (!actions.isEmpty() && batch.size() < MAX_BATCH && bytes < MAX_BATCH_BYTES) {
-        Queued next = actions.remove();
-        DiskAction action = next.action();
-        bytes += bytes(action);
-        waitsForDevice |= action instanceof Compact || bytes(action) >= ChunkFile.UNCACHED_PAYLOAD;
-        batch.add(next);
-      }
+    collect(tasks, batch);
+    boolean streams = false;
+    boolean compacts = false;
+    for (Queued next : batch) {
+      streams |= bytes(next.action()) >= ChunkFile.UNCACHED_PAYLOAD;
+      compacts |= next.action() instanceof Compact;
     }
     // Move to a thread that may block: a compaction's fsync or a direct write would stall the
     // network event loop.
-    if (waitsForDevice && !blocking.equals(executor)) {
-      blocking.execute(() -> run(tasks, batch));
-    } else {
+    Executor target =
+        streams ? fsyncs.writeBack.executorForStreams(blocking) : compacts ? blocking : executor;
+    if (target.equals(executor)) {
       run(tasks, batch);
+    } else {
+      target.execute(
+          () -> {
+            collect(tasks, batch);
+            run(tasks, batch);
+          });
+    }
+  }
+
+  /** Adds what is queued, up to the limits of a batch. */
+  private synchronized void collect(List<Runnable> tasks, List<Queued> batch) {
+    tasks.addAll(mail);
+    mail.clear();
+    long bytes = 0;
+    for (Queued earlier : batch) {
+      bytes += bytes(earlier.action());
+    }
+    while (!actions.isEmpty() && batch.size() < MAX_BATCH && bytes < MAX_BATCH_BYTES) {
+      Queued next = actions.remove();
+      bytes += bytes(next.action());
+      batch.add(next);
     }
   }
 

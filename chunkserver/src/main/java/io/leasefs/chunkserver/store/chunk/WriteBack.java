@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.store.chunk;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.DiskFile;
 import java.io.IOException;
@@ -7,14 +8,17 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides how writes reach one disk, so that a slow disk gets long requests and few fsyncs.
  * Thread-safe.
  *
- * <p>Large payloads bypass the page cache while that is fast. Otherwise they collect there, and a
- * flush of the whole disk writes each file's part in one piece. Streams wait while the flushes lag
- * behind. Chunks that are sealed in quick succession share such a flush too.
+ * <p>Large payloads bypass the page cache. On a slow disk their streams take turns, and each writes
+ * all that has arrived meanwhile. Smaller payloads collect in the cache, and a flush of the whole
+ * disk writes each file's part in one piece. Streams wait while the flushes lag behind. Chunks that
+ * are sealed in quick succession share such a flush too.
  */
 public final class WriteBack {
   /** A hard disk stays below this rate as soon as it seeks between writes. */
@@ -22,7 +26,7 @@ public final class WriteBack {
 
   private static final long SAMPLE_NANOS = 500_000_000L;
 
-  /** After this time, a slow disk is measured again. */
+  /** A disk counts as slow for this long after such a sample. */
   private static final long SLOW_NANOS = 20_000_000_000L;
 
   /** This much cached payload starts a flush. At twice as much, streams wait for its start. */
@@ -46,6 +50,7 @@ public final class WriteBack {
   private long sampleNanos;
   private long sampleBytes;
   private long slowUntil;
+  private @Nullable Executor turns;
 
   /** {@code startFlush} is called when {@link #isFlushDue} becomes true, and must not block. */
   public WriteBack(Clock clock, Runnable startFlush) {
@@ -60,7 +65,8 @@ public final class WriteBack {
     for (ByteBuffer payload : payloads) {
       bytes += payload.remaining();
     }
-    if (payloads[0].remaining() >= ChunkFile.UNCACHED_PAYLOAD && beginUncached()) {
+    if (payloads[0].remaining() >= ChunkFile.UNCACHED_PAYLOAD) {
+      beginUncached();
       try {
         file.writeUncached(payloads, position);
       } finally {
@@ -74,15 +80,21 @@ public final class WriteBack {
     }
   }
 
-  private synchronized boolean beginUncached() {
-    long now = clock.nanos();
-    if (now - slowUntil < 0) {
-      return false;
+  /** Returns where a stream's next batch should run, given the disk's threads. */
+  synchronized Executor executorForStreams(Executor blocking) {
+    if (clock.nanos() - slowUntil >= 0) {
+      return blocking;
     }
+    if (turns == null) {
+      turns = MoreExecutors.newSequentialExecutor(blocking);
+    }
+    return turns;
+  }
+
+  private synchronized void beginUncached() {
     if (uncachedWrites++ == 0) {
-      sampledAt = now;
+      sampledAt = clock.nanos();
     }
-    return true;
   }
 
   /** Measures the total rate of all streams, over the time in which any of them writes. */
