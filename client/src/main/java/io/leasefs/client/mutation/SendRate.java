@@ -17,9 +17,9 @@ public final class SendRate {
   private static final double FRAME_SECONDS = 0.01;
 
   /** A frame of this share of its chunk, and of the stream so far, delays neither noticeably. */
-  private static final int FRAMES_PER_CHUNK = 128;
+  private static final int FRAMES_PER_CHUNK = 64;
 
-  private static final int FRAMES_PER_STREAM = 16;
+  private static final int FRAMES_PER_STREAM = 8;
 
   private final int minFrameBytes;
   private final int maxFrameBytes;

@@ -48,8 +48,8 @@ class SendRateTest {
   void aLongStreamInLargeChunksGetsLargeFrames() {
     rate.sent(0);
     rate.answered(Frame.MAX_PAYLOAD, 900 * MILLI);
-    assertThat(rate.cut(part, 32 << 20, 64 << 20)).hasSize(2);
-    assertThat(rate.cut(part, 32 << 20, 8 << 20)).hasSize(16);
+    assertThat(rate.cut(part, 32 << 20, 64 << 20)).hasSize(1);
+    assertThat(rate.cut(part, 32 << 20, 8 << 20)).hasSize(8);
   }
 
   private List<ByteBuffer> cut(ByteBuffer first) {
