@@ -258,7 +258,9 @@ final class PartScheduler {
           bytes,
           Math.min(now - measuredAt, waited + MAX_PAUSE_NANOS),
           waited,
-          mayWiden && !othersAreReading());
+          mayWiden
+              && !othersAreReading()
+              && policy.isSettled(network.directReads().roundTripNanos()));
       if (spreading && othersAreReading()) {
         policy.restart();
       }

@@ -34,7 +34,13 @@ final class SpreadPolicy {
   private static final int TRIAL_SERVERS = 3;
   private static final int MAX_SERVERS = 4;
 
+  /** Over a longer distance, TCP needs many samples to reach the rate of one server. */
+  private static final long FAR_NANOS = 8_000_000L;
+
+  private static final long FAR_WARM_UP_NANOS = 4_000_000_000L;
+
   private Scope scope = Scope.ONE;
+  private long readingNanos;
   private boolean trial;
 
   /** Whether parts of a wider scope distort this sample. */
@@ -60,6 +66,11 @@ final class SpreadPolicy {
     return singleRate;
   }
 
+  /** Whether the rate of one server is known well enough for a comparison. */
+  boolean isSettled(long roundTripNanos) {
+    return roundTripNanos < FAR_NANOS || readingNanos >= FAR_WARM_UP_NANOS;
+  }
+
   /** How many servers may have requests at once. */
   int maxServers() {
     return trial ? TRIAL_SERVERS : MAX_SERVERS;
@@ -72,6 +83,7 @@ final class SpreadPolicy {
    * @param mayWiden whether the reader could use more servers now
    */
   void arrived(long bytes, long nanos, long waitNanos, boolean mayWiden) {
+    readingNanos += nanos;
     sampleBytes += bytes;
     sampleNanos += nanos;
     sampleWaitNanos += waitNanos;

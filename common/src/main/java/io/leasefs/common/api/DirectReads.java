@@ -48,6 +48,11 @@ public interface DirectReads {
   /** Whether the server is known to take direct reads. Asks it in the background if necessary. */
   boolean isOffered(ServerAddress server);
 
+  /** The shortest time that a connection has taken to open, or 0 before the first. */
+  default long roundTripNanos() {
+    return 0;
+  }
+
   /**
    * Starts reading a range, or returns null if no connection is available.
    *

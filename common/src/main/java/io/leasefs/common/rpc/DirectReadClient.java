@@ -43,6 +43,7 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
       BufferPool.direct(DirectReadConnection.BUFFER_BYTES, MAX_CONNECTIONS);
   private final Map<ServerAddress, Negotiation> negotiations = new ConcurrentHashMap<>();
   private final ConnectionPool<DirectOffer, DirectReadConnection> pool;
+  private final AtomicLong roundTripNanos = new AtomicLong();
   private final BackgroundReads background = new BackgroundReads(this::lend);
 
   public DirectReadClient(Channels channels, Function<ServerAddress, RemoteChunkServer> servers) {
@@ -54,6 +55,11 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   @Override
   public boolean isOffered(ServerAddress server) {
     return negotiation(server).offer() != null;
+  }
+
+  @Override
+  public long roundTripNanos() {
+    return roundTripNanos.get();
   }
 
   private Negotiation negotiation(ServerAddress server) {
@@ -124,6 +130,11 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
       }
 
       @Override
+      public long roundTripNanos() {
+        return roundTripNanos.get();
+      }
+
+      @Override
       public @Nullable RangeReader open(ServerAddress server, ChunkRange range, long timeoutNanos) {
         return DirectReadClient.this.open(server, range, tokens, timeoutNanos);
       }
@@ -170,6 +181,11 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
                 offer.token().toByteArray(), buffers, offer.newEngine(channels.tls())));
       }
       slot.connection().begin(offer.address(), range, timeoutNanos);
+      if (idle == null) {
+        roundTripNanos.accumulateAndGet(
+            slot.connection().connectNanos(),
+            (least, next) -> least == 0 ? next : Math.min(least, next));
+      }
       return new Loan(negotiation, offer, range, tokens, slot);
     } catch (IOException | ClosedSelectorException e) {
       long pauseNanos = offer.failed(e);

@@ -75,6 +75,8 @@ public final class DirectReadConnection implements ConnectionPool.Member {
   // Offsets in the chunk. The first unread byte of the buffer is at position.
   private long position;
   private long verifiedTo;
+
+  private long connectNanos;
   private long replyEnd;
   private long requestedTo;
   private long fetchEnd;
@@ -138,9 +140,15 @@ public final class DirectReadConnection implements ConnectionPool.Member {
     received.clear().flip();
   }
 
+  long connectNanos() {
+    return connectNanos;
+  }
+
   private void connect(InetSocketAddress address) throws IOException {
     socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+    long startedAt = System.nanoTime();
     socket.socket().connect(address, millis(timeoutNanos));
+    connectNanos = System.nanoTime() - startedAt;
     socket.configureBlocking(false).register(selector, SelectionKey.OP_READ);
     if (tls != null) {
       tls.beginHandshake();
