@@ -3,6 +3,7 @@ package io.leasefs.s3;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.config.Credentials;
+import io.leasefs.s3.access.KeyLimits;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Optional;
@@ -12,8 +13,10 @@ import java.util.Optional;
  *
  * @param identity the certificate with which its requests reach a secure cluster; empty for the
  *     gateway's own
+ * @param limits empty if it has all rights of its identity
  */
-public record AccessKey(String id, String secret, Optional<Credentials> identity) {
+public record AccessKey(
+    String id, String secret, Optional<Credentials> identity, Optional<KeyLimits> limits) {
   private static final int MIN_SECRET_CHARS = 8;
 
   public AccessKey {
@@ -25,6 +28,11 @@ public record AccessKey(String id, String secret, Optional<Credentials> identity
           "the secret key of " + id + " has fewer than " + MIN_SECRET_CHARS + " characters",
           "create one with 'openssl rand -hex 20'");
     }
+  }
+
+  /** A key without limits. */
+  public AccessKey(String id, String secret, Optional<Credentials> identity) {
+    this(id, secret, identity, Optional.empty());
   }
 
   /** Returns a new key for the gateway's own identity. */

@@ -5,6 +5,7 @@ import com.google.common.base.Splitter;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.config.TextFiles;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.s3.access.KeyLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +36,7 @@ public final class AccessKeys {
   }
 
   /**
-   * Reads lines of {@code ACCESS_KEY SECRET_KEY [IDENTITY]}. An identity is the path of a
+   * Reads lines of {@code ACCESS_KEY[:RIGHTS] SECRET_KEY [IDENTITY]}. An identity is the path of a
    * certificate without {@code .crt}, relative to the file.
    *
    * @param secure whether the gateway has a certificate, which keys must then not use implicitly
@@ -90,11 +91,17 @@ public final class AccessKeys {
             .map(
                 path ->
                     Credentials.in(path.resolveSibling(""), String.valueOf(path.getFileName())));
-    return new AccessKey(words.get(0), words.get(1), identity);
+    // Gateways that know no limits refuse a colon in this word, and so cannot ignore them.
+    List<String> name = Splitter.on(':').limit(2).splitToList(words.get(0));
+    return new AccessKey(
+        name.get(0),
+        words.get(1),
+        identity,
+        name.stream().skip(1).findFirst().map(KeyLimits::parse));
   }
 
   private static LeaseFsException invalid(String message) {
     return LeaseFsException.invalid(
-        message, "write one key per line: ACCESS_KEY SECRET_KEY [certs/NAME]");
+        message, "write one key per line: ACCESS_KEY[:RIGHTS] SECRET_KEY [certs/NAME]");
   }
 }

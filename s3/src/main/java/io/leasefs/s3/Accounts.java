@@ -33,7 +33,9 @@ final class Accounts implements AutoCloseable {
                 key.id(),
                 key.secret(),
                 user,
-                new ObjectStore(user.client(), name, config.skipTrash())));
+                new ObjectStore(user.client(), name, config.skipTrash()),
+                key.limits(),
+                config.privateBuckets()));
       }
       // The gateway's own identity reads the settings of buckets that no key's identity may read.
       var _ = user(config.cluster(), Optional.empty());

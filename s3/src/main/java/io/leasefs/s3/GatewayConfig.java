@@ -16,6 +16,8 @@ import java.util.Optional;
  * @param skipTrash whether replaced and deleted objects are deleted permanently
  * @param allowAnonymous whether a bucket's policy can allow unsigned requests
  * @param lifecycleDay how long a day of a lifecycle rule lasts
+ * @param privateBuckets whether every new bucket has the ACL "private"
+ * @param proxies whose headers describe the client
  */
 public record GatewayConfig(
     LeaseFsConfig cluster,
@@ -27,7 +29,36 @@ public record GatewayConfig(
     Duration uploadExpiry,
     boolean skipTrash,
     boolean allowAnonymous,
-    Duration lifecycleDay) {
+    Duration lifecycleDay,
+    boolean privateBuckets,
+    TrustedProxies proxies) {
+
+  /** Settings with readable new buckets and no trusted proxy. */
+  public GatewayConfig(
+      LeaseFsConfig cluster,
+      List<AccessKey> keys,
+      ServerAddress listen,
+      ServerAddress admin,
+      Optional<HttpsCertificate> https,
+      String domain,
+      Duration uploadExpiry,
+      boolean skipTrash,
+      boolean allowAnonymous,
+      Duration lifecycleDay) {
+    this(
+        cluster,
+        keys,
+        listen,
+        admin,
+        https,
+        domain,
+        uploadExpiry,
+        skipTrash,
+        allowAnonymous,
+        lifecycleDay,
+        false,
+        TrustedProxies.NONE);
+  }
 
   /** The default settings, with plain HTTP on free loopback ports. */
   public static GatewayConfig onLoopback(LeaseFsConfig cluster, AccessKey key) {
@@ -56,6 +87,8 @@ public record GatewayConfig(
         uploadExpiry,
         true,
         allowAnonymous,
-        lifecycleDay);
+        lifecycleDay,
+        privateBuckets,
+        proxies);
   }
 }

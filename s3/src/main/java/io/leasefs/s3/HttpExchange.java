@@ -63,8 +63,8 @@ final class HttpExchange {
     return request.isSecure();
   }
 
-  /** The address of the connection's peer, without a scope. Headers of proxies are not trusted. */
-  String clientAddress() {
+  /** The address of the connection's peer, without a scope. */
+  String peerAddress() {
     InetSocketAddress peer =
         (InetSocketAddress) request.getConnectionMetaData().getRemoteSocketAddress();
     return Splitter.on('%').splitToList(peer.getAddress().getHostAddress()).getFirst();

@@ -32,6 +32,7 @@ final class RequestHandler extends Handler.Abstract {
             authenticator,
             accounts,
             new BucketHosts(config),
+            config.proxies(),
             config.allowAnonymous(),
             onLifecycleChange);
     this.metrics = metrics;

@@ -8,6 +8,7 @@ import io.leasefs.s3.api.FormUpload;
 import io.leasefs.s3.api.Operation;
 import io.leasefs.s3.api.S3Call;
 import io.leasefs.s3.auth.Authenticator;
+import io.leasefs.s3.auth.SignatureKind;
 import io.leasefs.s3.form.UploadForm;
 import io.leasefs.s3.policy.ConditionKey;
 import io.leasefs.s3.protocol.S3Error;
@@ -29,6 +30,7 @@ final class RequestRouter {
       Authenticator authenticator,
       Accounts accounts,
       BucketHosts hosts,
+      TrustedProxies proxies,
       boolean allowAnonymous,
       Runnable onLifecycleChange) {}
 
@@ -72,14 +74,14 @@ final class RequestRouter {
         exchange.readUnauthenticated(
             body -> UploadForm.read(post.header("content-type").orElse(""), body));
     FormUpload upload = new FormUpload(post, form, services.authenticator(), Instant.now());
-    Authorizer admitted = admit(post, upload.accessKey());
+    Authorizer admitted = admit(post, upload.accessKey(), SignatureKind.ofForm(form.fields()));
     label = "PostObject";
     return upload.execute(admitted, exchange.origin() + post.rawPath());
   }
 
   private S3Response runOperation(S3Request signed) {
     Authenticator.Result caller = services.authenticator().authenticate(signed, Instant.now());
-    Authorizer admitted = admit(signed, caller.accessKey());
+    Authorizer admitted = admit(signed, caller.accessKey(), SignatureKind.of(signed));
     S3Request merged = signed.withQueryHeaders();
     Operation operation = Operation.of(merged, admitted.isAnonymous());
     label = operation.label();
@@ -91,21 +93,35 @@ final class RequestRouter {
     return response;
   }
 
-  private Authorizer admit(S3Request parsed, Optional<String> accessKey) {
+  private Authorizer admit(S3Request parsed, Optional<String> accessKey, SignatureKind signature) {
     if (accessKey.isEmpty() && !services.allowAnonymous()) {
       throw S3Error.ACCESS_DENIED.exception(
           "The request is not signed. Configure an access key and a secret key."
               + " Public access needs a gateway with --allow-anonymous.");
     }
     Authorizer admitted = authorizer(parsed, accessKey.map(services.accounts()::account));
+    if (accessKey.isPresent()) {
+      admitted.addFacts(
+          Map.of(
+              ConditionKey.AUTH_TYPE,
+              signature.place(),
+              ConditionKey.SIGNATURE_VERSION,
+              signature.version()));
+    }
     access = admitted;
     return admitted;
   }
 
   private Authorizer authorizer(S3Request parsed, Optional<Account> caller) {
     Map<ConditionKey, String> facts = new EnumMap<>(ConditionKey.class);
-    facts.put(ConditionKey.SOURCE_IP, exchange.clientAddress());
-    facts.put(ConditionKey.SECURE_TRANSPORT, Boolean.toString(exchange.isSecure()));
+    String peer = exchange.peerAddress();
+    facts.put(ConditionKey.SOURCE_IP, services.proxies().clientAddress(peer, parsed));
+    facts.put(
+        ConditionKey.SECURE_TRANSPORT,
+        Boolean.toString(services.proxies().isSecure(peer, exchange.isSecure(), parsed)));
+    String now = Long.toString(Instant.now().getEpochSecond());
+    facts.put(ConditionKey.CURRENT_TIME, now);
+    facts.put(ConditionKey.EPOCH_TIME, now);
     parsed.header("referer").ifPresent(value -> facts.put(ConditionKey.REFERER, value));
     parsed.header("user-agent").ifPresent(value -> facts.put(ConditionKey.USER_AGENT, value));
     Authorizer authorizer = new Authorizer(services.accounts().settings(), caller, facts);

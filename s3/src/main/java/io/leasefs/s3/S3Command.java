@@ -49,7 +49,7 @@ public final class S3Command extends BaseCommand {
   @Option(
       names = "--keys",
       paramLabel = "FILE",
-      description = "Lines of ACCESS_KEY SECRET_KEY, and an identity in secure mode.")
+      description = "Lines of ACCESS_KEY[:RIGHTS] SECRET_KEY, and an identity in secure mode.")
   private @Nullable String keys;
 
   @Option(
@@ -83,6 +83,17 @@ public final class S3Command extends BaseCommand {
       names = "--allow-anonymous",
       description = "Serve the unsigned requests that a bucket's policy allows.")
   private boolean allowAnonymous;
+
+  @Option(
+      names = "--private-buckets",
+      description = "Give new buckets mode 700, as the ACL private does.")
+  private boolean privateBuckets;
+
+  @Option(
+      names = "--trusted-proxies",
+      paramLabel = "CIDR,...",
+      description = "Accept X-Forwarded-For and X-Forwarded-Proto from these addresses.")
+  private String trustedProxies = "";
 
   @Option(
       names = "--lifecycle-day",
@@ -137,7 +148,9 @@ public final class S3Command extends BaseCommand {
         expiry,
         skipTrash,
         allowAnonymous,
-        day);
+        day,
+        privateBuckets,
+        TrustedProxies.parse(trustedProxies));
   }
 
   private static Duration atLeastASecond(String option, String text) {

@@ -3,9 +3,11 @@ package io.leasefs.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.s3.access.KeyLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -40,5 +42,40 @@ class AccessKeysTest {
     Path file = Files.writeString(directory.resolve("keys"), "\uFEFFA secret-a\r\n");
     assertThat(AccessKeys.fromFile(file, false))
         .containsExactly(new AccessKey("A", "secret-a", Optional.empty()));
+  }
+
+  @Test
+  void rightsFollowTheAccessKey() throws IOException {
+    Path file =
+        Files.writeString(
+            directory.resolve("keys"), "A:read=*,write=b/,write=c/d%20e/f/,policy secret-a");
+    assertThat(AccessKeys.fromFile(file, false).getFirst().limits())
+        .contains(
+            new KeyLimits(
+                List.of(
+                    new KeyLimits.Scope("*", "", false),
+                    new KeyLimits.Scope("b", "", true),
+                    new KeyLimits.Scope("c", "d e/f/", true)),
+                true));
+  }
+
+  @Test
+  void mistakenRightsAreRefused() throws IOException {
+    for (String rights :
+        List.of(
+            "",
+            "read",
+            "read=",
+            "read=b,",
+            "reed=b",
+            "read=/b",
+            "read=b*",
+            "read=b/*",
+            "read=b//",
+            "read=b/../c",
+            "read=b/%",
+            "a-secret")) {
+      assertRefused("A:" + rights + " secret-a", false, ":1: the rights after ':' are not valid");
+    }
   }
 }

@@ -50,7 +50,8 @@ public final class DocumentFuzzTarget implements Supplier<List<byte[]>>, Consume
               {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": {"AWS": ["*", "k"]},
                "Action": ["s3:Get*", "s3:ListBucket"], "Resource": ["arn:aws:s3:::b", "arn:aws:s3:::b/a?*"],
                "Condition": {"IpAddress": {"aws:SourceIp": ["192.0.2.0/24", "::1"]}, "Null": {"aws:Referer": true},
-               "StringLikeIfExists": {"s3:prefix": "a*"}}},
+               "StringLikeIfExists": {"s3:prefix": "${aws:username}*", "s3:ExistingObjectTag/k": "v"},
+               "ForAllValues:DateLessThan": {"aws:CurrentTime": "2030-01-01"}}},
                {"Effect": "Deny", "NotPrincipal": {"AWS": "k"}, "NotAction": "s3:Put*", "NotResource": "*"}]}""",
               DocumentFuzzTarget::policy),
           new Parser(

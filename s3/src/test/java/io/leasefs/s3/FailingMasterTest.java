@@ -301,7 +301,7 @@ class FailingMasterTest {
     Authorizer access =
         new Authorizer(
             new SettingsReader(List.of(user), Map.of()),
-            Optional.of(new Account("key", "secret", user, store)),
+            Optional.of(new Account("key", "secret", user, store, Optional.empty(), false)),
             Map.of());
     try (S3Response response =
         S3Call.execute(Operation.of(request, false), request, payload, access, "")) {

@@ -300,7 +300,7 @@ class ObjectsTest {
                     request.bucket(bucket).versioningConfiguration(it -> it.status("Enabled"))));
     assertFails(
         "AccessControlListNotSupported",
-        () -> s3.putBucketAcl(request -> request.bucket(bucket).acl("private")));
+        () -> s3.putBucketAcl(request -> request.bucket(bucket).acl("public-read")));
     assertFails(
         "AccessControlListNotSupported",
         () ->

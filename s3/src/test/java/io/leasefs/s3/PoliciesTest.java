@@ -18,6 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -165,6 +166,150 @@ class PoliciesTest {
     setPolicy(s3, bucket, PUBLIC);
     fs.clone(root, root + "-clone");
     assertThat(unsignedGet(gateway, root + "-clone/public/a")).isEqualTo(403);
+  }
+
+  @Test
+  void aRestoredBucketKeepsItsPolicyButNotItsLifecycleRules() {
+    setPolicy(
+        s3,
+        bucket,
+        "{'Effect': 'Deny', 'Principal': '*', 'Action': 's3:DeleteObject', 'Resource': 'ARN/*'}");
+    LifecycleTest.expireAtOnce(s3, bucket, "tmp/");
+
+    // Restoring a snapshot of the root likewise puts a copy in the bucket's place.
+    fs.rename(root, root + "-old", false);
+    fs.clone(root + "-old", root);
+
+    assertFails("AccessDenied", () -> s3.deleteObject(it -> it.bucket(bucket).key("public/a")));
+    assertFails(
+        "NoSuchLifecycleConfiguration",
+        () -> s3.getBucketLifecycleConfiguration(it -> it.bucket(bucket)));
+  }
+
+  @Test
+  void withoutItsAuthorAPolicyCanBeRemovedUnlessItNamesTheKey() {
+    String deny = "{'Effect': 'Deny', 'Action': '*', 'Resource': '*', ";
+    setPolicy(guest, bucket, deny + "'Principal': {'AWS': '" + TestGateways.KEY.id() + "'}}");
+    assertFails("AccessDenied", () -> other.deleteBucketPolicy(it -> it.bucket(bucket)));
+
+    setPolicy(guest, bucket, deny + "'NotPrincipal': {'AWS': '" + GUEST.id() + "'}}");
+    assertFails("AccessDenied", () -> s3.deleteBucketPolicy(it -> it.bucket(bucket)));
+    other.deleteBucketPolicy(it -> it.bucket(bucket));
+    assertThat(keys(bucket, "")).hasSize(2);
+  }
+
+  @Test
+  void conditionsSeeTheTagsOfAnObject() {
+    s3.putObject(it -> it.bucket(bucket).key("tagged").tagging("open=yes"), RequestBody.empty());
+    setPolicy(
+        s3,
+        bucket,
+        """
+        {'Effect': 'Allow', 'Principal': '*', 'Action': 's3:GetObject', 'Resource': 'ARN/*',
+         'Condition': {'StringEquals': {'s3:ExistingObjectTag/open': 'yes'}}}""");
+
+    assertThat(
+            Stream.of("/tagged", "/public/a", "/missing")
+                .map(key -> unsignedGet(gateway, root + key)))
+        .containsExactly(200, 403, 403);
+  }
+
+  @Test
+  void conditionsSeeTheTagsThatAnObjectWillGet() {
+    setPolicy(
+        s3,
+        bucket,
+        """
+        {'Effect': 'Deny', 'Principal': '*', 'Action': 's3:PutObject*', 'Resource': 'ARN/*',
+         'Condition': {'StringNotEquals': {'s3:RequestObjectTag/team': 'red'}}}""");
+
+    s3.putObject(it -> it.bucket(bucket).key("a").tagging("team=red"), RequestBody.empty());
+    String id =
+        s3.createMultipartUpload(it -> it.bucket(bucket).key("b").tagging("team=red")).uploadId();
+    s3.uploadPart(it -> it.bucket(bucket).key("b").uploadId(id).partNumber(1), RequestBody.empty());
+    List<Runnable> denied =
+        List.of(
+            () -> put(bucket, "c", new byte[1]),
+            () -> s3.createMultipartUpload(it -> it.bucket(bucket).key("c").tagging("team=blue")),
+            () ->
+                s3.putObjectTagging(
+                    it -> it.bucket(bucket).key("a").tagging(tags -> tags.tagSet(List.of()))),
+            // Without a directive, the header is ignored.
+            () ->
+                s3.copyObject(
+                    it ->
+                        it.sourceBucket(bucket)
+                            .sourceKey("public/a")
+                            .destinationBucket(bucket)
+                            .destinationKey("c")
+                            .tagging("team=red")));
+    denied.forEach(request -> assertFails("AccessDenied", request::run));
+  }
+
+  @Test
+  void conditionsSeeTheHeadersAndTheSignature() {
+    setPolicy(
+        s3,
+        bucket,
+        """
+        {'Effect': 'Deny', 'Principal': '*', 'Action': 's3:PutObject', 'Resource': 'ARN/*',
+         'Condition': {'StringLike': {'s3:x-amz-copy-source': '/*/private/*', 's3:x-amz-acl': 'private',
+           's3:authType': 'REST-HEADER', 's3:signatureversion': 'AWS4-HMAC-SHA256'}}}""");
+    Consumer<String> copy =
+        key ->
+            s3.copyObject(
+                it ->
+                    it.sourceBucket(bucket)
+                        .sourceKey(key)
+                        .destinationBucket(bucket)
+                        .destinationKey("c")
+                        .acl("private"));
+
+    copy.accept("public/a");
+    assertFails("AccessDenied", () -> copy.accept("private/a"));
+  }
+
+  @Test
+  void onlyATrustedProxyDescribesTheClient() {
+    setPolicy(
+        s3,
+        bucket,
+        """
+        {'Effect': 'Allow', 'Principal': '*', 'Action': 's3:GetObject', 'Resource': 'ARN/*', 'Condition':
+         {'IpAddress': {'aws:SourceIp': ['192.0.2.7', '2001:db8::7']}, 'Bool': {'aws:SecureTransport': true}}}""");
+
+    assertThat(forwarded(gateway, "192.0.2.7", "https")).isEqualTo(403);
+    try (S3Gateway proxied = TestGateways.startWith(GUEST)) {
+      assertThat(List.of("192.0.2.7", "junk, 192.0.2.7:80, 10.0.0.1", "[2001:db8::7]:80"))
+          .allMatch(hops -> forwarded(proxied, hops, "https") == 200);
+      assertThat(forwarded(proxied, "192.0.2.7, 192.0.2.8", "https")).isEqualTo(403);
+      assertThat(forwarded(proxied, "192.0.2.7", "https, http")).isEqualTo(403);
+      assertThat(forwarded(proxied, "unknown", "https")).isEqualTo(400);
+    }
+  }
+
+  private int forwarded(S3Gateway target, String hops, String scheme) {
+    return unsigned(
+            target,
+            "GET",
+            root + "/public/a",
+            new byte[0],
+            "X-Forwarded-For",
+            hops,
+            "X-Forwarded-Proto",
+            scheme)
+        .statusCode();
+  }
+
+  @Test
+  void thePrivateAclClosesANewBucketOrOneThatItIsPutOn() {
+    s3.createBucket(it -> it.bucket(bucket + "-new").acl("private"));
+    s3.createBucket(it -> it.bucket(bucket).acl("private"));
+    assertThat(fs.stat(root + "-new").mode()).isEqualTo(0700);
+    assertThat(fs.stat(root).mode()).isEqualTo(0755);
+
+    s3.putBucketAcl(it -> it.bucket(bucket).acl("private"));
+    assertThat(fs.stat(root).mode()).isEqualTo(0700);
   }
 
   @Test

@@ -93,6 +93,25 @@ final class TestGateways implements BeforeAllCallback {
         .forEach(resource -> store.put(resource, resource));
   }
 
+  /** Starts a further gateway, which creates private buckets and trusts a proxy on this host. */
+  static S3Gateway startWith(AccessKey... keys) {
+    ServerAddress free = new ServerAddress("127.0.0.1", 0);
+    return S3Gateway.start(
+        new GatewayConfig(
+            cluster.clientConfig(),
+            List.of(keys),
+            free,
+            free,
+            Optional.empty(),
+            "",
+            Duration.ofDays(1),
+            false,
+            true,
+            Duration.ofDays(1),
+            true,
+            TrustedProxies.parse("127.0.0.1, 10.0.0.0/8")));
+  }
+
   /** The client never retries, so that it hides no failure. */
   static S3ClientBuilder client(S3Gateway target, AccessKey key) {
     return S3Client.builder()

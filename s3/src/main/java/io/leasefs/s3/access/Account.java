@@ -8,6 +8,7 @@ import io.leasefs.s3.store.ObjectStore;
 import io.leasefs.s3.store.Setting;
 import io.leasefs.s3.store.StoredSetting;
 import java.security.MessageDigest;
+import java.util.Optional;
 
 /** An access key, and the objects as its identity sees them. */
 public final class Account {
@@ -15,12 +16,22 @@ public final class Account {
   private final String secretKey;
   private final User user;
   private final ObjectStore store;
+  private final Optional<KeyLimits> limits;
+  private final boolean createsPrivateBuckets;
 
-  public Account(String accessKey, String secretKey, User user, ObjectStore store) {
+  public Account(
+      String accessKey,
+      String secretKey,
+      User user,
+      ObjectStore store,
+      Optional<KeyLimits> limits,
+      boolean createsPrivateBuckets) {
     this.accessKey = accessKey;
     this.secretKey = secretKey;
     this.user = user;
     this.store = store;
+    this.limits = limits;
+    this.createsPrivateBuckets = createsPrivateBuckets;
   }
 
   public String accessKey() {
@@ -33,6 +44,15 @@ public final class Account {
 
   public ObjectStore store() {
     return store;
+  }
+
+  Optional<KeyLimits> limits() {
+    return limits;
+  }
+
+  /** Whether its buckets are private even without that ACL. */
+  public boolean createsPrivateBuckets() {
+    return createsPrivateBuckets;
   }
 
   /** Stores a setting in this key's name. */

@@ -2,23 +2,30 @@ package io.leasefs.s3.access;
 
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.policy.Action;
+import io.leasefs.s3.policy.BucketPolicy;
 import io.leasefs.s3.policy.ConditionKey;
 import io.leasefs.s3.policy.PolicyRequest;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
+import io.leasefs.s3.protocol.Tags;
 import io.leasefs.s3.store.Bucket;
 import io.leasefs.s3.store.ObjectKey;
 import io.leasefs.s3.store.ObjectStore;
+import io.leasefs.s3.store.StoredObject;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Applies the buckets' policies to the actions of one request. Not thread-safe. */
+/**
+ * Applies the key's limits and the buckets' policies to the actions of one request. Not
+ * thread-safe.
+ */
 public final class Authorizer {
   private final SettingsReader reader;
   private final Optional<Account> caller;
   private final Map<ConditionKey, String> facts;
   private final Map<String, BucketView> buckets = new HashMap<>();
+  private final Map<ObjectKey, Tags> testedTags = new HashMap<>();
 
   /**
    * @param caller empty for an unsigned request
@@ -28,7 +35,12 @@ public final class Authorizer {
       SettingsReader reader, Optional<Account> caller, Map<ConditionKey, String> facts) {
     this.reader = reader;
     this.caller = caller;
-    this.facts = facts;
+    this.facts = new HashMap<>(facts);
+  }
+
+  /** Adds what is known once the request has been authenticated or routed. */
+  public void addFacts(Map<ConditionKey, String> more) {
+    facts.putAll(more);
   }
 
   public static S3Exception denied() {
@@ -45,7 +57,34 @@ public final class Authorizer {
   }
 
   public boolean isKnownKey(String accessKey) {
-    return reader.isKnownKey(accessKey);
+    return reader.account(accessKey).isPresent();
+  }
+
+  /**
+   * Whether a key may do everything that is not denied, so that allowing it something has no
+   * effect.
+   */
+  public boolean hasFullAccess(String accessKey) {
+    return reader
+        .account(accessKey)
+        .filter(it -> it.limits().isEmpty() && it.user().isUnrestricted())
+        .isPresent();
+  }
+
+  /** Whether ListBuckets shows a bucket to the caller. */
+  public boolean shows(FileStatus bucket) {
+    Account account = caller();
+    KeyLimits limits = account.limits().orElse(null);
+    if (limits == null || limits.reach(bucket.path().name())) {
+      return true;
+    }
+    return limits.followsPolicies()
+        && reader
+            .ofListed(bucket, account.user())
+            .map(BucketView::settings)
+            .filter(
+                it -> it.activeGrantor().isPresent() && it.policy().mayAllow(account.accessKey()))
+            .isPresent();
   }
 
   /** Returns a bucket as it was when this request first asked for it. */
@@ -71,68 +110,148 @@ public final class Authorizer {
     }
   }
 
-  /** Fails with AccessDenied if the action is denied, or if nothing allows it. */
+  /**
+   * Fails with AccessDenied if the action is denied, or if nothing allows it. Whoever creates or
+   * tags an object must also call {@link #allowsWith}, which decides the conditions on the new
+   * object.
+   */
   public Permit onObject(Action action, ObjectKey key) {
-    return required(permit(action, key.bucket(), key.text(), facts));
+    return required(
+        permit(action, key, action.setsTags() ? Optional.empty() : Optional.of(Tags.NONE)));
   }
 
   /** Whether a further action may run with the permissions that have been chosen. */
   public boolean allows(Action action, ObjectKey key, ObjectStore chosen) {
-    return permit(action, key.bucket(), key.text(), facts).includes(chosen);
+    return allowsWith(Tags.NONE, action, key, chosen);
+  }
+
+  /** Like {@link #allows}, for an action that gives the object these tags. */
+  public boolean allowsWith(Tags tags, Action action, ObjectKey key, ObjectStore chosen) {
+    return permit(action, key, Optional.of(tags)).includes(chosen);
+  }
+
+  /**
+   * Fails if a condition has tested other tags than those of the object that is about to be read.
+   */
+  public void checkSameTags(ObjectKey key, StoredObject object) {
+    Tags tested = testedTags.get(key);
+    if (tested != null && !tested.equals(object.metadata().tags())) {
+      throw S3Error.SERVICE_UNAVAILABLE.exception(
+          "The object's tags have just changed. Try again.");
+    }
   }
 
   /** Like {@link #onObject}, for the other actions. */
   public Permit onBucket(Action action, Bucket bucket, Map<ConditionKey, String> listing) {
     Map<ConditionKey, String> all = new HashMap<>(facts);
     all.putAll(listing);
-    return required(
-        action.isGrantable() ? permit(action, bucket, "", all) : control(action, bucket));
+    PolicyRequest request = new PolicyRequest(accessKey(), action, "", all);
+    return required(action.isGrantable() ? permit(bucket, request) : control(bucket, request));
   }
 
-  private Permit control(Action action, Bucket bucket) {
+  private Permit control(Bucket bucket, PolicyRequest request) {
     Account account = caller();
+    if (!isWithinLimits(bucket, request)) {
+      return Permit.NONE;
+    }
+    Action action = request.action();
     BucketView view = view(bucket);
     BucketSettings settings = view.settings();
-    if (action.kind() != Action.Kind.EXISTENCE
-        && !view.directory().map(account.user()::mayConfigure).orElse(true)) {
+    if (action.kind() != Action.Kind.EXISTENCE && !mayConfigure(account, view)) {
       throw S3Error.ACCESS_DENIED.exception(
           "Only the bucket's owner or an administrator may do this.");
     }
     boolean setPolicy = account.accessKey().equals(settings.policyKey());
+    boolean onPolicy = action.kind() == Action.Kind.POLICY;
+    if (onPolicy && (setPolicy || replacesAuthor(account, view))) {
+      return new Permit(caller, Optional.empty());
+    }
     if (!setPolicy
         && action != Action.CREATE_BUCKET
         && settings.policy().restricts(account.accessKey())) {
       throw S3Error.ACCESS_DENIED.exception(
           "A key that the bucket's policy restricts cannot control the bucket.");
     }
-    // No policy locks its author out, and one without a known author does not lock the owner out.
-    boolean exempt =
-        action.kind() == Action.Kind.POLICY && (setPolicy || settings.grantor().isEmpty());
-    return exempt ? new Permit(caller, Optional.empty()) : permit(action, bucket, "", facts);
+    // A policy whose signature does not hold may have been forged to lock the owner out.
+    return onPolicy && settings.grantor().isEmpty()
+        ? new Permit(caller, Optional.empty())
+        : permit(bucket, request);
   }
 
-  private Permit permit(Action action, Bucket bucket, String key, Map<ConditionKey, String> known) {
+  /**
+   * Whether an owner's key takes over a policy that its author can no longer change. A key that is
+   * denied by name does not, since the author may only be at another gateway.
+   */
+  private boolean replacesAuthor(Account owner, BucketView view) {
+    return reader
+            .account(view.settings().policyKey())
+            .filter(author -> mayConfigure(author, view))
+            .isEmpty()
+        && !view.settings().policy().deniesByName(owner.accessKey());
+  }
+
+  private static boolean mayConfigure(Account account, BucketView view) {
+    return account.limits().isEmpty()
+        && view.directory().map(account.user()::mayConfigure).orElse(true);
+  }
+
+  private Permit permit(Action action, ObjectKey key, Optional<Tags> newTags) {
+    return permit(
+        key.bucket(),
+        new PolicyRequest(
+            accessKey(),
+            action,
+            key.text(),
+            facts,
+            () -> testedTags.computeIfAbsent(key, this::readTags),
+            newTags));
+  }
+
+  private Permit permit(Bucket bucket, PolicyRequest request) {
+    boolean within = isWithinLimits(bucket, request);
+    if (!within && limits().filter(KeyLimits::followsPolicies).isEmpty()) {
+      return Permit.NONE;
+    }
     BucketSettings settings = view(bucket).settings();
-    PolicyRequest request =
-        new PolicyRequest(caller.map(Account::accessKey).orElse(""), action, key, known);
-    return switch (settings.policy().decide(request)) {
-      case DENY -> new Permit(Optional.empty(), Optional.empty());
-      case NONE -> new Permit(caller, Optional.empty());
-      case ALLOW ->
-          new Permit(
-              caller,
-              settings
-                  .grantor()
-                  .filter(
-                      _ -> !settings.publicAccess().restricts() || !settings.policy().isPublic()));
-    };
+    BucketPolicy.Decision decision = settings.policy().decide(request);
+    Optional<Account> grantor =
+        decision == BucketPolicy.Decision.ALLOW ? settings.activeGrantor() : Optional.empty();
+    return decision != BucketPolicy.Decision.DENY && (within || grantor.isPresent())
+        ? new Permit(caller, grantor)
+        : Permit.NONE;
+  }
+
+  /**
+   * Fails if neither the caller nor the policy's author may read them, as a denial may depend on
+   * them.
+   */
+  private Tags readTags(ObjectKey key) {
+    return required(new Permit(caller, view(key.bucket()).settings().grantor()))
+        .attempt(store -> store.tags(key));
+  }
+
+  private boolean isWithinLimits(Bucket bucket, PolicyRequest request) {
+    return limits()
+        .map(it -> it.cover(bucket, view(bucket).directory().isPresent(), request))
+        .orElse(true);
+  }
+
+  private Optional<KeyLimits> limits() {
+    return caller.flatMap(Account::limits);
+  }
+
+  private String accessKey() {
+    return caller.map(Account::accessKey).orElse("");
   }
 
   private Permit required(Permit permit) {
     if (permit.isEmpty()) {
       throw isAnonymous()
           ? denied()
-          : S3Error.ACCESS_DENIED.exception("The bucket's policy denies this request.");
+          : S3Error.ACCESS_DENIED.exception(
+              limits().isPresent()
+                  ? "The key's limits or the bucket's policy do not allow this request."
+                  : "The bucket's policy denies this request.");
     }
     return permit;
   }

@@ -43,6 +43,11 @@ public record BucketSettings(
           LifecycleRules.NONE,
           Optional.empty());
 
+  /** The grantor, unless the public access block suspends what the policy allows. */
+  Optional<Account> activeGrantor() {
+    return grantor.filter(_ -> !publicAccess.restricts() || !policy.isPublic());
+  }
+
   /** Takes a function that finds the account for which a setting acts. */
   static BucketSettings parse(FileStatus bucket, Function<Setting, Optional<Account>> setter) {
     return new BucketSettings(

@@ -14,6 +14,8 @@ import java.util.stream.Stream;
  * either. The master then checks them. The caller's come first.
  */
 public final class Permit {
+  static final Permit NONE = new Permit(Optional.empty(), Optional.empty());
+
   private final List<ObjectStore> stores;
 
   Permit(Optional<Account> caller, Optional<Account> grantor) {

@@ -49,8 +49,8 @@ public final class SettingsReader {
     this.accounts = accounts;
   }
 
-  public boolean isKnownKey(String accessKey) {
-    return accounts.containsKey(accessKey);
+  Optional<Account> account(String accessKey) {
+    return Optional.ofNullable(accounts.get(accessKey));
   }
 
   /**
@@ -95,21 +95,23 @@ public final class SettingsReader {
               ErrorCode.PERMISSION);
       if (candidates.isPresent()) {
         return candidates.get().stream()
-            .flatMap(
-                it ->
-                    Tolerated.get(
-                        () ->
-                            user.mayRead(it)
-                                ? view(it)
-                                : read(new Bucket(it.path().name()), Optional.empty()),
-                        ErrorCode.PERMISSION)
-                        .stream())
+            .flatMap(it -> ofListed(it, user).stream())
             .filter(
                 it -> !it.settings().lifecycle().isEmpty() && it.settings().expirer().isPresent())
             .toList();
       }
     }
     return List.of();
+  }
+
+  /** Completes an entry of a user's listing. Returns empty if the master refuses that. */
+  Optional<BucketView> ofListed(FileStatus bucket, User user) {
+    return Tolerated.get(
+        () ->
+            user.mayRead(bucket)
+                ? view(bucket)
+                : read(new Bucket(bucket.path().name()), Optional.empty()),
+        ErrorCode.PERMISSION);
   }
 
   private BucketView view(FileStatus bucket) {
@@ -138,7 +140,7 @@ public final class SettingsReader {
       return Optional.empty();
     }
     Optional<Account> setter =
-        Optional.ofNullable(accounts.get(stored.get().accessKey()))
+        account(stored.get().accessKey())
             .filter(account -> account.hasSigned(bucket, setting, stored.get()))
             .or(
                 () ->
@@ -147,7 +149,7 @@ public final class SettingsReader {
                         .findFirst());
     if (setter.isEmpty()) {
       LOG.warn(
-          "this gateway lacks the key that made a setting, and does not act for it bucket={} setting={} key={}",
+          "this gateway does not act for a setting, as it lacks the key or the bucket was restored; set it again bucket={} setting={} key={}",
           PercentEncoding.printable(bucket.path().name()),
           setting,
           PercentEncoding.printable(stored.get().accessKey()));

@@ -27,7 +27,7 @@ public record User(Optional<Identity> identity, LeaseFs client) {
     return isUnrestricted() || identity.orElseThrow().name().equals(bucket.owner());
   }
 
-  private boolean isUnrestricted() {
+  boolean isUnrestricted() {
     return identity.map(Identity::isSuperuser).orElse(true);
   }
 }

@@ -26,7 +26,12 @@ final class BucketOperations {
             .list(
                 request.text("prefix"),
                 request.text("continuation-token"),
-                region -> request.parameter("bucket-region").orElse(region).equals(region),
+                bucket ->
+                    request
+                            .parameter("bucket-region")
+                            .map(Buckets.region(bucket)::equals)
+                            .orElse(true)
+                        && call.access().shows(bucket),
                 limit + 1);
     XmlWriter result =
         Owners.add(new XmlWriter("ListAllMyBucketsResult"), "Owner", call.store().user())
@@ -50,7 +55,9 @@ final class BucketOperations {
 
   static S3Response create(S3Call call) {
     byte[] document = RequestContent.document(call, ChecksumHeaders.sent(call.request()));
-    call.store().buckets().create(call.bucket(), document.length == 0 ? "" : locationIn(document));
+    call.store()
+        .buckets()
+        .create(call.bucket(), document.length == 0 ? "" : locationIn(document), isPrivate(call));
     return S3Response.ok().header("Location", "/" + PercentEncoding.encode(call.bucket().name()));
   }
 
@@ -68,6 +75,10 @@ final class BucketOperations {
       throw S3Error.INVALID_ARGUMENT.exception("LocationConstraint must be the name of a region.");
     }
     return location;
+  }
+
+  private static boolean isPrivate(S3Call call) {
+    return SettingOperations.hasPrivateAcl(call) || call.access().caller().createsPrivateBuckets();
   }
 
   static S3Response head(S3Call call) {

@@ -50,6 +50,7 @@ final class CopySource {
             .onObject(versioned ? Action.GET_OBJECT_VERSION : Action.GET_OBJECT, key)
             .attempt(store -> store.open(key));
     // A reader holds nothing until its first read.
+    call.access().checkSameTags(key, source.object());
     checkConditions(request, source.object());
     return source;
   }

@@ -23,11 +23,12 @@ final class Permissions {
       S3Request request,
       Authorizer access,
       Function<ObjectStore, S3Response> step) {
+    access.addFacts(headerFacts(operation, request));
     if (operation == Operation.LIST_BUCKETS || operation == Operation.DELETE_OBJECTS) {
       // The first has no bucket, and the second authorizes each of its keys.
       return step.apply(access.caller().store());
     }
-    Action action = actionOf(operation, request.parameter("versionId").isPresent());
+    Action action = actionOf(operation, request);
     Bucket bucket = new Bucket(request.bucket());
     if (action.kind() != Action.Kind.OBJECT) {
       Permit permit = access.onBucket(action, bucket, listingFacts(action, request));
@@ -40,9 +41,22 @@ final class Permissions {
     return switch (action) {
       case PUT_OBJECT, ABORT_MULTIPART_UPLOAD, LIST_MULTIPART_UPLOAD_PARTS ->
           step.apply(permit.choose(store -> store.mayCreate(key)));
-      case PUT_OBJECT_TAGGING -> step.apply(permit.choose(store -> store.mayModify(key)));
+      case PUT_OBJECT_TAGGING, PUT_OBJECT_VERSION_TAGGING ->
+          step.apply(permit.choose(store -> store.mayModify(key)));
       default -> permit.attempt(step);
     };
+  }
+
+  private static Map<ConditionKey, String> headerFacts(Operation operation, S3Request request) {
+    Map<ConditionKey, String> facts = new EnumMap<>(ConditionKey.class);
+    ConditionKey.BY_HEADER.forEach(
+        (name, key) -> request.header(name).ifPresent(sent -> facts.put(key, sent)));
+    if (operation == Operation.COPY_OBJECT || operation == Operation.UPLOAD_PART_COPY) {
+      // The header has many spellings for one object.
+      ObjectKey source = CopySource.key(request);
+      facts.put(ConditionKey.COPY_SOURCE, source.bucket().name() + "/" + source.text());
+    }
+    return facts;
   }
 
   private static Map<ConditionKey, String> listingFacts(Action action, S3Request request) {
@@ -50,15 +64,21 @@ final class Permissions {
     if (action.kind() == Action.Kind.LISTING) {
       facts.put(ConditionKey.PREFIX, request.text("prefix"));
       request.parameter("delimiter").ifPresent(sent -> facts.put(ConditionKey.DELIMITER, sent));
+      request
+          .parameter("max-keys")
+          .filter(sent -> !sent.isEmpty())
+          .ifPresent(sent -> facts.put(ConditionKey.MAX_KEYS, sent));
     }
     return facts;
   }
 
-  private static Action actionOf(Operation operation, boolean versioned) {
+  static Action actionOf(Operation operation, S3Request request) {
+    boolean versioned = request.parameter("versionId").isPresent();
     return switch (operation) {
       case LIST_BUCKETS, DELETE_OBJECTS -> throw new IllegalArgumentException(operation.label());
       case PUT_BUCKET_ACL -> Action.PUT_BUCKET_ACL;
-      case PUT_BUCKET_CORS, DELETE_BUCKET_CORS -> Action.PUT_BUCKET_CORS;
+      case PUT_BUCKET_CORS -> Action.PUT_BUCKET_CORS;
+      case DELETE_BUCKET_CORS -> Action.DELETE_BUCKET_CORS;
       case PUT_BUCKET_LIFECYCLE_CONFIGURATION, DELETE_BUCKET_LIFECYCLE ->
           Action.PUT_LIFECYCLE_CONFIGURATION;
       case PUT_BUCKET_OWNERSHIP_CONTROLS -> Action.PUT_BUCKET_OWNERSHIP_CONTROLS;
@@ -67,7 +87,8 @@ final class Permissions {
       case PUT_PUBLIC_ACCESS_BLOCK, DELETE_PUBLIC_ACCESS_BLOCK ->
           Action.PUT_BUCKET_PUBLIC_ACCESS_BLOCK;
       case CREATE_BUCKET -> Action.CREATE_BUCKET;
-      case HEAD_BUCKET, LIST_OBJECTS_V2, LIST_OBJECTS -> Action.LIST_BUCKET;
+      case HEAD_BUCKET -> Action.HEAD_BUCKET;
+      case LIST_OBJECTS_V2, LIST_OBJECTS -> Action.LIST_BUCKET;
       case DELETE_BUCKET_POLICY -> Action.DELETE_BUCKET_POLICY;
       case DELETE_BUCKET -> Action.DELETE_BUCKET;
       case GET_BUCKET_LOCATION -> Action.GET_BUCKET_LOCATION;
@@ -105,14 +126,18 @@ final class Permissions {
       case ABORT_MULTIPART_UPLOAD -> Action.ABORT_MULTIPART_UPLOAD;
       case LIST_PARTS -> Action.LIST_MULTIPART_UPLOAD_PARTS;
       case PUT_OBJECT_ACL -> Action.PUT_OBJECT_ACL;
-      case PUT_OBJECT_TAGGING -> Action.PUT_OBJECT_TAGGING;
-      case GET_OBJECT_ATTRIBUTES -> Action.GET_OBJECT_ATTRIBUTES;
-      case GET_OBJECT_TAGGING -> Action.GET_OBJECT_TAGGING;
-      case GET_OBJECT_ACL -> Action.GET_OBJECT_ACL;
+      case PUT_OBJECT_TAGGING ->
+          versioned ? Action.PUT_OBJECT_VERSION_TAGGING : Action.PUT_OBJECT_TAGGING;
+      case GET_OBJECT_ATTRIBUTES ->
+          versioned ? Action.GET_OBJECT_VERSION_ATTRIBUTES : Action.GET_OBJECT_ATTRIBUTES;
+      case GET_OBJECT_TAGGING ->
+          versioned ? Action.GET_OBJECT_VERSION_TAGGING : Action.GET_OBJECT_TAGGING;
+      case GET_OBJECT_ACL -> versioned ? Action.GET_OBJECT_VERSION_ACL : Action.GET_OBJECT_ACL;
       case GET_OBJECT_LEGAL_HOLD -> Action.GET_OBJECT_LEGAL_HOLD;
       case GET_OBJECT_RETENTION -> Action.GET_OBJECT_RETENTION;
       case GET_OBJECT, HEAD_OBJECT -> versioned ? Action.GET_OBJECT_VERSION : Action.GET_OBJECT;
-      case DELETE_OBJECT_TAGGING -> Action.DELETE_OBJECT_TAGGING;
+      case DELETE_OBJECT_TAGGING ->
+          versioned ? Action.DELETE_OBJECT_VERSION_TAGGING : Action.DELETE_OBJECT_TAGGING;
       case DELETE_OBJECT -> versioned ? Action.DELETE_OBJECT_VERSION : Action.DELETE_OBJECT;
     };
   }

@@ -30,6 +30,7 @@ final class ReadOperations {
   private static S3Response respond(
       S3Call call, StoredObject object, Function<ByteRange, S3Response.Body> content) {
     S3Request request = call.request();
+    call.access().checkSameTags(call.key(), object);
     // Anyone could otherwise have a public object served as a web page.
     if (call.access().isAnonymous()
         && request.query().keySet().stream().anyMatch(name -> name.startsWith("response-"))) {

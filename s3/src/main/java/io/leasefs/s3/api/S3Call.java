@@ -92,7 +92,8 @@ public record S3Call(
       case GET_PUBLIC_ACCESS_BLOCK ->
           SettingOperations.get(
               this, Setting.PUBLIC_ACCESS_BLOCK, S3Error.NO_SUCH_PUBLIC_ACCESS_BLOCK_CONFIGURATION);
-      case PUT_BUCKET_ACL, PUT_OBJECT_ACL -> throw DefaultSettings.noAcls(this);
+      case PUT_BUCKET_ACL -> SettingOperations.putAcl(this);
+      case PUT_OBJECT_ACL -> throw DefaultSettings.noAcls(this);
       case PUT_BUCKET_CORS -> SettingOperations.putCors(this);
       case PUT_BUCKET_LIFECYCLE_CONFIGURATION -> SettingOperations.putLifecycle(this);
       case PUT_BUCKET_OWNERSHIP_CONTROLS -> SettingOperations.putOwnership(this);

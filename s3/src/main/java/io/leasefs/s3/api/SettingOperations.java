@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.policy.BucketPolicy;
+import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.protocol.StrictJson;
@@ -18,9 +19,12 @@ import io.leasefs.s3.store.StoredSetting;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Stores, returns and deletes the settings of a bucket. */
 final class SettingOperations {
+  private static final Logger LOG = LoggerFactory.getLogger(SettingOperations.class);
   private static final String XML = "application/xml";
   private static final String ENFORCED = "BucketOwnerEnforced";
 
@@ -91,7 +95,27 @@ final class SettingOperations {
           "The policy is public, and the bucket has BlockPublicPolicy.");
     }
     put(call, Setting.POLICY, document);
+    List<String> unaffected =
+        policy.allowedKeys().stream().filter(call.access()::hasFullAccess).toList();
+    if (!unaffected.isEmpty()) {
+      LOG.warn(
+          "an Allow does not limit keys that have full access; write KEY:policy in the key file bucket={} keys={}",
+          PercentEncoding.printable(call.bucket().name()),
+          unaffected);
+    }
     return S3Response.noContent();
+  }
+
+  static S3Response putAcl(S3Call call) {
+    if (!hasPrivateAcl(call) || body(call).length > 0) {
+      throw DefaultSettings.noAcls(call);
+    }
+    call.store().buckets().makePrivate(directory(call));
+    return S3Response.ok();
+  }
+
+  static boolean hasPrivateAcl(S3Call call) {
+    return call.request().header("x-amz-acl").filter("private"::equals).isPresent();
   }
 
   /** ACLs are always disabled, so the only change accepted is to disable them. */

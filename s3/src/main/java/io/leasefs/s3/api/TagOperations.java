@@ -1,5 +1,6 @@
 package io.leasefs.s3.api;
 
+import io.leasefs.s3.access.Authorizer;
 import io.leasefs.s3.policy.Action;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Response;
@@ -15,7 +16,9 @@ final class TagOperations {
 
   static S3Response put(S3Call call) {
     byte[] document = RequestContent.document(call, ChecksumHeaders.sent(call.request()));
-    call.store().setTags(call.key(), Tags.ofDocument(document, Tags.MAX_OF_OBJECT));
+    Tags tags = Tags.ofDocument(document, Tags.MAX_OF_OBJECT);
+    require(call, Permissions.actionOf(Operation.PUT_OBJECT_TAGGING, call.request()), tags);
+    call.store().setTags(call.key(), tags);
     return S3Response.ok();
   }
 
@@ -32,10 +35,17 @@ final class TagOperations {
 
   /** Fails unless the caller may give the new object these tags, which can make it expire. */
   static Tags permitted(S3Call call, Tags tags) {
+    require(call, Action.PUT_OBJECT, tags);
     if (!tags.isEmpty()
-        && !call.access().allows(Action.PUT_OBJECT_TAGGING, call.key(), call.store())) {
+        && !call.access().allowsWith(tags, Action.PUT_OBJECT_TAGGING, call.key(), call.store())) {
       throw S3Error.ACCESS_DENIED.exception("An object with tags also needs s3:PutObjectTagging.");
     }
     return tags;
+  }
+
+  private static void require(S3Call call, Action action, Tags tags) {
+    if (!call.access().allowsWith(tags, action, call.key(), call.store())) {
+      throw Authorizer.denied();
+    }
   }
 }

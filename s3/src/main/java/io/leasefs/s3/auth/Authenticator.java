@@ -51,7 +51,7 @@ public final class Authenticator {
                           "The header " + PAYLOAD_HASH + " is missing.")),
           now);
     }
-    if (request.parameter("X-Amz-Algorithm").isPresent()) {
+    if (SignatureKind.of(request).equals(SignatureKind.URL)) {
       String payloadHash =
           request
               .header(PAYLOAD_HASH)
@@ -74,7 +74,7 @@ public final class Authenticator {
       return Optional.empty();
     }
     String policy = field(fields, "policy");
-    boolean version2 = fields.containsKey("awsaccesskeyid");
+    boolean version2 = SignatureKind.ofForm(fields).equals(SignatureKind.FORM_V2);
     String signature = field(fields, version2 ? "signature" : "x-amz-signature");
     String credential = field(fields, version2 ? "awsaccesskeyid" : "x-amz-credential");
     List<String> scope = Splitter.on('/').splitToList(credential);

@@ -9,19 +9,25 @@ public enum Action {
   GET_OBJECT(Kind.OBJECT),
   GET_OBJECT_VERSION(GET_OBJECT),
   GET_OBJECT_ATTRIBUTES(GET_OBJECT),
+  GET_OBJECT_VERSION_ATTRIBUTES(GET_OBJECT_ATTRIBUTES),
   GET_OBJECT_ACL(Kind.OBJECT),
+  GET_OBJECT_VERSION_ACL(GET_OBJECT_ACL),
   GET_OBJECT_LEGAL_HOLD(Kind.OBJECT),
   GET_OBJECT_RETENTION(Kind.OBJECT),
   GET_OBJECT_TAGGING(Kind.OBJECT),
+  GET_OBJECT_VERSION_TAGGING(GET_OBJECT_TAGGING),
   PUT_OBJECT(Kind.OBJECT),
   PUT_OBJECT_ACL(Kind.OBJECT),
   PUT_OBJECT_TAGGING(Kind.OBJECT),
+  PUT_OBJECT_VERSION_TAGGING(PUT_OBJECT_TAGGING),
   DELETE_OBJECT(Kind.OBJECT),
   DELETE_OBJECT_VERSION(DELETE_OBJECT),
   DELETE_OBJECT_TAGGING(Kind.OBJECT),
+  DELETE_OBJECT_VERSION_TAGGING(DELETE_OBJECT_TAGGING),
   ABORT_MULTIPART_UPLOAD(Kind.OBJECT),
   LIST_MULTIPART_UPLOAD_PARTS(Kind.OBJECT),
   LIST_BUCKET(Kind.LISTING),
+  HEAD_BUCKET(LIST_BUCKET),
   LIST_BUCKET_VERSIONS(LIST_BUCKET),
   LIST_BUCKET_MULTIPART_UPLOADS(Kind.LISTING),
   GET_ACCELERATE_CONFIGURATION(Kind.DESCRIPTION),
@@ -47,6 +53,7 @@ public enum Action {
   GET_REPLICATION_CONFIGURATION(Kind.DESCRIPTION),
   PUT_BUCKET_ACL(Kind.SETTING),
   PUT_BUCKET_CORS(Kind.SETTING),
+  DELETE_BUCKET_CORS(PUT_BUCKET_CORS),
   PUT_BUCKET_OWNERSHIP_CONTROLS(Kind.SETTING),
   PUT_BUCKET_PUBLIC_ACCESS_BLOCK(Kind.SETTING),
   PUT_BUCKET_TAGGING(Kind.SETTING),
@@ -82,7 +89,7 @@ public enum Action {
   /** A variant that reaches the same data, so that a statement on the general action covers it. */
   Action(Action general) {
     this.kind = general.kind;
-    this.names = ImmutableList.of(policyName(), general.policyName());
+    this.names = ImmutableList.<String>builder().add(policyName()).addAll(general.names).build();
   }
 
   private String policyName() {
@@ -96,6 +103,14 @@ public enum Action {
   /** Whether a policy can allow it. Nobody gains control of a bucket through its policy. */
   public boolean isGrantable() {
     return kind == Kind.OBJECT || kind == Kind.LISTING || kind == Kind.DESCRIPTION;
+  }
+
+  public boolean onlyReads() {
+    return kind == Kind.LISTING || this == LIST_MULTIPART_UPLOAD_PARTS || name().startsWith("GET_");
+  }
+
+  public boolean setsTags() {
+    return this == PUT_OBJECT || this == PUT_OBJECT_TAGGING || this == PUT_OBJECT_VERSION_TAGGING;
   }
 
   boolean isNamedBy(String pattern) {

@@ -45,6 +45,9 @@ public final class BucketPolicy {
         PolicyParser.ARN + bucket + (request.key().isEmpty() ? "" : "/" + request.key());
     Decision decision = Decision.NONE;
     for (Statement statement : statements) {
+      if (statement.allows() && !request.action().isGrantable()) {
+        continue;
+      }
       if (snapshot ? statement.mayApplyTo(request) : statement.appliesTo(request, resource)) {
         if (!statement.allows()) {
           return Decision.DENY;
@@ -57,8 +60,25 @@ public final class BucketPolicy {
 
   /** Whether some denial applies to this key and not to everyone. */
   public boolean restricts(String accessKey) {
+    return statements.stream().anyMatch(it -> !it.allows() && it.singlesOut(accessKey));
+  }
+
+  public boolean deniesByName(String accessKey) {
+    return statements.stream().anyMatch(it -> !it.allows() && it.names(accessKey));
+  }
+
+  /** Whether it allows this key anything, under any conditions. */
+  public boolean mayAllow(String accessKey) {
+    return statements.stream().anyMatch(it -> it.allows() && it.selects(accessKey));
+  }
+
+  /** The principals of the statements that allow something. */
+  public List<String> allowedKeys() {
     return statements.stream()
-        .anyMatch(it -> !it.allows() && !it.isForEveryone() && it.principals().match(accessKey));
+        .filter(Statement::allows)
+        .flatMap(it -> it.principals().patterns().stream())
+        .distinct()
+        .toList();
   }
 
   /** Whether it allows something to anyone, from anywhere. */

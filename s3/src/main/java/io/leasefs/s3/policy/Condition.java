@@ -1,48 +1,34 @@
 package io.leasefs.s3.policy;
 
-import com.google.common.base.CaseFormat;
-import io.leasefs.s3.protocol.Wildcards;
+import com.google.common.base.CharMatcher;
+import io.leasefs.s3.protocol.PercentEncoding;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /**
- * One test of a statement. It holds if any of the values matches or, with a negated operator, if
- * none does.
+ * One test of a statement. A fact passes if any of the values matches it or, with a negated
+ * operator, if none does.
+ *
+ * @param forAll whether all of the key's facts must pass, or else at least one
+ * @param tag the name of the tag, for a key that takes one
  */
-record Condition(Operator operator, boolean ifExists, ConditionKey key, List<String> values) {
-  private static final String IF_EXISTS = "IfExists";
-
-  enum Operator {
-    STRING_EQUALS,
-    STRING_NOT_EQUALS,
-    STRING_EQUALS_IGNORE_CASE,
-    STRING_NOT_EQUALS_IGNORE_CASE,
-    STRING_LIKE,
-    STRING_NOT_LIKE,
-    IP_ADDRESS,
-    NOT_IP_ADDRESS,
-    BOOL,
-    NULL;
-
-    boolean isNegated() {
-      return name().contains("NOT_");
-    }
-
-    @Override
-    public String toString() {
-      return CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, name());
-    }
-  }
+record Condition(
+    Operator operator,
+    boolean forAll,
+    boolean ifExists,
+    ConditionKey key,
+    String tag,
+    List<String> values) {
+  private static final Pattern MODIFIERS =
+      Pattern.compile("^For(?:AllValues|AnyValue):|IfExists\\z");
 
   static Condition parse(String operatorName, String keyName, List<String> values) {
+    String plain = MODIFIERS.matcher(operatorName).replaceAll("");
     Operator operator =
         Arrays.stream(Operator.values())
-            .filter(
-                known ->
-                    operatorName.equals(known.toString())
-                        || (known != Operator.NULL && operatorName.equals(known + IF_EXISTS)))
+            .filter(known -> known.toString().equals(known == Operator.NULL ? operatorName : plain))
             .findFirst()
             .orElseThrow(
                 () ->
@@ -51,43 +37,48 @@ record Condition(Operator operator, boolean ifExists, ConditionKey key, List<Str
                         operatorName,
                         "one of " + Arrays.toString(Operator.values())));
     ConditionKey key = ConditionKey.parse(keyName);
-    boolean fits =
-        switch (operator) {
-          case IP_ADDRESS, NOT_IP_ADDRESS -> {
-            values.forEach(AddressRange::parse);
-            yield key == ConditionKey.SOURCE_IP;
-          }
-          case BOOL -> key == ConditionKey.SECURE_TRANSPORT && areBooleans(values);
-          case NULL -> areBooleans(values);
-          default -> key != ConditionKey.SOURCE_IP && key != ConditionKey.SECURE_TRANSPORT;
-        };
-    if (!fits) {
-      throw PolicyParser.malformed(operator + " cannot compare " + key + " with these values");
+    for (String value : values) {
+      if (!operator.accepts(key, value)) {
+        throw PolicyParser.malformed(
+            "%s cannot compare %s with '%s'"
+                .formatted(operator, key, PercentEncoding.printable(value)));
+      }
     }
-    return new Condition(operator, operatorName.endsWith(IF_EXISTS), key, values);
+    return new Condition(
+        operator,
+        operatorName.startsWith("For") ? operatorName.startsWith("ForAll") : operator.isNegated(),
+        operatorName.endsWith("IfExists"),
+        key,
+        keyName.substring(key.toString().length()),
+        key == ConditionKey.COPY_SOURCE
+            ? values.stream().map(CharMatcher.is('/')::trimLeadingFrom).toList()
+            : values);
   }
 
-  private static boolean areBooleans(List<String> values) {
-    return Set.of("true", "false").containsAll(values);
-  }
-
-  boolean holds(Map<ConditionKey, String> facts) {
-    String fact = facts.get(key);
-    if (fact == null) {
-      return operator == Operator.NULL ? values.contains("true") : ifExists || operator.isNegated();
+  boolean holds(PolicyRequest request) {
+    List<String> facts = request.valuesOf(key, tag);
+    Predicate<String> passes = fact -> passes(fact, request.accessKey());
+    if (operator == Operator.NULL) {
+      return passes.test(Boolean.toString(facts.isEmpty()));
     }
-    return operator.isNegated() != values.stream().anyMatch(value -> matches(value, fact));
+    if (ifExists && facts.isEmpty()) {
+      return true;
+    }
+    return forAll ? facts.stream().allMatch(passes) : facts.stream().anyMatch(passes);
   }
 
-  private boolean matches(String value, String fact) {
-    return switch (operator) {
-      case STRING_EQUALS, STRING_NOT_EQUALS, BOOL -> value.equals(fact);
-      case STRING_EQUALS_IGNORE_CASE, STRING_NOT_EQUALS_IGNORE_CASE -> value.equalsIgnoreCase(fact);
-      case STRING_LIKE, STRING_NOT_LIKE -> Wildcards.matches(value, fact);
-      case IP_ADDRESS, NOT_IP_ADDRESS ->
-          AddressRange.parse(value).contains(AddressRange.parse(fact));
-      case NULL -> value.equals("false");
-    };
+  /** Whether it selects some access keys, as a principal does. */
+  boolean selectsKeys() {
+    return key.namesCaller() && operator != Operator.NULL;
+  }
+
+  boolean selects(String accessKey) {
+    return passes(accessKey, accessKey);
+  }
+
+  private boolean passes(String fact, String accessKey) {
+    return operator.isNegated()
+        != Variables.resolve(values, accessKey).anyMatch(value -> operator.matches(value, fact));
   }
 
   /** Whether it confines a statement to a few networks. */

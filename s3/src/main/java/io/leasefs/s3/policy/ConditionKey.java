@@ -1,16 +1,42 @@
 package io.leasefs.s3.policy;
 
 import com.google.common.base.Ascii;
+import com.google.common.collect.ImmutableMap;
+import com.google.common.collect.Maps;
 import java.util.Arrays;
+import java.util.List;
 
-/** The facts about a request that conditions can test. */
+/** The facts about a request that conditions can test. Times are in seconds since the epoch. */
 public enum ConditionKey {
   SOURCE_IP("aws:SourceIp"),
   SECURE_TRANSPORT("aws:SecureTransport"),
   REFERER("aws:Referer"),
   USER_AGENT("aws:UserAgent"),
+  USER_NAME("aws:username"),
+  USER_ID("aws:userid"),
+  PRINCIPAL_TYPE("aws:PrincipalType"),
+  CURRENT_TIME("aws:CurrentTime"),
+  EPOCH_TIME("aws:EpochTime"),
+  AUTH_TYPE("s3:authType"),
+  SIGNATURE_VERSION("s3:signatureversion"),
   PREFIX("s3:prefix"),
-  DELIMITER("s3:delimiter");
+  DELIMITER("s3:delimiter"),
+  MAX_KEYS("s3:max-keys"),
+  EXISTING_TAG("s3:ExistingObjectTag/"),
+  NEW_TAG("s3:RequestObjectTag/"),
+  NEW_TAG_KEYS("s3:RequestObjectTagKeys"),
+  ACL("s3:x-amz-acl"),
+  CONTENT_SHA256("s3:x-amz-content-sha256"),
+  COPY_SOURCE("s3:x-amz-copy-source"),
+  ENCRYPTION("s3:x-amz-server-side-encryption"),
+  METADATA_DIRECTIVE("s3:x-amz-metadata-directive"),
+  STORAGE_CLASS("s3:x-amz-storage-class");
+
+  /** The keys whose value is a header as it was sent. */
+  public static final ImmutableMap<String, ConditionKey> BY_HEADER =
+      Maps.uniqueIndex(
+          List.of(ACL, CONTENT_SHA256, ENCRYPTION, METADATA_DIRECTIVE, STORAGE_CLASS),
+          key -> key.text.substring("s3:".length()));
 
   private final String text;
 
@@ -18,9 +44,15 @@ public enum ConditionKey {
     this.text = text;
   }
 
+  /** Ignores the tag's name after a slash. */
   static ConditionKey parse(String name) {
+    int slash = name.indexOf('/');
+    if (slash >= 0 && (slash == name.length() - 1 || name.contains("${"))) {
+      throw PolicyParser.unsupported("condition key", name, "the name of a tag after the slash");
+    }
+    String stem = slash < 0 ? name : name.substring(0, slash + 1);
     return Arrays.stream(values())
-        .filter(key -> Ascii.equalsIgnoreCase(key.text, name))
+        .filter(key -> Ascii.equalsIgnoreCase(key.text, stem))
         .findFirst()
         .orElseThrow(
             () ->
@@ -29,7 +61,19 @@ public enum ConditionKey {
   }
 
   boolean isOfListing() {
-    return this == PREFIX || this == DELIMITER;
+    return this == PREFIX || this == DELIMITER || this == MAX_KEYS;
+  }
+
+  boolean namesCaller() {
+    return this == USER_NAME || this == USER_ID;
+  }
+
+  /** Whether only the first request of a multipart upload has it. */
+  boolean isOfNewObject() {
+    return switch (this) {
+      case NEW_TAG, NEW_TAG_KEYS, ACL, ENCRYPTION, METADATA_DIRECTIVE, STORAGE_CLASS -> true;
+      default -> false;
+    };
   }
 
   @Override

@@ -18,13 +18,13 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads the JSON of a bucket policy, and refuses every part that would not be enforced. */
+/** Reads the JSON of a bucket policy, and refuses every restriction that would not be enforced. */
 final class PolicyParser {
   static final String ARN = "arn:aws:s3:::";
 
   private static final int MAX_CHARS = 20 << 10;
   private static final Pattern PRINCIPAL =
-      Pattern.compile("(?:arn:aws:iam:::user/)?([\\w.@+-]{1,128})");
+      Pattern.compile("(?:arn:aws:iam::\\d*:user/)?([\\w.@+-]{1,128})");
 
   private PolicyParser() {}
 
@@ -33,9 +33,12 @@ final class PolicyParser {
       throw malformed("it has more than " + MAX_CHARS + " characters");
     }
     JsonObject policy =
-        only(StrictJson.parse(document, S3Error.MALFORMED_POLICY), "Version Id Statement");
-    if (policy.has("Version") && !string(policy, "Version").matches("20(12|08)-10-17")) {
+        only(StrictJson.parse(document, S3Error.MALFORMED_POLICY), "Version Id ID Statement");
+    if (policy.has("Version") && !string(policy, "Version").matches("(20(12|08)-10-17)?")) {
       throw unsupported("Version", string(policy, "Version"), "2012-10-17");
+    }
+    if (policy.get("Statement") instanceof JsonArray array && array.isEmpty()) {
+      return List.of();
     }
     return values(policy, "Statement").stream()
         .map(element -> statement(object(element, "a Statement"), bucket))
@@ -54,12 +57,10 @@ final class PolicyParser {
     }
     Statement statement =
         new Statement(
-            allows,
-            principals(json),
-            actions(json, allows),
-            resources(json, bucket),
-            conditions(json));
-    checkCanApply(statement);
+            allows, principals(json), actions(json), resources(json, bucket), conditions(json));
+    if (!statement.actions().isEmpty() || json.has("NotAction")) {
+      checkCanApply(statement);
+    }
     return statement;
   }
 
@@ -68,7 +69,7 @@ final class PolicyParser {
     List<String> principals =
         statement.get(name) instanceof JsonObject byType
             ? strings(only(byType, "AWS"), "AWS")
-            : List.of(string(statement, name));
+            : strings(statement, name);
     return new Statement.Patterns(
         principals.stream().map(PolicyParser::accessKey).toList(), name.startsWith("Not"));
   }
@@ -85,24 +86,19 @@ final class PolicyParser {
     return principal;
   }
 
-  private static Set<Action> actions(JsonObject statement, boolean allows) {
+  private static Set<Action> actions(JsonObject statement) {
     String name = plainOrNegated(statement, "Action");
     boolean negated = name.startsWith("Not");
     EnumSet<Action> actions = EnumSet.noneOf(Action.class);
     for (String pattern : strings(statement, name)) {
       List<Action> named =
           Arrays.stream(Action.values()).filter(action -> action.isNamedBy(pattern)).toList();
-      if (named.isEmpty()) {
-        throw unsupported("action", pattern, "one that the gateway has, such as s3:GetObject");
-      }
-      if (allows && !negated && named.stream().noneMatch(Action::isGrantable)) {
-        throw malformed(PercentEncoding.printable(pattern) + " can only be denied");
+      if (named.isEmpty() && !AbsentActions.include(pattern)) {
+        throw unsupported("action", pattern, "one of Amazon's, such as s3:GetObject");
       }
       actions.addAll(named);
     }
-    Set<Action> selected = negated ? EnumSet.complementOf(actions) : actions;
-    selected.removeIf(action -> allows && !action.isGrantable());
-    return selected;
+    return negated ? EnumSet.complementOf(actions) : actions;
   }
 
   private static Statement.Patterns resources(JsonObject statement, String bucket) {
@@ -110,7 +106,9 @@ final class PolicyParser {
     List<String> resources = strings(statement, name);
     for (String resource : resources) {
       int slash = resource.indexOf('/');
-      if (!Wildcards.matches(slash < 0 ? resource : resource.substring(0, slash), ARN + bucket)) {
+      if (!Wildcards.matches(
+          Variables.asWildcards(slash < 0 ? resource : resource.substring(0, slash)),
+          ARN + bucket)) {
         throw unsupported("resource", resource, ARN + bucket + " or its keys");
       }
     }
@@ -146,7 +144,7 @@ final class PolicyParser {
     }
     if (statement.conditions().stream().anyMatch(condition -> condition.key().isOfListing())
         && statement.actions().stream().noneMatch(action -> action.kind() == Action.Kind.LISTING)) {
-      throw malformed("s3:prefix and s3:delimiter apply only to listings");
+      throw malformed("s3:prefix, s3:delimiter and s3:max-keys apply only to listings");
     }
   }
 
@@ -189,9 +187,7 @@ final class PolicyParser {
       if (!(value instanceof JsonPrimitive)) {
         throw malformed(PercentEncoding.printable(name) + " must be a string or a list of strings");
       }
-      if (value.getAsString().contains("${")) {
-        throw unsupported("policy variable in", value.getAsString(), "a literal value");
-      }
+      Variables.check(value.getAsString());
       strings.add(value.getAsString());
     }
     return strings;

@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Parses the JSON of policies. Unlike Gson's own parser it refuses a repeated name, which would
@@ -20,6 +22,14 @@ import java.nio.charset.CharacterCodingException;
  */
 public final class StrictJson {
   private static final int MAX_DEPTH = 8;
+  private static final Pattern POSITION = Pattern.compile("line (\\d+) column (\\d+)");
+
+  /** Valid JSON that a policy must not have. */
+  private static final class Refusal extends IOException {
+    Refusal(String problem) {
+      super(problem);
+    }
+  }
 
   private StrictJson() {}
 
@@ -35,11 +45,17 @@ public final class StrictJson {
       }
       return object;
     } catch (IOException e) {
-      throw error.exception(
-          "The policy must be a JSON object without nulls or repeated names. Check it near "
-              + PercentEncoding.printable(reader.getPath())
-              + ".");
+      String problem = e instanceof Refusal ? e.getMessage() : "a JSON syntax error";
+      throw error.exception("The policy has " + problem + " near " + position(reader) + ".");
     }
+  }
+
+  /** Gson reveals its position, which is after the last character read, only as text. */
+  private static String position(JsonReader reader) {
+    Matcher at = POSITION.matcher(reader.toString());
+    return at.find()
+        ? "line " + at.group(1) + ", column " + Math.max(1, Integer.parseInt(at.group(2)) - 1)
+        : PercentEncoding.printable(reader.getPath());
   }
 
   /** Decodes UTF-8, or fails with {@code error}. */
@@ -57,20 +73,20 @@ public final class StrictJson {
       case BEGIN_ARRAY -> array(reader);
       case STRING, NUMBER -> new JsonPrimitive(reader.nextString());
       case BOOLEAN -> new JsonPrimitive(Boolean.toString(reader.nextBoolean()));
-      default -> throw new IOException("not a value");
+      default -> throw new Refusal("a null");
     };
   }
 
   private static JsonObject object(JsonReader reader) throws IOException {
     if (reader.peek() != JsonToken.BEGIN_OBJECT) {
-      throw new IOException("not an object");
+      throw new Refusal("a value that is not an object");
     }
     JsonObject object = new JsonObject();
     reader.beginObject();
     while (reader.hasNext()) {
       String name = reader.nextName();
       if (object.has(name)) {
-        throw new IOException("repeated name");
+        throw new Refusal("a repeated name");
       }
       object.add(name, value(reader));
     }

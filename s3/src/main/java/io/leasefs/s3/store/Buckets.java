@@ -25,6 +25,7 @@ public final class Buckets {
   private static final Pattern FORBIDDEN = Pattern.compile("\\.\\.|\\.-|-\\.|^\\d+(\\.\\d+){3}$");
 
   private static final String DEFAULT_REGION = "us-east-1";
+  private static final int GROUP_AND_OTHERS = 0077;
 
   private final LeaseFs fs;
   private final ImplicitDirectories directories;
@@ -35,7 +36,7 @@ public final class Buckets {
   }
 
   /** Succeeds if the bucket exists and the caller may write to it, as S3 does in us-east-1. */
-  public void create(Bucket bucket, String location) {
+  public void create(Bucket bucket, String location, boolean isPrivate) {
     if (!isHostName(bucket.name())) {
       // Tools create a bucket to make sure that it exists.
       if (Lookups.find(fs, bucket.path()).isEmpty()) {
@@ -45,15 +46,17 @@ public final class Buckets {
     }
     try {
       if (Lookups.find(fs, bucket.path()).isEmpty()) {
-        if (location.isEmpty()) {
+        if (location.isEmpty() && !isPrivate) {
           fs.mkdir(bucket.path());
         } else {
           Staging.createDirectory(
               fs,
               FilePath.ROOT,
               bucket.path(),
-              InheritedModes.DEFAULT_DIRECTORY,
-              S3Attributes.ofBucket(location));
+              isPrivate
+                  ? InheritedModes.DEFAULT_DIRECTORY & ~GROUP_AND_OTHERS
+                  : InheritedModes.DEFAULT_DIRECTORY,
+              location.isEmpty() ? Xattrs.NONE : S3Attributes.ofBucket(location));
         }
         return;
       }
@@ -110,6 +113,11 @@ public final class Buckets {
         ErrorCode.NOT_FOUND);
   }
 
+  /** Leaves permissions only to the owner. */
+  public void makePrivate(FileStatus bucket) {
+    fs.setMode(FilePath.ofId(bucket.id()).text(), bucket.mode() & ~GROUP_AND_OTHERS);
+  }
+
   /** Returns all buckets that pass a test. */
   public static List<FileStatus> matching(LeaseFs fs, Predicate<FileStatus> test) {
     return list(fs, test, Integer.MAX_VALUE);
@@ -136,17 +144,15 @@ public final class Buckets {
     return Lookups.requireBucket(fs, bucket);
   }
 
-  /**
-   * Returns up to {@code limit} buckets that have a prefix, sort after a name and are in a wanted
-   * region.
-   */
-  public List<FileStatus> list(String prefix, String after, Predicate<String> regions, int limit) {
+  /** Returns up to {@code limit} buckets that have a prefix, sort after a name and pass a test. */
+  public List<FileStatus> list(
+      String prefix, String after, Predicate<FileStatus> wanted, int limit) {
     return list(
         fs,
         entry ->
             entry.path().name().startsWith(prefix)
-                && regions.test(region(entry))
-                && NameOrder.compare(entry.path().name(), after) > 0,
+                && NameOrder.compare(entry.path().name(), after) > 0
+                && wanted.test(entry),
         limit);
   }
 

@@ -160,6 +160,13 @@ public final class ObjectStore {
     return publisher.putDirectory(key, metadata);
   }
 
+  /** A missing object has none. */
+  public Tags tags(ObjectKey key) {
+    return Lookups.findObject(fs, key)
+        .map(object -> readable(key, object).metadata().tags())
+        .orElse(Tags.NONE);
+  }
+
   /** Replaces the tags of an object. Fails with NoSuchKey or NoSuchBucket. */
   public void setTags(ObjectKey key, Tags tags) {
     repeat(

@@ -35,20 +35,23 @@ public record StoredSetting(
   public static final int MAX_DOCUMENT_BYTES = 128 << 10;
 
   /**
-   * Ignores a setting that came with a copy of another directory, which must not start to expire.
+   * Ignores a setting that came with a copy of another directory. A copy under the same name is a
+   * restored bucket, and loses only its lifecycle rules, which would delete the restored objects.
    */
   public static Optional<StoredSetting> of(FileStatus bucket, Setting setting) {
     return bucket
         .details()
         .xattrs()
         .get(setting.attribute())
-        .flatMap(value -> decode(bucket.id(), value));
+        .flatMap(value -> decode(bucket, setting, value));
   }
 
-  static Optional<StoredSetting> decode(FileId directory, byte[] value) {
+  private static Optional<StoredSetting> decode(FileStatus bucket, Setting setting, byte[] value) {
     int end = Math.max(0, Bytes.indexOf(value, (byte) 0));
     Fields fields = Fields.parse(Arrays.copyOf(value, end));
-    if (!fields.get("directory").equals(Long.toString(directory.value()))) {
+    boolean sameDirectory = fields.get("directory").equals(Long.toString(bucket.id().value()));
+    boolean sameName = fields.get("bucket").equals(PercentEncoding.encode(bucket.path().name()));
+    if (!sameDirectory && (!sameName || setting == Setting.LIFECYCLE)) {
       return Optional.empty();
     }
     String name;

@@ -76,6 +76,13 @@ class BucketPolicyTest {
           'StringLike': {'aws:UserAgent': '*', 'aws:Referer': '*'} | NONE | true
           'StringLikeIfExists': {'aws:Referer': 'a'} | ALLOW | true
           'StringNotLike': {'aws:Referer': 'a'} | ALLOW | true
+          'Bool': {'aws:SecureTransport': 'False'} | ALLOW | true
+          'DateLessThan': {'aws:CurrentTime': '1970-01-02T01:00:00+01:00'} | NONE | true
+          'DateGreaterThanEquals': {'aws:CurrentTime': '1970-01-02'} | ALLOW | true
+          'NumericLessThan': {'aws:CurrentTime': 100000} | ALLOW | true
+          'ForAllValues:StringEquals': {'s3:RequestObjectTagKeys': 'a'} | ALLOW | true
+          'ForAnyValue:StringNotEquals': {'s3:RequestObjectTagKeys': 'a'} | NONE | true
+          'StringEquals': {'aws:PrincipalType': 'User'} | NONE | true
           'Null': {'aws:Referer': 'true', 'aws:UserAgent': 'false'} | ALLOW | true
           """)
   void conditionsAreEnforced(String condition, Decision expected, boolean isPublic) {
@@ -85,6 +92,8 @@ class BucketPolicyTest {
         Map.of(
             ConditionKey.SOURCE_IP,
             "192.0.2.7",
+            ConditionKey.CURRENT_TIME,
+            "86400",
             ConditionKey.SECURE_TRANSPORT,
             "false",
             ConditionKey.USER_AGENT,
@@ -97,9 +106,9 @@ class BucketPolicyTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        READ + ", 'Condition': {'StringEquals': {'s3:ExistingObjectTag/a': 'b'}}",
-        READ + ", 'Condition': {'DateLessThan': {'aws:CurrentTime': '2020-01-01T00:00:00Z'}}",
-        READ + ", 'Condition': {'ForAnyValue:StringLike': {'aws:Referer': 'a'}}",
+        READ + ", 'Condition': {'StringEquals': {'s3:ExistingObjectTag/': 'b'}}",
+        READ + ", 'Condition': {'DateLessThan': {'aws:CurrentTime': 'tomorrow'}}",
+        READ + ", 'Condition': {'ForSomeValues:StringLike': {'aws:Referer': 'a'}}",
         READ + ", 'Condition': {'Unknown': {}}",
         READ + ", 'Condition': {'StringEquals': {'aws:SourceIp': '192.0.2.0/24'}}",
         READ + ", 'Condition': {'IpAddress': {'aws:SourceIp': '192.0.2.0/33'}}",
@@ -113,15 +122,66 @@ class BucketPolicyTest {
         "'Principal': {'Service': 'a'}, 'Action': 's3:GetObject', 'Resource': 'ARN/*'",
         "'Principal': {'AWS': 'arn:aws:iam::1:root'}, 'Action': 's3:GetObject', 'Resource': 'ARN/*'",
         "'Principal': '*', 'Action': 's3:GetObjects', 'Resource': 'ARN/*'",
-        "'Principal': '*', 'Action': 's3:PutBucketPolicy', 'Resource': 'ARN'",
+        "'Principal': '*', 'Action': 's3:PutBucketPolicy', 'Resource': 'ARN/*'",
         "'Principal': '*', 'Action': 's3:GetObject', 'Resource': 'ARN'",
         "'Principal': '*', 'Action': 's3:GetObject', 'Resource': 'ARN-other/*'",
-        "'Principal': '*', 'Action': 's3:GetObject', 'Resource': 'ARN/${aws:username}/*'"
+        "'Principal': '*', 'Action': 's3:GetObject', 'Resource': 'ARN/${jwt:sub}/*'"
       })
   void whatWouldNotBeEnforcedIsRefused(String elements) {
     assertThatThrownBy(() -> parse("{'Effect': 'Allow', " + elements + "}"))
         .isInstanceOfSatisfying(
             S3Exception.class, e -> assertThat(e.error()).isEqualTo(S3Error.MALFORMED_POLICY));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "PutBucketVersioning",
+        "Replicate*",
+        "GetAccessPointPolicy",
+        "PutBucketPolicy",
+        "ListAllMyBuckets"
+      })
+  void anActionThatCannotBeGrantedIsAcceptedAndAllowsNothing(String name) {
+    BucketPolicy policy =
+        parse(
+            "{'Effect': 'Allow', 'Principal': '*', 'Action': 's3:" + name + "', 'Resource': '*'}");
+    assertThat(Action.values())
+        .allMatch(action -> decide(policy, "k", action, "") == Decision.NONE);
+  }
+
+  @Test
+  void aPolicyMayHaveNoStatements() {
+    assertThat(decide(parse(""), "k", Action.GET_OBJECT, "a")).isEqualTo(Decision.NONE);
+  }
+
+  @Test
+  void theUserNameIsTheAccessKey() {
+    BucketPolicy policy =
+        parse("{'Effect': 'Allow', " + READ.replace("ARN/", "ARN/${aws:username}-") + "}");
+    assertThat(decide(policy, "k", Action.GET_OBJECT, "k-a")).isEqualTo(Decision.ALLOW);
+    assertThat(decide(policy, "j", Action.GET_OBJECT, "k-a")).isEqualTo(Decision.NONE);
+    assertThat(List.of("-a", "${aws:username}-a"))
+        .allMatch(key -> decide(policy, "", Action.GET_OBJECT, key) == Decision.NONE);
+  }
+
+  @Test
+  void aConditionOnTheUserNameSinglesAKeyOut() {
+    BucketPolicy policy =
+        parse(
+            "{'Effect': 'Deny', "
+                + READ
+                + ", 'Condition': {'StringEquals': {'aws:username': 'k'}}}");
+    assertThat(List.of("j", "k")).filteredOn(policy::restricts).containsExactly("k");
+    assertThat(List.of("j", "k")).filteredOn(policy::deniesByName).containsExactly("k");
+  }
+
+  @Test
+  void aSyntaxErrorHasItsPosition() {
+    assertThatThrownBy(() -> parse("\n{'a': 1,}"))
+        .hasMessageContaining("syntax error near line 2, column 9.");
+    assertThatThrownBy(() -> parse("\n\n{'a': 1, 'a': 2}"))
+        .hasMessageContaining("repeated name near line 3, column 12.");
   }
 
   private static BucketPolicy parse(String statements) {
