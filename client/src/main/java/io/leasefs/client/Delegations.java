@@ -22,13 +22,13 @@ import java.util.function.ObjIntConsumer;
 
 /**
  * Works in directories that no other client uses without asking the master, as the mount does. The
- * client obtains a delegation at its second change in a directory, and returns it when anyone else
- * comes. Thread-safe.
+ * client obtains a delegation at its second change in a directory, and returns it when another
+ * writer comes. Thread-safe.
  *
  * <p>Where a method returns empty, the caller must make the ordinary request. Any ordinary request
- * in a delegated directory is correct, but recalls the delegation. There are two exceptions: files
- * must be written only through {@link LeaseFs#handles}, and a request that names a new file by its
- * id must follow {@link #settle} or {@link #giveUp}.
+ * in a delegated directory is correct, but flushes or recalls the delegation. There are two
+ * exceptions: files must be written only through {@link LeaseFs#handles}, and a request that names
+ * a new file by its id must follow {@link #settle} or {@link #giveUp}.
  *
  * <p>An inode is named by its id and the path at which it was last seen.
  *

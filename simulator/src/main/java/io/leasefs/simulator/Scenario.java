@@ -15,6 +15,8 @@ import io.leasefs.simulator.runtime.Rates;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.runtime.Swarm;
+import io.leasefs.simulator.workload.AllowanceRules;
+import io.leasefs.simulator.workload.AllowanceWorkload;
 import io.leasefs.simulator.workload.AttributeWorkload;
 import io.leasefs.simulator.workload.CacheRules;
 import io.leasefs.simulator.workload.CacheWorkload;
@@ -82,6 +84,7 @@ final class Scenario {
   private static final long OPEN_FILES = 0x6f70656e66696c65L;
   private static final long ATTRIBUTES = 0x7861747472730000L;
   private static final long DELEGATIONS = 0x64656c6567617465L;
+  private static final long ALLOWANCES = 0x616c6c6f77000000L;
   private static final long LINKS = 0x6c696e6b73000000L;
   private static final long STREAMS = 0x73747265616d7300L;
   private static final long ERASURE = 0x6572617375726500L;
@@ -130,6 +133,7 @@ final class Scenario {
   private final Set<FileId> conditionallyReplaced = new HashSet<>();
   final @Nullable SnapshotRules snapshots;
   private final DelegationRules delegations;
+  private final AllowanceRules allowances;
   final SliceTime sliceTime;
   private int writers;
   boolean finishing;
@@ -210,8 +214,10 @@ final class Scenario {
       world.masters().startBeforeFinalizing();
     }
     this.delegations = new DelegationRules(loop, swarm);
+    this.allowances = new AllowanceRules(loop);
     if (runs(Workload.DELEGATIONS)) {
       world.checks().observe(delegations);
+      world.checks().observe(allowances);
     }
   }
 
@@ -334,6 +340,11 @@ final class Scenario {
             DelegationWorkload.create(
                 world, process, swarm, delegations, mode, new SplitMixRandom(random.nextLong())));
       }
+    }
+    if (runs(Workload.DELEGATIONS) && position < 2) {
+      client.run(
+          AllowanceWorkload.create(
+              world, process, swarm, position == 0, allowances, streamOf(ALLOWANCES)));
     }
     if (runs(Workload.LINKS) && position < 2) {
       client.run(new LinkWorkload(world, client.stack(), delegations, streamOf(LINKS)));

@@ -108,7 +108,7 @@ class MountScenariosTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void lockOutlastsAnOutageOfTheMaster(boolean delegated) {
-    FileStatus file = await((delegated ? holder : other).stat(directory, "second"));
+    FileStatus file = delegated ? await(holder.stat(directory, "second")) : recalledFile();
     RangeSession locks = lock(holder, file);
     script.world.kill(script.world.masters().first());
     script.pass(5 * SECOND);
@@ -156,7 +156,7 @@ class MountScenariosTest {
   @ParameterizedTest
   @ValueSource(longs = {0, Descriptor.APPEND})
   void writeThatIsDueInDoubtIsSentIfTheLockWasKept(long offset) {
-    FileStatus file = await(other.stat(directory, "second"));
+    FileStatus file = recalledFile();
     Descriptor open = await(holder.openLocked(lock(holder, file), file));
     script.world.kill(script.world.masters().first());
     script.pass(5 * SECOND);
@@ -172,7 +172,7 @@ class MountScenariosTest {
   @ParameterizedTest
   @ValueSource(longs = {0, Descriptor.APPEND})
   void writeThatIsDueInDoubtIsDiscardedIfTheLockHasPassedOn(long offset) {
-    FileStatus file = await(other.stat(directory, "second"));
+    FileStatus file = recalledFile();
     RangeSession locks = lock(holder, file);
     Descriptor open = await(holder.openLocked(locks, file));
     await(open.writeThrough(offset, ByteBuffer.allocate(1)));
@@ -186,6 +186,11 @@ class MountScenariosTest {
     assertThat(late).isCompletedExceptionally();
     assertThat(locks.isLost()).isTrue();
     assertThat(await(other.read(file)).array()).containsOnly(0);
+  }
+
+  private FileStatus recalledFile() {
+    await(other.mkdir(directory.path()));
+    return await(other.stat(directory, "second"));
   }
 
   private RangeSession lock(ScriptedMount mount, FileStatus file) {

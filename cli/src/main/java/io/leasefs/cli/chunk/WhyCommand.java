@@ -88,7 +88,7 @@ final class WhyCommand extends BaseCommand {
         .collect(Collectors.joining());
   }
 
-  /** A lookup would wait for this holder, or recall a directory, which has no chunks. */
+  /** A lookup would wait for this holder, or flush a directory, which has no chunks. */
   private boolean forbidsLookup(Caching.Holder holder) {
     return holder.delegates()
         && (holder.inherited()
@@ -104,13 +104,9 @@ final class WhyCommand extends BaseCommand {
             .directory()
             .map(
                 directory ->
-                    forbidsLookup(holder)
-                        ? " holds the delegation of "
-                            + directory
-                            + "; another client's access recalls it"
-                        : " held the delegation of "
-                            + directory
-                            + ", which this command has recalled")
+                    " holds the delegation of "
+                        + directory
+                        + "; another client's change recalls it")
             .orElse(
                 " holds "
                     + count(holder, holder.leases())

@@ -1,5 +1,7 @@
 package io.leasefs.client.delegation;
 
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -75,10 +77,14 @@ final class DelegatedTrees {
     return null;
   }
 
-  void addRoot(FileStatus directory) {
-    Node root = new Node(directory, true);
+  Node addRoot(Caching.Lookup grant) {
+    Node root = Node.of(grant);
+    if (grant.conditions().contains(Delegating.Condition.UNDER_QUOTA)) {
+      root.budget = new Budget();
+    }
     nodes.put(root.id, root);
-    roots.put(directory.path(), root);
+    roots.put(root.path(), root);
+    return root;
   }
 
   /** Returns all nodes of a delegation. */
@@ -119,6 +125,9 @@ final class DelegatedTrees {
 
   /** An entry of a directory, under that name. */
   @Nullable Node child(Node directory, String name, int bits) {
+    if (directory.keepsSnapshotsIn(name)) {
+      throw Miss.outside();
+    }
     Node entry = entries(directory, bits).get(name);
     return entry == null ? null : entry.as(directory, name);
   }

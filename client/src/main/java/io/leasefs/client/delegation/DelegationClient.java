@@ -517,10 +517,17 @@ public final class DelegationClient {
       }
       Node node = miss.node();
       if (miss.need == Miss.Need.MASTER || ++attempts > MAX_ATTEMPTS) {
-        session.giveUp(node.root());
+        if (node.isDirectory() && !node.plain) {
+          session.backOff(node.root()); // It has another writer, or needs a delegation of its own.
+        } else {
+          session.giveUp(node.root());
+        }
         return leaveToCaller();
       }
       TreeLoader loader = new TreeLoader(holder, session);
+      if (miss.need == Miss.Need.ALLOWANCE) {
+        return retryAfter(loader.refill(node));
+      }
       if (miss.need == Miss.Need.LISTING) {
         return retryAfter(loader.list(node));
       }

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -45,10 +46,13 @@ final class DelegationSession {
   private final Map<FileId, NameLoans> loansByRoot = new HashMap<>();
   private SendTime renewed;
 
-  /** The recalls that have arrived, and those of them whose delegations have been returned. */
+  /** The revocations that have arrived, and those of them that have been carried out. */
   private long revocations;
 
   private long acknowledged;
+
+  /** The number of the last revocation that was not a flush. */
+  private long lastRecall;
 
   /** Ends the pause between two renewals early. */
   private CompletableFuture<Void> renewalDue = CompletableFuture.completedFuture(null);
@@ -60,7 +64,10 @@ final class DelegationSession {
   private boolean ended;
   private boolean commitScheduled;
 
-  /** Completes when the dropped trees have no kept writers and no lent names any more. */
+  /**
+   * Completes when flushes are done, and the dropped trees have no kept writers and no lent names
+   * any more.
+   */
   private CompletableFuture<Void> usersDone = CompletableFuture.completedFuture(null);
 
   private CompletableFuture<Void> lockRequests = CompletableFuture.completedFuture(null);
@@ -100,11 +107,9 @@ final class DelegationSession {
 
   /** Takes a grant, unless its recall may have arrived first. */
   boolean accept(Caching.Lookup grant) {
-    boolean usable = grant.leased() && !ended && revocations <= grant.revocations();
+    boolean usable = grant.leased() && !ended && lastRecall <= grant.revocations();
     if (usable) {
-      FileStatus root = grant.found().orElseThrow().status();
-      trees.addRoot(root);
-      loansByRoot.put(root.id(), new NameLoans(holder.now()));
+      loansByRoot.put(trees.addRoot(grant).id, new NameLoans(holder.now()));
     }
     return usable;
   }
@@ -164,11 +169,12 @@ final class DelegationSession {
     if (reply.renewed()) {
       renewed = requested;
     }
-    List<FilePath> recalls = reply.revoked().stream().skip(revocations - reported).toList();
-    if (!recalls.isEmpty()) {
-      revocations += recalls.size();
-      long count = revocations;
-      recalls.forEach(path -> trees.rootsWithin(path).forEach(this::giveUp));
+    long count = reported + reply.revoked().size();
+    if (count > revocations) {
+      while (revocations < count) {
+        int index = (int) (revocations++ - reported);
+        carryOut(reply.demand(index), reply.revoked().get(index));
+      }
       whenReturned(() -> acknowledge(count));
     }
     if (reply.revoked().isEmpty() || acknowledged > reported) {
@@ -176,6 +182,35 @@ final class DelegationSession {
     } else {
       renewAfterPause();
     }
+  }
+
+  private void carryOut(Delegating.Demand demand, FilePath directory) {
+    if (demand != Delegating.Demand.FLUSH) {
+      lastRecall = revocations;
+    }
+    for (Node root : trees.rootsWithin(directory)) {
+      switch (demand) {
+        case YIELD -> backOff(root);
+        case RETURN -> giveUp(root);
+        case FLUSH -> flushForReader(root);
+      }
+    }
+  }
+
+  /** The files leave the memory, because a rewrite would free a chunk that the reader has open. */
+  private void flushForReader(Node root) {
+    contents.releaseWithin(root);
+    List<FileId> written =
+        holder.writing.stream()
+            .map(trees::known)
+            .filter(Objects::nonNull)
+            .filter(node -> node.isWithin(root))
+            .map(node -> node.id)
+            .toList();
+    CompletableFuture<Void> sent = CompletableFuture.allOf(usersDone, flushed());
+    CompletableFuture<Void> finished = new CompletableFuture<>();
+    usersDone = finished;
+    monitor.later(() -> Futures.pass(sent.thenCompose(done -> finishWriters(written)), finished));
   }
 
   /** After a loss a batch may still be under way, and only closing the session fences it. */
@@ -195,9 +230,15 @@ final class DelegationSession {
     monitor.send(() -> due, over -> renew(), failure -> renew());
   }
 
-  /** Returns a delegation that is contended, or under which the master must decide something. */
-  void giveUp(Node root) {
+  /** Returns a delegation that is contended or unusable. */
+  void backOff(Node root) {
     holder.policy.contended(root.path(), holder.now());
+    drop(root);
+  }
+
+  /** Returns a delegation under which the master must decide something. */
+  void giveUp(Node root) {
+    holder.policy.postpone(root.path(), trees.below(root).size(), holder.now());
     drop(root);
   }
 
@@ -318,7 +359,7 @@ final class DelegationSession {
       contents.discard(file);
     }
     holder.lost(subjects, affected, written, cause);
-    trees.rootsWithin(FilePath.ROOT).forEach(this::giveUp);
+    trees.rootsWithin(FilePath.ROOT).forEach(this::backOff);
     end();
   }
 

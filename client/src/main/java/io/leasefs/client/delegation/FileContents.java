@@ -50,6 +50,9 @@ final class FileContents {
     /** The journal entry of the last version, and the state before it. */
     long sequence;
 
+    /** The length up to which the next version has been taken from the allowance. */
+    long chargedBytes;
+
     /** The number of ticks since it became dirty. */
     int ticks;
 
@@ -125,7 +128,10 @@ final class FileContents {
   /** Like {@link #write}, for a new length. */
   boolean resize(Node file, long length, long nowMillis) {
     Content content = contents.get(file);
-    if (content == null || length > limit(content) || !reserve(content, (int) length)) {
+    if (content == null
+        || length > limit(content)
+        || !reserve(content, (int) length)
+        || !charge(content, length)) {
       return false;
     }
     if (length < file.length) {
@@ -137,6 +143,16 @@ final class FileContents {
     file.contentVersion++;
     dirty.put(file, content);
     return true;
+  }
+
+  /** The master needs room for each version in full, under each of the file's names. */
+  private static boolean charge(Content content, long length) {
+    long growth = Math.max(0, length - content.chargedBytes);
+    boolean fits = content.node.trySpend(growth * content.node.links, 0);
+    if (fits) {
+      content.chargedBytes += growth;
+    }
+    return fits;
   }
 
   private static int limit(Content content) {
@@ -205,6 +221,7 @@ final class FileContents {
       return;
     }
     content.ticks = 0;
+    content.chargedBytes = 0;
     boolean wasSynced = content.synced;
     boolean replaced = content.sequence > 0 && journal.withdraw(content.sequence);
     if (!replaced) {
@@ -231,6 +248,12 @@ final class FileContents {
   void release(Node file) {
     commit(file, false);
     discard(file);
+  }
+
+  /** Releases the files at or below a node. */
+  void releaseWithin(Node top) {
+    commitWithin(top);
+    contents.keySet().stream().filter(file -> file.isWithin(top)).toList().forEach(this::discard);
   }
 
   /** Creates an unsent file empty and open. The caller must write the content that it had. */

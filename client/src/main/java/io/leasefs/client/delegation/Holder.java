@@ -7,7 +7,7 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +34,7 @@ final class Holder {
   final List<ObjIntConsumer<LeaseFsException>> lossListeners = new CopyOnWriteArrayList<>();
 
   /** The files for which this client's writers are open, or about to be. */
-  final Set<FileId> writing = new HashSet<>();
+  final Set<FileId> writing = new LinkedHashSet<>();
 
   /** For each lookup in flight, the files whose writers have closed since it began. */
   final Set<Set<FileId>> closedDuringLookups = Sets.newIdentityHashSet();

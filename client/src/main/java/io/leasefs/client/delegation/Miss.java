@@ -14,6 +14,8 @@ final class Miss extends RuntimeException {
     LISTING,
     /** The node's attributes. */
     STATUS,
+    /** A new allowance for the node's delegation. */
+    ALLOWANCE,
     /** Only the master can decide it, so the node's delegation must be returned. */
     MASTER
   }

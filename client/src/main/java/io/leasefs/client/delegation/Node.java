@@ -1,5 +1,8 @@
 package io.leasefs.client.delegation;
 
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
@@ -64,6 +67,11 @@ final class Node {
   /** Whether the open writers may have made holes. */
   boolean sparse;
 
+  boolean hasSnapshots;
+
+  /** Present for the root of a delegation under a quota. */
+  @Nullable Budget budget;
+
   /** The last journal entry that concerns it. */
   long sequence;
 
@@ -89,6 +97,12 @@ final class Node {
     this.shared = status.hasOtherNames();
     this.fetched = status;
     set(status);
+  }
+
+  static Node of(Caching.Lookup reply) {
+    Node node = new Node(reply.found().orElseThrow().status(), reply.leased());
+    node.hasSnapshots = reply.conditions().contains(Delegating.Condition.HAS_SNAPSHOTS);
+    return node;
   }
 
   static NavigableMap<String, Node> noChildren() {
@@ -131,6 +145,19 @@ final class Node {
       top = top.parent;
     }
     return top;
+  }
+
+  /** Whether this entry of the directory holds its snapshots, which only the master knows. */
+  boolean keepsSnapshotsIn(String entry) {
+    return hasSnapshots && entry.equals(SnapshotApi.DIRECTORY_NAME);
+  }
+
+  /**
+   * Takes room from the delegation's allowance, if it needs one. Returns whether there was enough.
+   */
+  boolean trySpend(long bytes, long files) {
+    Budget limit = root().budget;
+    return limit == null || limit.trySpend(bytes, files);
   }
 
   boolean isWithin(Node ancestor) {

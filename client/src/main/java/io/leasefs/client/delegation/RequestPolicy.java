@@ -6,7 +6,7 @@ import java.util.Map;
 
 /**
  * Decides when to ask for a delegation: at the second change in a directory, and after a refusal or
- * a recall only once a growing pause has passed. Reads no clock.
+ * a return only once a pause has passed. Only contention makes the pause grow. Reads no clock.
  */
 final class RequestPolicy {
   private static final int MAX_DIRECTORIES = 1_024;
@@ -17,7 +17,14 @@ final class RequestPolicy {
   /** A directory that has not been contended for this long starts again with the first pause. */
   private static final long FORGET_NANOS = 2 * MAX_PAUSE_NANOS;
 
+  private static final long SHORT_PAUSE_NANOS = 50_000_000L;
+
+  /** Keeps the time for listing a tree again to a fraction of the time without it. */
+  private static final long PAUSE_PER_NODE_NANOS = 100_000L;
+
   private static final class Directory {
+    long postponedNanos;
+    long shortPauseNanos;
     long usedNanos;
     long contendedNanos;
     long pauseNanos;
@@ -31,6 +38,7 @@ final class RequestPolicy {
     boolean ask =
         known != null
             && now - known.usedNanos < RECENT_NANOS
+            && (known.shortPauseNanos == 0 || now - known.postponedNanos >= known.shortPauseNanos)
             && (known.pauseNanos == 0 || now - known.contendedNanos >= known.pauseNanos);
     directory(path).usedNanos = now;
     return ask;
@@ -43,6 +51,14 @@ final class RequestPolicy {
             ? FIRST_PAUSE_NANOS
             : Math.min(MAX_PAUSE_NANOS, 4 * directory.pauseNanos);
     directory.contendedNanos = now;
+    directory.usedNanos = now;
+  }
+
+  /** Leaves time for one request at the master, for which this many nodes have been dropped. */
+  void postpone(FilePath path, int nodes, long now) {
+    Directory directory = directory(path);
+    directory.shortPauseNanos = SHORT_PAUSE_NANOS + nodes * PAUSE_PER_NODE_NANOS;
+    directory.postponedNanos = now;
     directory.usedNanos = now;
   }
 

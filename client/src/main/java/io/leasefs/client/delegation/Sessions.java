@@ -1,5 +1,6 @@
 package io.leasefs.client.delegation;
 
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import java.util.Optional;
@@ -140,8 +141,12 @@ final class Sessions {
                 sent ->
                     holder.router.ask("delegation", master -> master.delegate(open.id, directory))),
         grant -> {
-          if (!open.accept(grant)) {
+          boolean temporary =
+              grant.leased() || grant.conditions().contains(Delegating.Condition.REQUEST_PENDING);
+          if (!temporary) {
             refused.run();
+          } else if (!open.accept(grant)) {
+            holder.policy.postpone(directory, 0, holder.now());
           }
           done.run();
         },

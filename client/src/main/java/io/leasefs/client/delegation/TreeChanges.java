@@ -76,6 +76,7 @@ final class TreeChanges {
           directory.path().child(name).text(), ErrorCode.ALREADY_EXISTS, "exists already");
     }
     Node node = new Node(newStatus(directory, name, entry, user, now), true);
+    spend(directory, 0);
     nextId++;
     attach(directory, node, now);
     locks.created(node);
@@ -137,9 +138,12 @@ final class TreeChanges {
     trees.requireChangeable(file);
     if (file.isDirectory()
         || !file.root().equals(directory.root())
-        || file.links >= PathChange.CreateLink.MAX_NAMES) {
+        || file.links >= PathChange.CreateLink.MAX_NAMES
+        // A quota may count more than the length of a file that writers have had.
+        || (file.root().budget != null && !contents.has(file))) {
       throw new Miss(Miss.Need.MASTER, directory);
     }
+    spend(directory, file.length);
     contents.commit(file, false);
     add(
         file,
@@ -182,7 +186,8 @@ final class TreeChanges {
     }
     if (to.isWithin(moved)
         || moved.shared
-        || (!from.root().equals(to.root()) && hasLinksWithin(moved))
+        || (!from.root().equals(to.root())
+            && (from.root().budget != null || to.root().budget != null || hasLinksWithin(moved)))
         || (replaced != null && replaced.isDirectory() != moved.isDirectory())) {
       throw new Miss(Miss.Need.MASTER, moved);
     }
@@ -299,7 +304,10 @@ final class TreeChanges {
   }
 
   private void checkRemovable(Node node) {
-    if (!trees.isPlain(node) || (node.otherNames.isEmpty() && locks.isLocked(node))) {
+    requireAllowance(node); // It makes the master wait for this removal before it refuses others.
+    if (!trees.isPlain(node)
+        || node.hasSnapshots
+        || (node.otherNames.isEmpty() && locks.isLocked(node))) {
       throw new Miss(Miss.Need.MASTER, node);
     }
     if (node.isDirectory() && node.parts > 0) {
@@ -307,8 +315,25 @@ final class TreeChanges {
     }
   }
 
+  /** Takes the room for a new entry. Nothing may fail afterwards. */
+  private static void spend(Node directory, long bytes) {
+    requireAllowance(directory);
+    if (!directory.trySpend(bytes, 1)) {
+      throw new Miss(Miss.Need.MASTER, directory);
+    }
+  }
+
+  private static void requireAllowance(Node node) {
+    Node root = node.root();
+    if (root.budget != null && root.budget.isLow()) {
+      throw new Miss(Miss.Need.ALLOWANCE, root);
+    }
+  }
+
   private static FilePath checkedPath(Node directory, String name) {
-    if (name.startsWith(FilePath.HIDDEN_PREFIX) || name.indexOf('/') >= 0) {
+    if (name.startsWith(FilePath.HIDDEN_PREFIX)
+        || name.indexOf('/') >= 0
+        || directory.keepsSnapshotsIn(name)) {
       throw new Miss(Miss.Need.MASTER, directory);
     }
     return directory.path().child(name);

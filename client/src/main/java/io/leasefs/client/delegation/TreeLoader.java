@@ -1,6 +1,7 @@
 package io.leasefs.client.delegation;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
@@ -32,7 +33,7 @@ final class TreeLoader {
   /** Lists a directory, or gives up its delegation. Never fails. */
   CompletableFuture<Boolean> list(Node directory) {
     if (directory.parts > MAX_ENTRIES) {
-      session.giveUp(directory.root());
+      session.backOff(directory.root());
       return CompletableFuture.completedFuture(false);
     }
     return fetch(
@@ -42,7 +43,7 @@ final class TreeLoader {
           if (directory.children == null) {
             List<Node> nodes = new ArrayList<>();
             for (Caching.Lookup entry : entries) {
-              Node node = new Node(entry.found().orElseThrow().status(), entry.leased());
+              Node node = Node.of(entry);
               node.current &= isSettled(node, closed);
               nodes.add(node);
             }
@@ -83,6 +84,31 @@ final class TreeLoader {
         });
   }
 
+  /** Obtains a new allowance once the master has all that the old one covers. Never fails. */
+  CompletableFuture<Boolean> refill(Node root) {
+    Budget budget = Objects.requireNonNull(root.budget);
+    if (budget.request.isDone()) {
+      session.contents.commitWithin(root);
+      Delegating.Allowance applied = budget.spent();
+      FilePath directory = root.path();
+      CompletableFuture<Void> sent = session.journal.flush(session.journal.last());
+      budget.request =
+          fetch(
+              root,
+              () ->
+                  sent.thenCompose(
+                      done ->
+                          holder.router.ask(
+                              "allowance",
+                              master -> master.requestAllowance(session.id, directory))),
+              (allowance, closed) -> {
+                budget.grant(allowance, applied);
+                return true;
+              });
+    }
+    return budget.request;
+  }
+
   private static Caching.Lookup requireFound(Caching.Lookup reply) {
     if (reply.found().isEmpty()) {
       throw notDelegated();
@@ -105,7 +131,7 @@ final class TreeLoader {
           boolean known = session.trees.contains(node);
           boolean applied = known && reply.isPresent() && apply.test(reply.get(), closed);
           if (known && reply.isEmpty()) {
-            session.giveUp(node.root());
+            session.backOff(node.root());
           }
           holder.monitor.later(() -> result.complete(applied));
         };

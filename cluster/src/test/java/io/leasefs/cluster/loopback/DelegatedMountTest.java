@@ -130,7 +130,8 @@ class DelegatedMountTest {
     assertThat(mount.lookups()).isEqualTo(lookups);
 
     assertThat(content(path + "/sub/open")).isEqualTo("unsent");
-
+    assertThat(isDelegated()).isTrue();
+    client.mkdir(path + "/foreign");
     assertThat(isDelegated()).isFalse();
     assertThat(mount.invalidatedAttributes).contains(file.inode(), sub);
     assertThat(content(path + "/old")).isEqualTo("hello");
@@ -299,7 +300,7 @@ class DelegatedMountTest {
   }
 
   @Test
-  void quotaEndsDelegationsAndRefusesAtOnce() {
+  void fullQuotaRefusesAtOnce() {
     mountAndObtainDelegation(true);
     mount.put(dir, "f", "x");
     client.setQuota(path, new Quota(Quota.UNLIMITED, client.quota(path).usedFiles()));

@@ -193,6 +193,8 @@ class OwnershipTest {
     var unknown = new Caching.Session(new SessionId(1), OTHER_ID, 1);
     withRequestId("CacheChangePath", id -> cacheChangePath(master, id, unknown));
     withRequestId("CacheWriteFiles", id -> cacheWriteFiles(master, id, unknown));
+    withCacheSessions(
+        "RequestAllowance", (api, session) -> api.requestAllowance(session, FilePath.ROOT));
     withCacheSessions("Delegate", (api, session) -> api.delegate(session, FilePath.ROOT));
     withCacheSessions("CacheLookup", (api, session) -> api.cacheLookup(session, FilePath.ROOT, 0));
   }

@@ -31,8 +31,15 @@ public final class Caching {
    * @param releases the number of the client's latest {@link Release}. After a request with this
    *     number, the master ignores releases up to it. It begins at 1, and is 0 if the master does
    *     not accept releases.
+   * @param cooperative in a delegation session, whether both sides know demands, conditions and
+   *     allowances. The master sets it, and an older client does not send it back.
    */
-  public record Session(SessionId id, ClientId client, long ttlNanos, long releases) {
+  public record Session(
+      SessionId id, ClientId client, long ttlNanos, long releases, boolean cooperative) {
+    public Session(SessionId id, ClientId client, long ttlNanos, long releases) {
+      this(id, client, ttlNanos, releases, false);
+    }
+
     /** A session without releases. */
     public Session(SessionId id, ClientId client, long ttlNanos) {
       this(id, client, ttlNanos, 0);
@@ -50,12 +57,24 @@ public final class Caching {
    * @param ended the client must discard everything, then close the session
    * @param renewed whether the session is valid for another TTL
    * @param revoked the revocations that follow the acknowledged ones
+   * @param demands one for each revocation of a delegation; none from an older master
    */
-  public record Renewal(boolean ended, boolean renewed, List<FilePath> revoked) {
+  public record Renewal(
+      boolean ended, boolean renewed, List<FilePath> revoked, List<Delegating.Demand> demands) {
     public static final Renewal ENDED = new Renewal(true, false, List.of());
 
     public Renewal {
       revoked = List.copyOf(revoked);
+      demands = List.copyOf(demands);
+    }
+
+    public Renewal(boolean ended, boolean renewed, List<FilePath> revoked) {
+      this(ended, renewed, revoked, List.of());
+    }
+
+    /** What the revocation at this index asks for. */
+    public Delegating.Demand demand(int index) {
+      return demands.isEmpty() ? Delegating.Demand.YIELD : demands.get(index);
     }
   }
 
@@ -64,10 +83,23 @@ public final class Caching {
    *
    * @param found empty if the path does not exist; a directory has no chunks
    * @param leased whether the reply may be cached. In a delegation session, this also means that no
-   *     writer, fencing token, quota, snapshot or hidden entry can make a change fail.
+   *     writer, fencing token, quota, snapshot or hidden entry can make a change fail, except as
+   *     the conditions say.
    * @param revocations the session's count at the time; a later one may have overtaken this reply
    */
-  public record Lookup(Optional<FileLayout> found, boolean leased, long revocations) {}
+  public record Lookup(
+      Optional<FileLayout> found,
+      boolean leased,
+      long revocations,
+      List<Delegating.Condition> conditions) {
+    public Lookup {
+      conditions = List.copyOf(conditions);
+    }
+
+    public Lookup(Optional<FileLayout> found, boolean leased, long revocations) {
+      this(found, leased, revocations, List.of());
+    }
+  }
 
   /**
    * One page of a directory. The directory's lease covers the names of its entries. An entry that

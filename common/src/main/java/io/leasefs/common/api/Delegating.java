@@ -11,8 +11,9 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Messages of delegations. A delegation is an exclusive cache lease on a directory and everything
- * below it. Its holder may answer lookups, grant range locks and delay changes there. Any other
- * access recalls it, and waits until the holder has sent those locks and changes.
+ * below it. Its holder may answer lookups, grant range locks and delay changes there. Another
+ * client's lookup waits until the holder has sent those changes. Its change or lock recalls the
+ * delegation.
  *
  * <p>Delegations belong to a {@link Caching} session that holds no shared leases. A recall is a
  * revocation in that session.
@@ -32,6 +33,31 @@ public final class Delegating {
    * @param firstId the first of {@link #IDS} ids that the holder may give to new inodes
    */
   public record Session(Caching.Session leases, FileId firstId) {}
+
+  /** What a revocation asks of a holder. */
+  public enum Demand {
+    /** Return the delegation, because another writer needs it. */
+    YIELD,
+    /** Return it for any other reason. */
+    RETURN,
+    /** Send its delayed changes, and keep it. */
+    FLUSH
+  }
+
+  /** What a holder must know of a grant or lookup besides the status. */
+  public enum Condition {
+    /** Changes in the granted directory need an {@link Allowance}. */
+    UNDER_QUOTA,
+    /** The directory has an entry that is not listed, and cannot be removed. */
+    HAS_SNAPSHOTS,
+    /** Only a request in progress has prevented the grant. */
+    REQUEST_PENDING
+  }
+
+  /** What a holder may add to a delegated directory under a quota. Directories count as files. */
+  public record Allowance(long bytes, long files) {
+    public static final Allowance NONE = new Allowance(0, 0);
+  }
 
   /**
    * Changes that a holder has already shown to its programs. They apply in order until one fails,

@@ -566,6 +566,15 @@ public interface MasterApi extends LockApi, SnapshotApi {
   }
 
   /**
+   * Reserves room in the quotas of a delegated directory. The reply replaces the earlier allowance,
+   * and must also cover the changes that were not applied when this was called.
+   */
+  default CompletableFuture<Delegating.Allowance> requestAllowance(
+      Caching.Session session, FilePath directory) {
+    return Delegating.unsupported();
+  }
+
+  /**
    * Returns the chunk that holds the offset, or else the file's last chunk, after trying to make it
    * writable. Fails with UNKNOWN_SESSION if the opening has ended, and FENCED if its token is too
    * small.

@@ -16,6 +16,7 @@ public enum Feature {
   DISK_CHANGES(2, "adding, draining and removing disks"),
   SMALL_FILE_CHAINS(2, "forwarding small files between chunkservers"),
   MAINTENANCE(2, "maintenance mode"),
+  ALLOWANCES(2, "delegations under quotas"),
   PARTIAL_COPIES(2, "copies that lack blocks");
 
   private final int level;

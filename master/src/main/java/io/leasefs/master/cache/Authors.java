@@ -38,6 +38,17 @@ final class Authors {
             .isPresent();
   }
 
+  /** Only another client's change of files makes a holder back off. */
+  static Delegating.Demand demandOn(CacheSessionEntry holder, Operation operation) {
+    boolean competes =
+        switch (operation) {
+          case Operation.FileOperation o -> !holder.isOf(o.call().id().client());
+          case Operation.WriteFiles o -> !holder.isOf(o.call().id().client());
+          default -> false;
+        };
+    return competes ? Delegating.Demand.YIELD : Delegating.Demand.RETURN;
+  }
+
   /** Whether a client awaits this change of the namespace, and would repeat it if told to. */
   static boolean isFromClient(Operation operation) {
     return operation instanceof Operation.NamespaceOperation

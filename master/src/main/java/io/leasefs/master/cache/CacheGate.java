@@ -1,6 +1,7 @@
 package io.leasefs.master.cache;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -109,7 +110,10 @@ public final class CacheGate implements ProposalGate {
     }
     // What it names by id may have moved since it arrived.
     Holder delegate =
-        table.recall(context.read(view -> new WriteSet(operation, view)).reach, isAuthor);
+        table.recall(
+            context.read(view -> new WriteSet(operation, view)).reach,
+            isAuthor,
+            holder -> Authors.demandOn(holder.session(), operation));
     return delegate != null ? delegate : sharing;
   }
 
@@ -156,6 +160,7 @@ public final class CacheGate implements ProposalGate {
   public <T> void afterRecall(
       Function<StateView, List<Scope>> reach,
       Optional<SessionId> holder,
+      Delegating.Demand demand,
       CompletableFuture<T> reply,
       Consumer<CompletableFuture<T>> request) {
     Optional<Holder> own =
@@ -183,7 +188,11 @@ public final class CacheGate implements ProposalGate {
             });
     admit(
         ended,
-        () -> recall(reach, holder),
+        () ->
+            table.recall(
+                resolve(reach),
+                one -> holder.equals(Optional.of(one.session().session())),
+                _ -> demand),
         () -> {
           if (reply.isDone()) {
             ended.cancel(false);
@@ -193,12 +202,21 @@ public final class CacheGate implements ProposalGate {
         });
   }
 
-  /** Runs a session's lookup once other sessions have returned the path. */
+  /**
+   * Runs a lookup once other sessions have sent the changes that they have delayed in its scope.
+   */
   public void beforeLookup(
-      Caching.Session session, FilePath path, CompletableFuture<?> reply, Runnable lookup) {
+      Optional<Caching.Session> session, Scope scope, CompletableFuture<?> reply, Runnable lookup) {
     if (table.hasDelegations()) {
-      List<Scope> scope = List.of(new Scope(path, false));
-      admit(reply, () -> recall(_ -> scope, Optional.of(session.id())), lookup);
+      var reader = new CacheLeaseTable.Reader(session);
+      admit(
+          reply,
+          () -> table.flush(resolve(_ -> List.of(scope)), reader, context.clock.nanos()),
+          () -> {
+            if (!reply.isDone()) {
+              lookup.run();
+            }
+          });
     } else {
       lookup.run();
     }
@@ -221,10 +239,8 @@ public final class CacheGate implements ProposalGate {
         });
   }
 
-  private @Nullable Holder recall(
-      Function<StateView, List<Scope>> reach, Optional<SessionId> exempt) {
-    Set<Scope> scopes = context.read(view -> WriteSet.recalling(view, reach.apply(view)).reach);
-    return table.recall(scopes, holder -> exempt.equals(Optional.of(holder.session().session())));
+  private Set<Scope> resolve(Function<StateView, List<Scope>> reach) {
+    return context.read(view -> WriteSet.recalling(view, reach.apply(view)).reach);
   }
 
   private void admit(

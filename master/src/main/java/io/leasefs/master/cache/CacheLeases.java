@@ -56,6 +56,7 @@ public final class CacheLeases {
   private final Set<Holder> toNotify = new LinkedHashSet<>();
 
   private final DelegationGrants grants;
+  private final Allowances allowances;
   private final CacheEvents events;
 
   /** The term in which this serves; 0 before it starts. */
@@ -82,6 +83,7 @@ public final class CacheLeases {
     this.gate =
         new CacheGate(context, table, () -> table.sessionCount() + opening > 0, this::publish);
     this.grants = new DelegationGrants(context, this, table, List.of(gate.pending, gate.recalling));
+    this.allowances = new Allowances(context, this, table);
   }
 
   /** Must run before the first proposal of the term. */
@@ -112,6 +114,10 @@ public final class CacheLeases {
 
   public DelegationGrants grants() {
     return grants;
+  }
+
+  public Allowances allowances() {
+    return allowances;
   }
 
   /** Whether a lookup in this term may have to wait for a recall. Any thread. */
@@ -155,7 +161,7 @@ public final class CacheLeases {
         entry ->
             reply.complete(
                 new Delegating.Session(
-                    new Caching.Session(entry.session(), client, ttl),
+                    new Caching.Session(entry.session(), client, ttl, 0, true),
                     entry.firstId().orElseThrow())));
   }
 
@@ -220,6 +226,7 @@ public final class CacheLeases {
     }
     Poll poll =
         new Poll(acknowledged, table.renew(holder, acknowledged, context.clock.nanos()), reply);
+    allowances.releaseReturned(holder);
     gate.resumeChanges(holder);
     publish();
     context.afterBarrier(
@@ -262,12 +269,10 @@ public final class CacheLeases {
   private void answerPoll(Holder holder) {
     Poll poll = polls.remove(holder);
     if (poll != null) {
-      poll.reply()
-          .complete(
-              new Caching.Renewal(
-                  false,
-                  poll.renewed(),
-                  table.send(holder, poll.acknowledged(), context.clock.nanos())));
+      List<FilePath> revoked = table.send(holder, poll.acknowledged(), context.clock.nanos());
+      List<Delegating.Demand> demands =
+          holder.session().delegates() ? table.demands(holder, revoked.size()) : List.of();
+      poll.reply().complete(new Caching.Renewal(false, poll.renewed(), revoked, demands));
     }
   }
 
@@ -296,8 +301,14 @@ public final class CacheLeases {
     }
     if (holder.session().delegates()) {
       FilePath canonical = PendingWrites.leadsTo(view, path);
-      boolean held = table.isDelegatedTo(holder, canonical) && view.isPlain(canonical);
-      return new Caching.Lookup(found, held, holder.revocations());
+      List<Delegating.Condition> conditions = view.conditions(canonical);
+      boolean held =
+          table
+                  .delegationOf(holder, canonical)
+                  .filter(root -> view.isPlain(canonical, root))
+                  .isPresent()
+              && (session.cooperative() || conditions.isEmpty());
+      return new Caching.Lookup(found, held, holder.revocations(), conditions);
     }
     table.release(holder, session.releases(), List.of()); // A late release must not end this lease.
     boolean leased =

@@ -1,6 +1,7 @@
 package io.leasefs.master.cache;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -43,8 +44,8 @@ public final class DelegationGrants {
       Optional<Identity> caller,
       CompletableFuture<Caching.Lookup> reply) {
     Optional<FilePath> path = context.read(view -> grantable(session, view, directory, caller));
-    if (path.isEmpty()) {
-      reply.complete(refusal());
+    if (path.isEmpty() || context.read(view -> isPending(view, path.get()))) {
+      reply.complete(refusal(path.isPresent()));
       return;
     }
     caches
@@ -59,18 +60,24 @@ public final class DelegationGrants {
       Caching.Session session, StateView view, FilePath directory, Optional<Identity> caller) {
     Holder holder = caches.findActive(session);
     Optional<FilePath> path = grantable(session, view, directory, caller);
-    if (holder == null || path.isEmpty() || !table.delegate(holder, path.get())) {
-      return refusal();
+    if (holder == null
+        || path.isEmpty()
+        || isPending(view, path.get())
+        || !table.delegate(holder, path.get(), session.cooperative())) {
+      return refusal(path.isPresent());
     }
     context.background(caches::publish); // outside the state's lock
     FileStatus status = view.access(caller).withXattrs(view.stat(path.get()));
     return new Caching.Lookup(
         Optional.of(new FileLayout(status.id(), status, List.of(), true)),
         true,
-        holder.revocations());
+        holder.revocations(),
+        view.conditions(path.get()));
   }
 
-  /** The directory's current path, if nothing but shared leases prevents its delegation. */
+  /**
+   * The directory's current path, if only shared leases and requests can prevent its delegation.
+   */
   private Optional<FilePath> grantable(
       Caching.Session session, StateView view, FilePath directory, Optional<Identity> caller) {
     Holder holder = caches.findActive(session);
@@ -80,12 +87,20 @@ public final class DelegationGrants {
             && holder.session().delegates()
             && !context.isHeapNearlyFull()
             && view.mayDelegate(path, caller)
-            && pending.stream().noneMatch(requests -> requests.mayChangeWithin(view, path))
+            && (session.cooperative() || view.conditions(path).isEmpty())
             && table.mayDelegate(holder, path, MAX_FOREIGN_LEASES);
     return grantable ? Optional.of(path) : Optional.empty();
   }
 
-  private static Caching.Lookup refusal() {
-    return new Caching.Lookup(Optional.empty(), false, 0);
+  private boolean isPending(StateView view, FilePath directory) {
+    return pending.stream().anyMatch(requests -> requests.mayChangeWithin(view, directory));
+  }
+
+  private static Caching.Lookup refusal(boolean temporary) {
+    return new Caching.Lookup(
+        Optional.empty(),
+        false,
+        0,
+        temporary ? List.of(Delegating.Condition.REQUEST_PENDING) : List.of());
   }
 }

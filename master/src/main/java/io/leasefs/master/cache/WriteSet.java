@@ -124,6 +124,7 @@ final class WriteSet {
           Operation.PurgeFiles _,
           Operation.OpenCacheSession _,
           Operation.EndCacheSessions _,
+          Operation.SetAllowance _,
           Operation.OpenLockSession _,
           Operation.ChangeLocks _,
           Operation.SetRevoked _,

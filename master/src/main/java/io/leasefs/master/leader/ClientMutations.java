@@ -150,7 +150,8 @@ final class ClientMutations {
               context.read(
                   view -> ExpiredOpenings.blocking(made, committed.result(), caller, view));
           if (expired.isEmpty()) {
-            seal(committed.toSeal(), () -> result.complete(committed.result()));
+            Runnable reply = () -> result.complete(committed.result());
+            seal(committed.toSeal(), () -> caches.allowances().reclaim(committed.result(), reply));
           } else {
             recover(expired, result, () -> mutate(id, caller, operation, result));
           }

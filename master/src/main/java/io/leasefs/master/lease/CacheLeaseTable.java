@@ -4,6 +4,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.api.Delegating.Demand;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +76,28 @@ public final class CacheLeaseTable {
     default void ended(Holder holder, FilePath directory) {}
   }
 
+  private record Revocation(FilePath path, Demand demand) {}
+
+  private record Delegation(Holder holder, FilePath directory) {}
+
+  /** One lookup, with the number of the flush that it needs of each delegation. */
+  public static final class Reader {
+    private final Optional<Caching.Session> session;
+    private final Map<Delegation, Long> flushes = new HashMap<>();
+
+    public Reader(Optional<Caching.Session> session) {
+      this.session = session;
+    }
+
+    private boolean isIn(Holder holder) {
+      return session.filter(own -> own.id().equals(holder.session.session())).isPresent();
+    }
+
+    private boolean isClientOf(Holder holder) {
+      return session.filter(own -> holder.session.isOf(own.client())).isPresent();
+    }
+  }
+
   /** One cache session. */
   public static final class Holder {
     private final CacheSessionEntry session;
@@ -81,8 +106,14 @@ public final class CacheLeaseTable {
     /** Leases that are not revoked, oldest first. */
     private final LinkedHashSet<FilePath> granted = new LinkedHashSet<>();
 
-    /** Revocations that are not acknowledged, in order. */
+    /** Leases whose revocation is not acknowledged. */
     private final LinkedHashSet<FilePath> revoked = new LinkedHashSet<>();
+
+    /** Those revocations, and the demands for a flush, in order. */
+    private final ArrayDeque<Revocation> unacknowledged = new ArrayDeque<>();
+
+    /** The delegations that the holder can flush without returning them. */
+    private final Map<FilePath, ReadPressure> flushable = new HashMap<>();
 
     /** When each unacknowledged revocation was first sent, in order. */
     private final ArrayDeque<Long> sentNanos = new ArrayDeque<>();
@@ -115,7 +146,7 @@ public final class CacheLeaseTable {
 
     /** The number of revocations in this session so far. */
     public long revocations() {
-      return acknowledged + revoked.size();
+      return acknowledged + unacknowledged.size();
     }
   }
 
@@ -232,7 +263,7 @@ public final class CacheLeaseTable {
   /**
    * Grants a delegation in place of the holder's own ones there, unless anything else is leased.
    */
-  public boolean delegate(Holder holder, FilePath directory) {
+  public boolean delegate(Holder holder, FilePath directory, boolean flushable) {
     Scope tree = new Scope(directory, true);
     if (!mayDelegate(holder, directory, 0) || blocker(List.of(tree), _ -> false) != null) {
       return false;
@@ -241,6 +272,7 @@ public final class CacheLeaseTable {
     delegated.put(directory.text(), holder);
     for (String text : replaced) {
       holder.granted.remove(new FilePath(text));
+      holder.flushable.remove(new FilePath(text));
       delegatedBytes -= bytesOf(new FilePath(text));
       listener.ended(holder, new FilePath(text));
       if (!text.equals(directory.text())) {
@@ -251,6 +283,9 @@ public final class CacheLeaseTable {
       revokeOldest(holder);
     }
     holder.granted.add(directory);
+    if (flushable) {
+      holder.flushable.put(directory, new ReadPressure());
+    }
     delegatedBytes += bytesOf(directory);
     listener.granted(holder, directory);
     return true;
@@ -260,32 +295,70 @@ public final class CacheLeaseTable {
    * Recalls the delegations that an access to these scopes reaches. Returns one holder that the
    * access must wait for; null if there is none.
    */
-  public @Nullable Holder recall(Collection<Scope> scopes, Predicate<Holder> exempt) {
+  public @Nullable Holder recall(
+      Collection<Scope> scopes, Predicate<Holder> exempt, Function<Holder, Demand> demand) {
     Holder blocker = null;
-    for (Scope scope : scopes) {
-      for (Map.Entry<String, Holder> one : delegationsAt(scope).entrySet()) {
-        if (!exempt.test(one.getValue())) {
-          blocker = one.getValue();
-          revoke(blocker, new FilePath(one.getKey()));
-        }
+    for (Delegation one : delegationsAt(scopes)) {
+      if (exempt.test(one.holder)) {
+        Optional.ofNullable(one.holder.flushable.get(one.directory))
+            .ifPresent(ReadPressure::changed);
+      } else {
+        blocker = one.holder;
+        revoke(blocker, one.directory, demand.apply(blocker));
       }
     }
-    return blocker != null || scopes.isEmpty() || !inheritsDelegations
-        ? blocker
+    return blocker != null ? blocker : inheritedBlocker(scopes, exempt);
+  }
+
+  /** Like {@link #recall}, for a lookup. A holder need only send the changes that preceded it. */
+  public @Nullable Holder flush(Collection<Scope> scopes, Reader reader, long now) {
+    Holder blocker = null;
+    for (Delegation one : delegationsAt(scopes)) {
+      if (!reader.isIn(one.holder)
+          && one.holder.acknowledged
+              < reader.flushes.computeIfAbsent(one, _ -> demandFlush(one, reader, now))) {
+        blocker = one.holder;
+      }
+    }
+    return blocker != null ? blocker : inheritedBlocker(scopes, reader::isIn);
+  }
+
+  /** Returns the number of the revocation to wait for. Readers share one until it has been sent. */
+  private long demandFlush(Delegation delegation, Reader reader, long now) {
+    Holder holder = delegation.holder;
+    Revocation flush = new Revocation(delegation.directory, Demand.FLUSH);
+    if (holder.unacknowledged.stream()
+        .skip(holder.sent - holder.acknowledged)
+        .noneMatch(flush::equals)) {
+      ReadPressure pressure = holder.flushable.get(flush.path);
+      // A holder that asks for shared leases there has stopped using the delegation.
+      if (pressure == null || reader.isClientOf(holder) || pressure.isExcessiveAfterFlush(now)) {
+        revoke(holder, flush.path, Demand.RETURN);
+      } else {
+        holder.unacknowledged.add(flush);
+        onRevocation.accept(holder);
+      }
+    }
+    return holder.revocations();
+  }
+
+  private @Nullable Holder inheritedBlocker(Collection<Scope> scopes, Predicate<Holder> exempt) {
+    return scopes.isEmpty() || !inheritsDelegations
+        ? null
         : inherited.stream()
             .filter(holder -> holder.session.delegates() && !exempt.test(holder))
             .findFirst()
             .orElse(null);
   }
 
-  /** Whether a session of this client has delegations to return. */
+  /** Whether a session of this client has delegations to flush or return. */
   public boolean isRecalling(ClientId client) {
     return holders.values().stream()
         .anyMatch(
             holder ->
                 holder.session.delegates()
                     && holder.session.isOf(client)
-                    && (!holder.revoked.isEmpty() || isInherited(holder)));
+                    && (!holder.unacknowledged.isEmpty() || isInherited(holder)));
   }
 
   /** Whether any directory may be delegated. Any thread. */
@@ -298,9 +371,21 @@ public final class CacheLeaseTable {
     return inheritsDelegations || !delegationsAt(scope).isEmpty();
   }
 
-  /** Whether the path is in a delegation of this holder, recalled or not. */
-  public boolean isDelegatedTo(Holder holder, FilePath path) {
-    return delegationsAt(new Scope(path, false)).containsValue(holder);
+  /** This holder's delegation that contains the path, recalled or not. */
+  public Optional<FilePath> delegationOf(Holder holder, FilePath path) {
+    return delegationsAt(List.of(new Scope(path, false))).stream()
+        .filter(one -> one.holder.equals(holder))
+        .map(Delegation::directory)
+        .findFirst();
+  }
+
+  private List<Delegation> delegationsAt(Collection<Scope> scopes) {
+    List<Delegation> found = new ArrayList<>();
+    for (Scope scope : scopes) {
+      delegationsAt(scope)
+          .forEach((text, holder) -> found.add(new Delegation(holder, new FilePath(text))));
+    }
+    return found;
   }
 
   private Map<String, Holder> delegationsAt(Scope scope) {
@@ -338,13 +423,15 @@ public final class CacheLeaseTable {
                 range.forEach(
                     (text, all) -> {
                       FilePath path = new FilePath(text);
-                      all.forEach(holder -> revoke(holder, path));
+                      all.forEach(holder -> revoke(holder, path, Demand.YIELD));
                     }));
   }
 
-  private void revoke(Holder holder, FilePath path) {
+  private void revoke(Holder holder, FilePath path, Demand demand) {
     if (holder.granted.remove(path)) {
       holder.revoked.add(path);
+      holder.flushable.remove(path);
+      holder.unacknowledged.add(new Revocation(path, demand));
       onRevocation.accept(holder);
       if (holder.session.delegates()) {
         listener.recalled(holder, path);
@@ -384,7 +471,11 @@ public final class CacheLeaseTable {
           "cannot acknowledge " + acknowledged + " revocations: " + holder.sent + " were sent");
     }
     for (; holder.acknowledged < acknowledged; holder.acknowledged++) {
-      drop(holder, holder.revoked.removeFirst());
+      Revocation done = holder.unacknowledged.remove();
+      if (done.demand != Demand.FLUSH) {
+        holder.revoked.remove(done.path);
+        drop(holder, done.path);
+      }
       holder.sentNanos.remove();
     }
     if (holder.session.delegates()
@@ -424,11 +515,16 @@ public final class CacheLeaseTable {
     if (acknowledged != holder.acknowledged) {
       return List.of();
     }
-    List<FilePath> page = holder.revoked.stream().limit(PAGE).toList();
+    List<FilePath> page = holder.unacknowledged.stream().limit(PAGE).map(Revocation::path).toList();
     for (; holder.sent < acknowledged + page.size(); holder.sent++) {
       holder.sentNanos.add(now);
     }
     return page;
+  }
+
+  /** The demands of the revocations that {@link #send} has just returned. */
+  public List<Demand> demands(Holder holder, int count) {
+    return holder.unacknowledged.stream().limit(count).map(Revocation::demand).toList();
   }
 
   /** Removes a session that was closed or has expired. */
@@ -462,8 +558,14 @@ public final class CacheLeaseTable {
     Predicate<FilePath> related = other -> other.isWithin(path) || path.isWithin(other);
     List<Caching.Holder> found = new ArrayList<>();
     for (Holder holder : holders.values()) {
-      int revoked = (int) holder.revoked.stream().filter(related).count();
-      int held = revoked + (int) holder.granted.stream().filter(related).count();
+      int revoked =
+          (int)
+              holder.unacknowledged.stream()
+                  .map(Revocation::path)
+                  .filter(related)
+                  .distinct()
+                  .count();
+      int held = (int) holder.paths().stream().filter(related).count();
       if (held > 0 || isInherited(holder)) {
         found.add(
             new Caching.Holder(
@@ -495,7 +597,9 @@ public final class CacheLeaseTable {
                 one -> {
                   FilePath path = new FilePath(one.getKey());
                   Holder holder = one.getValue();
-                  return row(holder, Optional.of(path), 1, holder.revoked.contains(path), now);
+                  boolean wanted =
+                      holder.unacknowledged.stream().map(Revocation::path).anyMatch(path::equals);
+                  return row(holder, Optional.of(path), 1, wanted, now);
                 });
     return Stream.concat(sessions, page).toList();
   }
@@ -550,7 +654,7 @@ public final class CacheLeaseTable {
 
   private void revokeOldest(Holder holder) {
     if (!holder.granted.isEmpty()) {
-      revoke(holder, holder.granted.getFirst());
+      revoke(holder, holder.granted.getFirst(), Demand.YIELD);
     }
   }
 

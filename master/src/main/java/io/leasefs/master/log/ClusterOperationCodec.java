@@ -5,8 +5,10 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.rpc.codec.CachingCodec;
 import io.leasefs.common.rpc.codec.IdentityCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.security.Identity;
@@ -185,6 +187,24 @@ final class ClusterOperationCodec {
   static Operation toModel(OperationProto.EndCacheSessions from, boolean expiresOpenings) {
     return new Operation.EndCacheSessions(
         from.getSessionsList().stream().map(SessionId::new).toList(), expiresOpenings);
+  }
+
+  static OperationProto.SetAllowance toProto(Operation.SetAllowance o) {
+    var to =
+        OperationProto.SetAllowance.newBuilder()
+            .setSession(o.session().value())
+            .setDirectory(o.directory().text());
+    o.atLeast().ifPresent(amount -> to.setAtLeast(CachingCodec.toProto(amount)));
+    return to.build();
+  }
+
+  static Operation toModel(OperationProto.SetAllowance from) {
+    return new Operation.SetAllowance(
+        new SessionId(from.getSession()),
+        new FilePath(from.getDirectory()),
+        from.hasAtLeast()
+            ? Optional.of(CachingCodec.toModel(from.getAtLeast()))
+            : Optional.empty());
   }
 
   static OperationProto.EndExpiredOpenings toProto(Operation.EndExpiredOpenings o) {

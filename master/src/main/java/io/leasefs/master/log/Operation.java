@@ -1,5 +1,6 @@
 package io.leasefs.master.log;
 
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
@@ -733,6 +734,15 @@ public sealed interface Operation {
       files = List.copyOf(files);
     }
   }
+
+  /**
+   * Reserves room in the quotas of a delegated directory, or releases it.
+   *
+   * @param atLeast empty to release. An allowance never shrinks, because its holder may not learn
+   *     of that.
+   */
+  record SetAllowance(SessionId session, FilePath directory, Optional<Delegating.Allowance> atLeast)
+      implements Operation {}
 
   /**
    * Removes cache sessions that were closed or have expired. Unknown ones are skipped.

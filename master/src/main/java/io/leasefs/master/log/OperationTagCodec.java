@@ -41,6 +41,7 @@ final class OperationTagCodec {
           ClusterOperationCodec.createdBy(to, o.creator())
               .setOpenCacheSession(ClusterOperationCodec.toProto(o))
               .build();
+      case Operation.SetAllowance o -> to.setSetAllowance(ClusterOperationCodec.toProto(o)).build();
       case Operation.EndExpiredOpenings o ->
           to.setEndExpiredOpenings(ClusterOperationCodec.toProto(o)).build();
       case Operation.EndCacheSessions o when o.expiresOpenings() ->
@@ -114,6 +115,7 @@ final class OperationTagCodec {
       case END_CACHE_SESSIONS -> ClusterOperationCodec.toModel(from.getEndCacheSessions(), false);
       case EXPIRE_DELEGATION_SESSIONS ->
           ClusterOperationCodec.toModel(from.getExpireDelegationSessions(), true);
+      case SET_ALLOWANCE -> ClusterOperationCodec.toModel(from.getSetAllowance());
       case END_EXPIRED_OPENINGS -> ClusterOperationCodec.toModel(from.getEndExpiredOpenings());
       case CREATE_FILE -> FileOperationCodec.toModel(from.getCreateFile());
       case OPEN_FOR_WRITE -> FileOperationCodec.toModel(from.getOpenForWrite());

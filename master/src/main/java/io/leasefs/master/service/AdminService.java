@@ -377,15 +377,15 @@ public final class AdminService implements AdminApi {
             leader
                 .caches()
                 .gate()
-                .afterRecall(
-                    _ -> List.of(new Scope(path, false)),
+                .beforeLookup(
                     Optional.empty(),
+                    new Scope(path, false),
                     reply,
-                    answer ->
+                    () ->
                         LeaderCheck.answer(
                             leader.context(),
-                            answer,
-                            new FileSystemCheck(leader, path, after, pageSize(limit), answer)
+                            reply,
+                            new FileSystemCheck(leader, path, after, pageSize(limit), reply)
                                 ::start)));
   }
 

@@ -11,6 +11,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.cache.CacheLeases;
 import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.term.LeaderCheck;
@@ -103,7 +104,7 @@ final class CacheLookups {
                 () -> leader.caches().grants().request(session, directory, caller, reply)));
   }
 
-  /** Reads once other sessions have returned the path, and this master is known to lead. */
+  /** Reads once other sessions have flushed the path, and this master is known to lead. */
   private <T> CompletableFuture<T> read(
       Caching.Session session, FilePath path, BiFunction<CacheLeases, StateView, T> reads) {
     return loop.later(
@@ -114,7 +115,11 @@ final class CacheLookups {
           leader
               .caches()
               .gate()
-              .beforeLookup(session, path, reply, () -> LeaderCheck.answer(context, reply, answer));
+              .beforeLookup(
+                  Optional.of(session),
+                  new Scope(path, false),
+                  reply,
+                  () -> LeaderCheck.answer(context, reply, answer));
         });
   }
 

@@ -462,6 +462,14 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
+  public CompletableFuture<Delegating.Allowance> requestAllowance(
+      Caching.Session session, FilePath directory) {
+    ownership.checkSession(session.id());
+    return loop.later(
+        (leader, reply) -> leader.caches().allowances().request(session, directory, reply));
+  }
+
+  @Override
   public CompletableFuture<FileStatus> stat(FilePath path) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUpUnderLease(
@@ -598,8 +606,11 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<QuotaUsage> quota(FilePath path) {
+    // Without a quota, a statfs of the root must not wait for every holder in the cluster.
+    boolean limited =
+        state.read(view -> view.conditions(path)).contains(Delegating.Condition.UNDER_QUOTA);
     return requests.lookUp(
-        new Scope(path, false), // Nothing below a quota is delegated.
+        new Scope(path, limited),
         Requests.checked(access -> access.checkQuotaUsage(path), view -> view.quota(path)));
   }
 

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 
 /**
  * Delays the requests that do not pass the log's gate until the delegations that they reach have
- * been returned. Thread-safe and non-blocking.
+ * been flushed or returned. Thread-safe and non-blocking.
  */
 final class Recalls {
   private final ControlLoop loop;
@@ -36,11 +36,8 @@ final class Recalls {
             leader
                 .caches()
                 .gate()
-                .afterRecall(
-                    _ -> List.of(scope),
-                    Optional.empty(),
-                    reply,
-                    answer -> Requests.forward(lookup.get(), answer)));
+                .beforeLookup(
+                    Optional.empty(), scope, reply, () -> Requests.forward(lookup.get(), reply)));
   }
 
   /**
@@ -64,6 +61,7 @@ final class Recalls {
                             .map(path -> new Scope(path, false))
                             .toList(),
                     holder,
+                    Delegating.Demand.YIELD,
                     reply,
                     answer -> request.accept(leader.locks(), answer)));
   }

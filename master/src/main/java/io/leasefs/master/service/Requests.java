@@ -61,15 +61,15 @@ final class Requests {
 
   /** Not for layouts: strict reads and writes must not depend on clocks. */
   <T> CompletableFuture<T> lookUpUnderLease(Scope scope, Function<StateView, T> reads) {
-    return afterRecall(scope, () -> lookUp(reads, loop.alone() || loop.useLeaderLease()));
+    return afterFlush(scope, () -> lookUp(reads, loop.alone() || loop.useLeaderLease()));
   }
 
   /** A lookup of a path or a tree, which sees the changes that delegations have delayed there. */
   <T> CompletableFuture<T> lookUp(Scope scope, Function<StateView, T> reads) {
-    return afterRecall(scope, () -> lookUp(reads));
+    return afterFlush(scope, () -> lookUp(reads));
   }
 
-  private <T> CompletableFuture<T> afterRecall(Scope scope, Supplier<CompletableFuture<T>> lookup) {
+  private <T> CompletableFuture<T> afterFlush(Scope scope, Supplier<CompletableFuture<T>> lookup) {
     if (staleOk) {
       return lookup.get();
     }

@@ -2,6 +2,7 @@ package io.leasefs.master.service;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
@@ -144,6 +145,7 @@ final class SnapshotService implements SnapshotApi {
                   _ ->
                       List.of(new Scope(request.source(), true), new Scope(request.target(), true)),
                   Optional.empty(),
+                  Delegating.Demand.RETURN,
                   reply,
                   answer -> forward(id, leader.copies().copy(request), answer));
         });

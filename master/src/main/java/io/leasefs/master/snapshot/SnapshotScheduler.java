@@ -1,6 +1,7 @@
 package io.leasefs.master.snapshot;
 
 import com.google.common.base.Throwables;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.model.ClientId;
@@ -107,6 +108,7 @@ public final class SnapshotScheduler {
     gate.afterRecall(
         _ -> List.of(new Scope(directory, true)),
         Optional.empty(),
+        Delegating.Demand.RETURN,
         result,
         answer -> {
           FilePath target =

@@ -1,12 +1,16 @@
 package io.leasefs.master.state;
 
 import io.leasefs.common.api.Delegating;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.Quotas;
 import io.leasefs.master.state.namespace.WriterTable;
 import io.leasefs.master.state.session.RequestHistory;
 import java.util.Optional;
@@ -52,6 +56,7 @@ final class CacheSessionChanges {
     for (SessionId id : operation.sessions()) {
       Optional<CacheSessionEntry> ended = sessions.find(id);
       sessions.remove(id);
+      namespace.quotas().allowances().releaseAll(id);
       ended
           .filter(entry -> operation.expiresOpenings() && entry.delegates() && !hasSuccessor(entry))
           .ifPresent(entry -> markOpenings(entry, true));
@@ -68,6 +73,21 @@ final class CacheSessionChanges {
           .filter(_ -> writers.isExpired(file))
           .ifPresent(held -> writers.close(file, held.session(), held.openNumber()));
     }
+    return Done.DONE;
+  }
+
+  Value setAllowance(Operation.SetAllowance operation) {
+    SessionId session = operation.session();
+    if (!namespace.has(Feature.ALLOWANCES) || sessions.find(session).isEmpty()) {
+      throw new LeaseFsException(
+          ErrorCode.FENCED, "session " + session + " cannot have allowances");
+    }
+    Quotas quotas = namespace.quotas();
+    operation
+        .atLeast()
+        .ifPresentOrElse(
+            amount -> quotas.raiseAllowance(session, operation.directory(), amount),
+            () -> quotas.allowances().release(session, operation.directory()));
     return Done.DONE;
   }
 

@@ -74,7 +74,7 @@ final class ChangeApplier {
     for (SmallFiles.Change change : write.batch().changes()) {
       results.addAll(
           change instanceof Delegating.Changes held
-              ? applyInOrder(held, access, in)
+              ? namespace.quotas().spendAllowance(() -> applyInOrder(held, access, in))
               : applyAtomically(change.members(), access, in));
     }
     smallFiles.finish(write.batch(), in);

@@ -212,6 +212,7 @@ public final class MetadataState extends StateView {
       case Operation.OpenCacheSession o -> applied(cacheSessionChanges.open(o, at, term));
       case Operation.EndCacheSessions o -> applied(cacheSessionChanges.end(o));
       case Operation.EndExpiredOpenings o -> applied(cacheSessionChanges.end(o));
+      case Operation.SetAllowance o -> applied(cacheSessionChanges.setAllowance(o));
       case Operation.OpenLockSession o -> applied(locks.open(o, at));
       case Operation.ChangeLocks o -> applied(locks.apply(o, at, term));
       case Operation.SetRevoked o -> applied(identities.apply(o, at));
@@ -351,6 +352,9 @@ public final class MetadataState extends StateView {
     if (namespace.has(Feature.MAINTENANCE)) {
       snapshot.add(sessions.maintenance()::write);
     }
+    if (namespace.has(Feature.ALLOWANCES)) {
+      snapshot.add(namespace.quotas().allowances()::write);
+    }
     return snapshot;
   }
 
@@ -396,6 +400,7 @@ public final class MetadataState extends StateView {
     state.identities.read(source);
     state.restores().read(source);
     sessions.maintenance().read(source);
+    namespace.quotas().allowances().read(source);
     return state;
   }
 

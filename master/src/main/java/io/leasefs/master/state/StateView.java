@@ -1,5 +1,6 @@
 package io.leasefs.master.state;
 
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
@@ -321,8 +322,28 @@ public abstract sealed class StateView permits MetadataState {
   }
 
   /** Whether a delegation's holder can predict the outcome of a change at this path. */
-  public boolean isPlain(FilePath path) {
-    return files.isPlain(path);
+  public boolean isPlain(FilePath path, FilePath delegation) {
+    return files.isPlain(path, delegation);
+  }
+
+  /** What a holder must know of a directory. Empty for any other path. */
+  public List<Delegating.Condition> conditions(FilePath path) {
+    return files.conditions(path);
+  }
+
+  /** The directories for which a session has allowances. */
+  public List<FilePath> allowances(SessionId session) {
+    return namespace.quotas().allowances().directories(session);
+  }
+
+  /** What a directory's quotas leave beside the allowances of other delegations. */
+  public Delegating.Allowance roomFor(SessionId session, FilePath directory) {
+    return namespace.quotas().roomFor(session, directory);
+  }
+
+  /** What a holder can add to a directory from now on without being refused. */
+  public Delegating.Allowance spendable(SessionId session, FilePath directory) {
+    return namespace.quotas().spendable(session, directory);
   }
 
   /** Whether the state allows this caller a delegation of the directory at a canonical path. */

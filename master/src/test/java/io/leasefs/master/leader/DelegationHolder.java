@@ -25,10 +25,17 @@ final class DelegationHolder {
   private long acknowledged;
   private long usedIds;
 
+  /** Like the released clients, it knows neither flushes nor allowances. */
   DelegationHolder(World world, long number) {
+    this(world, number, false);
+  }
+
+  DelegationHolder(World world, long number, boolean cooperative) {
     this.world = world;
     this.client = new ClientId(number, 1);
-    this.session = world.get(world.client.openDelegationSession(client, "mount" + number));
+    var opened = world.get(world.client.openDelegationSession(client, "mount" + number));
+    var older = new Caching.Session(opened.leases().id(), client, opened.leases().ttlNanos());
+    this.session = cooperative ? opened : new Delegating.Session(older, opened.firstId());
   }
 
   SessionId id() {
@@ -56,6 +63,14 @@ final class DelegationHolder {
   /** Renews the session and returns the recalls that it has not acknowledged. */
   List<String> recalls() {
     return world.get(renew()).revoked().stream().map(FilePath::text).toList();
+  }
+
+  List<Delegating.Demand> demands() {
+    return world.get(renew()).demands();
+  }
+
+  Delegating.Allowance allowance(String directory) {
+    return world.get(world.client.requestAllowance(session.leases(), new FilePath(directory)));
   }
 
   /** Acknowledges the recalls. */

@@ -83,7 +83,7 @@ class DelegationScenariosTest {
   }
 
   @Test
-  void filesQuotasAndSnapshotsAreNotDelegated() {
+  void filesQuotasAndSnapshotsAreNotDelegatedToOlderClients() {
     world.get(master.setQuota(world.request(), TOP, QUOTA));
     world.get(master.createSnapshot(world.request(), ELSE, "s"));
 

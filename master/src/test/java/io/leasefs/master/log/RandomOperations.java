@@ -533,6 +533,14 @@ public final class RandomOperations {
     return new Operation.ReserveChunks(call, random.nextInt(12), placements());
   }
 
+  private Operation allowance(CacheSessionEntry session) {
+    return new Operation.SetAllowance(
+        session.session(),
+        random.nextBoolean() ? FilePath.ROOT : FilePath.ROOT.child(NAMES[0]),
+        Optional.of(new Delegating.Allowance(random.nextInt(1_000), random.nextInt(9)))
+            .filter(_ -> random.nextInt(3) > 0));
+  }
+
   private Operation delegatedChanges(CacheSessionEntry session) {
     List<Delegating.Step> steps = new ArrayList<>();
     for (int left = random.nextInt(5); left > 0; left--) {
@@ -563,7 +571,7 @@ public final class RandomOperations {
       return state.cacheSessions().stream()
           .filter(session -> session.delegates() && session.client().equals(reserver))
           .findFirst()
-          .map(this::delegatedChanges)
+          .map(session -> wall % 4 == 0 ? allowance(session) : delegatedChanges(session))
           .orElseGet(
               () ->
                   new Operation.OpenCacheSession(

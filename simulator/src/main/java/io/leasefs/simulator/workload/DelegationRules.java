@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 /**
  * Checks I24. The log always has a prefix of each client's changes, with all that are durable. A
  * change that has returned is seen by everyone, or is never applied and reported as lost. While a
- * holder can use a delegation, nobody else holds, changes or looks up anything within it.
+ * holder can use a delegation, nobody else holds or changes anything within it.
  */
 public final class DelegationRules implements Checks.LogObserver {
   static final String NAME = "I24";
@@ -201,20 +201,26 @@ public final class DelegationRules implements Checks.LogObserver {
           holders.stream().mapToLong(one -> one.loanEnd(path)).max().orElse(Long.MIN_VALUE);
     }
 
+    /**
+     * The master has accepted a change of the path, for which its holders must have returned it.
+     */
+    void changed() {
+      if (loop.now() < loanEnd) {
+        violated(client + " has changed " + path + " while " + holders + " lent names there");
+      }
+      for (int i = 0; i < holders.size(); i++) {
+        DelegatingClient holder = holders.get(i);
+        if (holder.drops() == drops.get(i) && holdersOf(path, client).contains(holder)) {
+          violated(client + " has changed " + path + " under " + holder);
+        }
+      }
+    }
+
     /** An entry is looked up by its directory's id, so it counts only if that has not moved. */
     void found(FileStatus parent, Optional<FileStatus> answer) {
       if (!parent.equals(model.directory)
           && model.find(durable, state -> !state.containsKey(path.parent())) >= 0) {
         return;
-      }
-      if (loop.now() < loanEnd) {
-        violated(client + " has looked up " + path + " while " + holders + " lent names there");
-      }
-      for (int i = 0; i < holders.size(); i++) {
-        DelegatingClient holder = holders.get(i);
-        if (holder.drops() == drops.get(i) && holdersOf(path, client).contains(holder)) {
-          violated(client + " has looked up " + path + " under " + holder);
-        }
       }
       check(
           answer,

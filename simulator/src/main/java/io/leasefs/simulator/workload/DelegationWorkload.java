@@ -287,8 +287,28 @@ public final class DelegationWorkload extends SteppedWorkload {
       DelegatingClient reader = pick(rules.clients);
       FilePath path = model.newest;
       long delay = random.nextBoolean() ? 0 : random.nextLong(300 * MILLI);
-      var _ = reader.stack.process.after(delay, () -> Futures.ignore(look(reader, model, path)));
+      boolean recalls = random.nextBoolean();
+      var _ =
+          reader.stack.process.after(
+              delay,
+              () ->
+                  Futures.ignore(
+                      recalls ? recallAndLook(reader, model, path) : look(reader, model, path)));
     }
+  }
+
+  /** Creating a directory counts as a change even if it exists. */
+  private CompletableFuture<?> recallAndLook(
+      DelegatingClient other, ModeledFiles model, FilePath path) {
+    if (!rules.clients.contains(other)) {
+      return CompletableFuture.completedFuture(true);
+    }
+    DelegationRules.Look recall = rules.look(other, model, model.directory.path());
+    return other
+        .stack
+        .mkdirs(model.directory.path())
+        .thenRun(recall::changed)
+        .thenCompose(_ -> look(other, model, path));
   }
 
   private CompletableFuture<?> look(DelegatingClient reader, ModeledFiles model, FilePath path) {
@@ -317,6 +337,7 @@ public final class DelegationWorkload extends SteppedWorkload {
         .router
         .change("snapshot " + path, (master, id) -> master.createSnapshot(id, path, name))
         .thenRun(() -> looks.forEach(DelegationRules.Look::copied))
+        .thenCompose(_ -> turn())
         .thenCompose(_ -> client.deleteTree(SnapshotApi.path(path, name)));
   }
 

@@ -218,7 +218,7 @@ public final class QuotaRules implements Checks.LogObserver {
         : chunk.spec().capacityBytes();
   }
 
-  private static boolean exceeds(QuotaUsage before, QuotaUsage after) {
+  static boolean exceeds(QuotaUsage before, QuotaUsage after) {
     return exceeds(before.usedBytes(), after.usedBytes(), after.quota().maxBytes())
         || exceeds(before.usedFiles(), after.usedFiles(), after.quota().maxFiles());
   }
@@ -228,7 +228,7 @@ public final class QuotaRules implements Checks.LogObserver {
   }
 
   /** Quotas limit neither a restore nor the repair of a file that has no writer. */
-  private static boolean isExempt(Operation operation, StateView view) {
+  static boolean isExempt(Operation operation, StateView view) {
     if (operation instanceof Operation.RestoreOperation) {
       return true;
     }

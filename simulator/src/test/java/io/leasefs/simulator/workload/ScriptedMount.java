@@ -3,6 +3,7 @@ package io.leasefs.simulator.workload;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.lock.LockClient;
 import io.leasefs.client.lock.RangeSession;
+import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -20,12 +21,16 @@ import java.util.concurrent.CompletableFuture;
 public final class ScriptedMount {
   public final List<LeaseFsException> losses = new ArrayList<>();
 
+  /** The names of the methods that it has called on servers. */
+  public final List<String> calls = new ArrayList<>();
+
   private final FaultyNetwork network;
   private final ClientStack stack;
   private final DelegatingClient client;
 
   public ScriptedMount(SimulatedWorld world, SimulatedProcess process, Swarm swarm) {
     network = new FaultyNetwork(process, world.clientNetwork(process));
+    network.observe((method, _, _) -> calls.add(method));
     stack = new ClientStack(world, process, swarm, network, new HostClock(process));
     client = new DelegatingClient(stack, DelegationWorkload.Mode.WRITE_BACK, losses::add);
   }
@@ -48,6 +53,14 @@ public final class ScriptedMount {
 
   public CompletableFuture<FileStatus> stat(FileStatus directory, String name) {
     return client.entry(directory, name).thenApply(Optional::orElseThrow);
+  }
+
+  public CompletableFuture<?> remove(FileStatus directory, String name) {
+    return client.namespace.remove(directory, name);
+  }
+
+  public MasterRouter router() {
+    return stack.router;
   }
 
   public CompletableFuture<ByteBuffer> read(FileStatus file) {

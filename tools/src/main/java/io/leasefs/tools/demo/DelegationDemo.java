@@ -49,6 +49,8 @@ public final class DelegationDemo {
     stage.say(
         "Bob lists %s, and sees %s entries after %s."
             .formatted(RECALLED, seen.size(), Quantities.duration(waitedNanos)));
+    stage.say("Alice keeps the delegation until Bob creates an entry.");
+    bob.mkdir(RECALLED + "/bob");
     narrate();
     checks.safety(seen.equals(created), "Bob did not see all of Alice's changes.");
     return waitedNanos;
@@ -89,7 +91,7 @@ public final class DelegationDemo {
         "Alice was not told that her change is lost.");
     checks.safety(names(FROZEN).equals(seen), "Alice's late change was not fenced.");
     return new DemoResult(
-        "Bob waited %s for a recall, and %s for the frozen holder."
+        "Bob waited %s for a flush, and %s for the frozen holder."
             .formatted(Quantities.duration(recallNanos), Quantities.duration(waitedNanos)),
         Json.object(
             "recallMillis",

@@ -21,7 +21,7 @@ public final class DelegationHolderMain {
   private final LeaseFs client;
   private final DelegationClient delegations;
 
-  /** Looking one up again would recall its delegation. */
+  /** Looking one up again would flush its delegation. */
   private final Map<String, FileStatus> parents = new HashMap<>();
 
   private DelegationHolderMain(LeaseFs client) {

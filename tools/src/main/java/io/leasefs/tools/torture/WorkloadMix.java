@@ -92,7 +92,7 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(ReplicationWorkload.NAME, new ReplicationWorkload(cluster.chunkServers().size()));
     workloads.put(MaintenanceWorkload.NAME, new MaintenanceWorkload(clients, upgrade));
     workloads.put(DiskWorkload.NAME, new DiskWorkload(cluster, clients, upgrade));
-    workloads.putAll(InterfaceWorkload.all(frontends));
+    workloads.putAll(InterfaceWorkload.all(frontends, clients.admin(), upgrade));
     if (clients.isSecure()) {
       workloads.put(PermissionWorkload.NAME, new PermissionWorkload(clients));
     }

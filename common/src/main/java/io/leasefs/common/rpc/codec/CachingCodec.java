@@ -6,6 +6,7 @@ import io.leasefs.common.api.Delegating;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.proto.v1.AllowanceProto;
 import io.leasefs.proto.v1.CacheChangePathResponse;
 import io.leasefs.proto.v1.CacheHolderProto;
 import io.leasefs.proto.v1.CacheListingProto;
@@ -17,7 +18,9 @@ import io.leasefs.proto.v1.CacheWriteFilesResponse;
 import io.leasefs.proto.v1.ClientLeaseKindProto;
 import io.leasefs.proto.v1.ClientLeaseProto;
 import io.leasefs.proto.v1.ClientLeaseStateProto;
+import io.leasefs.proto.v1.DelegationConditionProto;
 import io.leasefs.proto.v1.DelegationSessionProto;
+import io.leasefs.proto.v1.DemandProto;
 import java.util.Optional;
 
 /** Converts the messages of {@link Caching}. */
@@ -27,6 +30,12 @@ public final class CachingCodec {
   private static final EnumTable<ClientLease.State, ClientLeaseStateProto> STATE =
       new EnumTable<>(ClientLease.State.class, ClientLeaseStateProto.class, "CLIENT_LEASE_STATE_");
 
+  private static final EnumTable<Delegating.Demand, DemandProto> DEMAND =
+      new EnumTable<>(Delegating.Demand.class, DemandProto.class, "DEMAND_");
+  private static final EnumTable<Delegating.Condition, DelegationConditionProto> CONDITION =
+      new EnumTable<>(
+          Delegating.Condition.class, DelegationConditionProto.class, "DELEGATION_CONDITION_");
+
   private CachingCodec() {}
 
   public static CacheSessionProto toProto(Caching.Session from) {
@@ -35,6 +44,7 @@ public final class CachingCodec {
         .setClient(ProtoCodec.toProto(from.client()))
         .setTtlNanos(from.ttlNanos())
         .setReleases(from.releases())
+        .setCooperative(from.cooperative())
         .build();
   }
 
@@ -43,7 +53,8 @@ public final class CachingCodec {
         new SessionId(from.getId()),
         ProtoCodec.toModel(from.getClient()),
         from.getTtlNanos(),
-        from.getReleases());
+        from.getReleases(),
+        from.getCooperative());
   }
 
   public static CacheRenewalProto toProto(Caching.Renewal from) {
@@ -51,12 +62,16 @@ public final class CachingCodec {
         .setEnded(from.ended())
         .setRenewed(from.renewed())
         .addAllRevoked(ProtoCodec.each(from.revoked(), FilePath::text))
+        .addAllDemands(ProtoCodec.each(from.demands(), DEMAND::toProto))
         .build();
   }
 
   public static Caching.Renewal toModel(CacheRenewalProto from) {
     return new Caching.Renewal(
-        from.getEnded(), from.getRenewed(), ProtoCodec.each(from.getRevokedList(), FilePath::new));
+        from.getEnded(),
+        from.getRenewed(),
+        ProtoCodec.each(from.getRevokedList(), FilePath::new),
+        ProtoCodec.each(from.getDemandsList(), DEMAND::toModel));
   }
 
   public static CacheHolderProto toProto(Caching.Holder from) {
@@ -187,7 +202,10 @@ public final class CachingCodec {
 
   public static CacheLookupProto toProto(Caching.Lookup from) {
     CacheLookupProto.Builder to =
-        CacheLookupProto.newBuilder().setLeased(from.leased()).setRevocations(from.revocations());
+        CacheLookupProto.newBuilder()
+            .setLeased(from.leased())
+            .setRevocations(from.revocations())
+            .addAllConditions(ProtoCodec.each(from.conditions(), CONDITION::toProto));
     from.found().ifPresent(layout -> to.setFound(ProtoCodec.toProto(layout)));
     return to.build();
   }
@@ -196,6 +214,15 @@ public final class CachingCodec {
     return new Caching.Lookup(
         from.hasFound() ? Optional.of(ProtoCodec.toModel(from.getFound())) : Optional.empty(),
         from.getLeased(),
-        from.getRevocations());
+        from.getRevocations(),
+        ProtoCodec.each(from.getConditionsList(), CONDITION::toModel));
+  }
+
+  public static AllowanceProto toProto(Delegating.Allowance from) {
+    return AllowanceProto.newBuilder().setBytes(from.bytes()).setFiles(from.files()).build();
+  }
+
+  public static Delegating.Allowance toModel(AllowanceProto from) {
+    return new Delegating.Allowance(from.getBytes(), from.getFiles());
   }
 }

@@ -1276,6 +1276,27 @@ public interface MasterRpcs extends MasterApi {
             .build());
   }
 
+  Rpc<DelegateRequest, Delegating.Allowance> REQUEST_ALLOWANCE =
+      TABLE.add(
+          MasterServiceGrpc.getRequestAllowanceMethod(),
+          Access.CLIENTS,
+          (master, request) ->
+              master.requestAllowance(
+                  CachingCodec.toModel(request.getSession()), new FilePath(request.getDirectory())),
+          CachingCodec::toProto,
+          CachingCodec::toModel);
+
+  @Override
+  default CompletableFuture<Delegating.Allowance> requestAllowance(
+      Caching.Session session, FilePath directory) {
+    return REQUEST_ALLOWANCE.call(
+        calls(),
+        DelegateRequest.newBuilder()
+            .setSession(CachingCodec.toProto(session))
+            .setDirectory(directory.text())
+            .build());
+  }
+
   private static Optional<ChunkSeal> seal(boolean present, ChunkSealProto seal) {
     return present ? Optional.of(ProtoCodec.toModel(seal)) : Optional.empty();
   }

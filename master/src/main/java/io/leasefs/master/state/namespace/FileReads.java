@@ -2,6 +2,7 @@ package io.leasefs.master.state.namespace;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi.OpenChunk;
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
@@ -161,29 +162,50 @@ public final class FileReads {
         };
   }
 
-  /** Whether a change at this path depends only on what the statuses there show. */
-  public boolean isPlain(FilePath path) {
+  /**
+   * Whether a change at this path depends only on the statuses and {@link #conditions} there, and
+   * on the quotas of the delegated directory.
+   */
+  public boolean isPlain(FilePath path, FilePath delegation) {
     Inode inode = find(path);
     if (inode == null || !isCacheable(path)) {
       return false;
     }
+    Inode root = find(delegation);
+    boolean belowRoot = true;
     for (Inode at = namespace.links().mainEntry(inode); at != null; at = at.parent) {
+      belowRoot &= !at.equals(root);
       if (at instanceof Inode.Directory above
-          && (above.holdsSnapshots || !above.quota.equals(Quota.NONE))) {
+          && (above.holdsSnapshots || (belowRoot && !above.quota.equals(Quota.NONE)))) {
         return false;
       }
     }
     return switch (inode) {
       case Inode.Directory directory ->
-          directory.children.size() == namespace.visibleChildren(directory);
+          directory.children.size() - (SnapshotTable.of(directory) == null ? 0 : 1)
+              == namespace.visibleChildren(directory);
       case Inode.File _, Inode.Link _ -> namespace.writers().fenceFloor(new FileId(inode.id)) == 0;
     };
+  }
+
+  public List<Delegating.Condition> conditions(FilePath path) {
+    List<Delegating.Condition> conditions = new ArrayList<>();
+    if (find(path) instanceof Inode.Directory directory) {
+      if (namespace.quotas().isLimited(directory)) {
+        conditions.add(Delegating.Condition.UNDER_QUOTA);
+      }
+      if (SnapshotTable.of(directory) != null) {
+        conditions.add(Delegating.Condition.HAS_SNAPSHOTS);
+      }
+    }
+    return conditions;
   }
 
   /** Whether this is a plain directory of the caller, and no large copy is being made. */
   public boolean mayDelegate(FilePath path, FileAccess access) {
     return find(path) instanceof Inode.Directory directory
-        && isPlain(path)
+        && isPlain(path, path)
+        && namespace.quotas().mayDelegate(directory)
         && access.controls(directory)
         && namespace.snapshots().staged == null;
   }

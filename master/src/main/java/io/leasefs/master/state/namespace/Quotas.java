@@ -3,18 +3,22 @@ package io.leasefs.master.state.namespace;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.LinkedHashMultiset;
 import com.google.common.collect.Multiset;
+import io.leasefs.common.api.Delegating.Allowance;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.RetainedTable.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * <p>An open chunk counts at its capacity, because its writers do not ask the master. If a change
  * might fit without such reservations, the check fails with BUSY instead and notes the chunks. The
  * leader seals them, and the client's next attempt is checked against their real lengths.
+ *
+ * <p>Allowances count too, except against their holders' delayed changes. A change that does not
+ * fit beside them fails with BUSY, and the leader recalls those delegations.
  */
 public final class Quotas {
   private static final int MAX_SEALS = 1_000;
@@ -36,6 +43,8 @@ public final class Quotas {
   private final InodeTree tree;
   private final RetainedTable retained;
   private final ChunkTable chunks;
+  private final AllowanceTable allowances = new AllowanceTable();
+  private boolean spendingAllowance;
 
   /** Null unless an entry is being applied, so that checks by readers change nothing. */
   private @Nullable List<ChunkHandle> toSeal;
@@ -74,7 +83,9 @@ public final class Quotas {
     long room = Long.MAX_VALUE;
     for (Multiset.Entry<Inode.Directory> names : limitsOf(inode).entrySet()) {
       Inode.Directory at = names.getElement();
-      room = Math.min(room, room(at.quota.maxBytes(), bytes(at), names.getCount()));
+      room =
+          Math.min(
+              room, room(at.quota.maxBytes(), bytes(at) + allowed(at).bytes(), names.getCount()));
     }
     for (Multiset.Entry<Inode.Directory> names : originsOf(inode).entrySet()) {
       Inode.Directory at = names.getElement();
@@ -122,6 +133,82 @@ public final class Quotas {
 
   private static long room(long limit, long used, int names) {
     return limit == Quota.UNLIMITED ? Long.MAX_VALUE : Math.floorDiv(limit - used, names);
+  }
+
+  // ---------------------------------------------------------------- allowances
+
+  public AllowanceTable allowances() {
+    return allowances;
+  }
+
+  public void raiseAllowance(SessionId session, FilePath directory, Allowance atLeast) {
+    List<Long> quotas =
+        limitsOf(namespace.requireDirectory(directory)).stream().map(at -> at.id).toList();
+    allowances.raise(session, directory, atLeast, quotas);
+  }
+
+  /** What a directory's quotas leave beside the allowances of other delegations. */
+  public Allowance roomFor(SessionId session, FilePath directory) {
+    Allowance own = allowances.find(session, directory).orElse(Allowance.NONE);
+    long bytes = Long.MAX_VALUE;
+    long files = Long.MAX_VALUE;
+    for (Inode.Directory at : limitsOf(namespace.requireDirectory(directory))) {
+      Allowance all = allowed(at);
+      bytes = Math.min(bytes, room(at.quota.maxBytes(), bytes(at) + all.bytes() - own.bytes(), 1));
+      files =
+          Math.min(files, room(at.quota.maxFiles(), inodes(at) - 1 + all.files() - own.files(), 1));
+    }
+    return new Allowance(Math.max(0, bytes), Math.max(0, files));
+  }
+
+  /** The part of an allowance that fits now. It will go on fitting, because it is reserved. */
+  public Allowance spendable(SessionId session, FilePath directory) {
+    Allowance own = allowances.find(session, directory).orElse(Allowance.NONE);
+    Allowance room = roomFor(session, directory);
+    return new Allowance(Math.min(own.bytes(), room.bytes()), Math.min(own.files(), room.files()));
+  }
+
+  /** Applies a holder's changes, which are checked against the limits alone. */
+  public <T> T spendAllowance(Supplier<T> changes) {
+    spendingAllowance = true;
+    try {
+      return changes.get();
+    } finally {
+      spendingAllowance = false;
+    }
+  }
+
+  /** Whether a quota applies to the entries of a directory. */
+  public boolean isLimited(Inode.Directory directory) {
+    return limited(directory) != null;
+  }
+
+  /** No allowance covers retained bytes, because they depend on what other clients hold open. */
+  boolean mayDelegate(Inode.Directory directory) {
+    return limitsOf(directory).stream()
+        .allMatch(
+            at ->
+                namespace.has(Feature.ALLOWANCES)
+                    && at.quota.maxRetainedBytes() == Quota.UNLIMITED);
+  }
+
+  private Allowance allowed(Inode.Directory directory) {
+    return allowances.reservedIn(directory).orElse(Allowance.NONE);
+  }
+
+  /** No refusal is final while there are holders, because they may also have delayed deletions. */
+  private void checkAllowances(Inode.Directory directory, long bytes, long inodes) {
+    Allowance reserved = spendingAllowance ? null : allowances.reservedIn(directory).orElse(null);
+    if (reserved != null
+        && (exceeds(directory.quota.maxBytes(), bytes(directory) + reserved.bytes(), bytes)
+            || exceeds(
+                directory.quota.maxFiles(), inodes(directory) - 1 + reserved.files(), inodes))) {
+      throw LeaseFsException.at(
+          namespace.pathOf(directory).text(),
+          ErrorCode.BUSY,
+          ErrorReason.WAITING_FOR_DELEGATION,
+          "the room in its quota is known once mounts have sent their delayed changes");
+    }
   }
 
   // ---------------------------------------------------------------- files and bytes
@@ -207,6 +294,7 @@ public final class Quotas {
       long inodes,
       @Nullable Inode incoming,
       long settledBytes) {
+    checkAllowances(directory, bytes, inodes);
     Quota quota = directory.quota;
     checkLimit(
         directory,
