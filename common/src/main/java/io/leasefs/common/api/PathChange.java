@@ -49,6 +49,12 @@ public sealed interface PathChange {
     }
   }
 
+  /**
+   * A precondition that fails like {@link Require} if a file is open for writing or held, or if a
+   * directory has its own quota, erasure coding policy or snapshot schedule. Needs feature level 2.
+   */
+  record RequireUnused() implements PathChange {}
+
   /** Creates a directory. With {@code parents}, also its ancestors, and it may exist already. */
   record Mkdir(boolean parents, int mode) implements PathChange {}
 

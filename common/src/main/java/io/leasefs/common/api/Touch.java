@@ -91,6 +91,7 @@ public sealed interface Touch {
     } else if (change instanceof PathChange.SetQuota) {
       return List.of(new Limits(path));
     } else if (change instanceof PathChange.Require
+        || change instanceof PathChange.RequireUnused
         || change instanceof PathChange.HoldOpen
         || change instanceof PathChange.Hold) {
       return List.of();

@@ -90,6 +90,7 @@ public enum ErrorReason {
   private static final Set<String> OLD_UNSUPPORTED =
       Set.of(
           "unknown or missing file change in a message",
+          "unknown kind of change",
           "not every master is known to support this batch",
           "an older master does not support holes");
 

@@ -15,6 +15,7 @@ public enum Feature {
   READMISSION(2, "readmitting replicas"),
   DISK_CHANGES(2, "adding, draining and removing disks"),
   SMALL_FILE_CHAINS(2, "forwarding small files between chunkservers"),
+  UNUSED_CONDITION(2, "requiring that a path is unused"),
   MAINTENANCE(2, "maintenance mode"),
   ALLOWANCES(2, "delegations under quotas"),
   PARTIAL_COPIES(2, "copies that lack blocks");

@@ -68,7 +68,8 @@ final class WriteSet {
       case Operation.WriteFiles o -> {
         ChangeRules.touches(o).forEach(touch -> add(view, o.call(), touch));
         for (SmallFiles.Change change : o.batch().members()) {
-          if (change instanceof PathChange.At(FilePath path, PathChange.Require _)) {
+          if (change instanceof PathChange.At(FilePath path, PathChange kind)
+              && (kind instanceof PathChange.Require || kind instanceof PathChange.RequireUnused)) {
             reaches(view, path, false);
           }
         }

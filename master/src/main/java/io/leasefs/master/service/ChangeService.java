@@ -5,6 +5,7 @@ import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -161,6 +162,7 @@ final class ChangeService {
           throw LeaseFsException.invalid(Requests.invalidReplication(set.replication().get()));
         }
       }
+      case PathChange.RequireUnused _ -> context.require(Feature.UNUSED_CONDITION);
       case PathChange.SetOwner set -> {
         set.owner().ifPresent(Identity::checkName);
         set.group().ifPresent(Identity::checkName);

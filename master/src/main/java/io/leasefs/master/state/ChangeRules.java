@@ -104,6 +104,8 @@ public final class ChangeRules {
           reversible(
               may -> may.checkAccess(path, c.xattrs().isPresent() ? FileMode.READ : 0),
               (to, _) -> to.paths.require(path, c));
+      case PathChange.RequireUnused _ ->
+          reversible(may -> may.checkAccess(path, 0), (to, _) -> to.paths.requireUnused(path));
       case PathChange.Mkdir c ->
           rule(may -> may.checkCreate(path, false), (to, in) -> to.paths.mkdir(path, c, in))
               .reversibleIf(!c.parents());

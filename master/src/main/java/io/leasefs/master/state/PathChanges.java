@@ -46,6 +46,14 @@ final class PathChanges {
     return entry(path, inode);
   }
 
+  Inode requireUnused(FilePath path) {
+    Inode inode = namespace.require(path);
+    if (namespace.removals().isInUse(inode)) {
+      throw ErrorReason.CONDITION_FAILED.at(path.text());
+    }
+    return entry(path, inode);
+  }
+
   Inode mkdir(FilePath path, PathChange.Mkdir mkdir, ChangeContext in) {
     if (mkdir.parents() && namespace.findOrNull(path) instanceof Inode.Directory existing) {
       return existing;

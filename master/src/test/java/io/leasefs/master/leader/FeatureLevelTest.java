@@ -3,6 +3,8 @@ package io.leasefs.master.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
@@ -17,6 +19,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -104,6 +107,20 @@ class FeatureLevelTest {
         .hasMessageContaining("'leasefs upgrade finalize'")
         .isInstanceOfSatisfying(
             LeaseFsException.class, e -> assertThat(e.reason()).isEqualTo(ErrorReason.UNSUPPORTED));
+  }
+
+  @Test
+  void theConditionOnUseIsNotLoggedBeforeFinalizing() {
+    var batch =
+        new SmallFiles.Batch(
+            List.of(new PathChange.RequireUnused().at(FilePath.ROOT)), List.of(), false);
+
+    assertThatThrownBy(() -> world.get(world.client.writeFiles(world.request(), batch)))
+        .hasMessageContaining("'leasefs upgrade finalize'");
+    world.get(world.operator.finalizeUpgrade());
+    assertThat(world.get(world.client.writeFiles(world.request(), batch)).outcomes())
+        .singleElement()
+        .isNotInstanceOf(SmallFiles.Failed.class);
   }
 
   @Test

@@ -618,6 +618,7 @@ public final class RandomOperations {
               .at(path);
       case 4 -> new PathChange.Restore().at(trashedPath());
       case 5 -> require(path).at(path);
+      case 17 -> new PathChange.RequireUnused().at(existingEntry());
       case 6 -> inBatch(setAttributes());
       case 7 -> inBatch(ownerOrQuota());
       case 8, 9 -> inBatch(changePath());

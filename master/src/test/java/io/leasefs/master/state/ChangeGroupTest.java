@@ -8,9 +8,12 @@ import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.ErasurePolicy;
+import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.Xattrs;
+import io.leasefs.master.log.Operation;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -75,6 +78,25 @@ class ChangeGroupTest {
   }
 
   @Test
+  void preconditionKeepsWhatIsInUse() {
+    ok(
+        admin.create("/open", 0644, false),
+        admin.put("/held", 0644, 1),
+        admin.change("/held", new PathChange.Hold(true)));
+    ok(
+        admin.mkdir("/limited", 0755),
+        admin.setQuota("/limited", 1, 1),
+        admin.mkdir("/coded/plain", 0755));
+    var policy = new ErasurePolicy(new ErasureScheme(2, 2), 0, 1);
+    ok(admin.run(_ -> new Operation.SetErasurePolicy(path("/coded"), Optional.of(policy))));
+
+    assertThat(deleteIfUnused("/coded/plain")).isEqualTo("OK");
+    assertThat(List.of("/open", "/held", "/limited", "/coded"))
+        .map(this::deleteIfUnused)
+        .containsOnly("ALREADY_EXISTS");
+  }
+
+  @Test
   void onlyTheLastMemberMayBeIrreversible() {
     ok(admin.mkdir("/d", 0755));
 
@@ -120,6 +142,12 @@ class ChangeGroupTest {
             "QUOTA_EXCEEDED",
             "QUOTA_EXCEEDED",
             "OK");
+  }
+
+  private String deleteIfUnused(String path) {
+    return admin
+        .batch(group(new PathChange.RequireUnused().at(path(path)), DELETE.at(path(path))))
+        .getLast();
   }
 
   private SmallFiles.Change require(String path, Optional<Xattrs> xattrs) {

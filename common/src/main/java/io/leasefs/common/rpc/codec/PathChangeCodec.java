@@ -44,6 +44,8 @@ public final class PathChangeCodec {
       require
           .xattrs()
           .ifPresent(all -> proto.setCheckXattrs(true).addAllXattrs(DetailsCodec.toProto(all)));
+    } else if (value instanceof PathChange.RequireUnused) {
+      to.setRequireUnused(PathChangeProto.RequireUnused.getDefaultInstance());
     } else if (value instanceof PathChange.Mkdir mkdir) {
       to.getMkdirBuilder().setParents(mkdir.parents()).setMode(mkdir.mode());
     } else if (value instanceof PathChange.Rename rename) {
@@ -90,6 +92,7 @@ public final class PathChangeCodec {
               from.getPublish().getReplace(),
               DetailsCodec.toModel(from.getPublish().getOptions()));
       case REQUIRE -> toModel(from.getRequire());
+      case REQUIRE_UNUSED -> new PathChange.RequireUnused();
       case MKDIR -> new PathChange.Mkdir(from.getMkdir().getParents(), from.getMkdir().getMode());
       case RENAME -> toModel(from.getRename());
       case DELETE ->

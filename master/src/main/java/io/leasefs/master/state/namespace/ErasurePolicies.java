@@ -49,6 +49,10 @@ public final class ErasurePolicies {
     }
   }
 
+  boolean isSetOn(Inode.Directory directory) {
+    return byDirectory.containsKey(directory.id);
+  }
+
   void forget(long directory) {
     byDirectory.remove(directory);
   }

@@ -7,6 +7,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.namespace.FileEntry.Place;
 import io.leasefs.master.state.namespace.Namespace.IfExists;
@@ -194,6 +195,17 @@ public final class Removals {
       recharge(namespace.known(file));
     }
     return held;
+  }
+
+  /** Whether removing an inode would take a file from a client, or a setting from a directory. */
+  public boolean isInUse(Inode inode) {
+    if (inode instanceof Inode.Directory directory) {
+      return !directory.quota.equals(Quota.NONE)
+          || namespace.erasurePolicies().isSetOn(directory)
+          || namespace.schedules().isSetOn(directory);
+    }
+    return !holders(inode).isEmpty()
+        || !namespace.writers().openings(new FileId(inode.id)).isEmpty();
   }
 
   Set<SessionId> holders(Inode inode) {

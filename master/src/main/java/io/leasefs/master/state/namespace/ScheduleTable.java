@@ -119,6 +119,10 @@ public final class ScheduleTable {
     rows.remove(directory.id);
   }
 
+  boolean isSetOn(Inode.Directory directory) {
+    return rows.containsKey(directory.id);
+  }
+
   /** Records a scheduled snapshot. */
   public void add(Inode.Directory directory, Inode snapshot, long wallMillis) {
     rows.computeIfPresent(
