@@ -1,4 +1,4 @@
-"""Runs boto3, rclone, pyarrow, the SDK for JavaScript and Chromium against real gateways.
+"""Runs boto3, rclone, mc, pyarrow, the SDK for JavaScript and Chromium against real gateways.
 
 The argument is the source tree.
 """
@@ -10,6 +10,7 @@ import os
 import pathlib
 import random
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -56,7 +57,7 @@ def setUpModule():
     global scratch, cluster, endpoint, plain, secure, tree
     unittest.addModuleCleanup(resources.close)
     scratch = pathlib.Path(resources.enter_context(tempfile.TemporaryDirectory(prefix="leasefs-s3-check-")))
-    for name in [name for name in os.environ if name.startswith(("AWS_", "RCLONE_"))]:
+    for name in [name for name in os.environ if name.startswith(("AWS_", "RCLONE_", "MC_", "MINIO_"))]:
         del os.environ[name]
     os.environ.pop("LEASEFS_MASTER", None)
     os.environ.update(
@@ -129,6 +130,22 @@ def rclone_round_trip():
     return files_in(scratch / "rclone")
 
 
+def start_minio():
+    """Returns the endpoint of a MinIO server that runs until the end."""
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        address = "127.0.0.1:%d" % free.getsockname()[1]
+    environment = dict(os.environ, MINIO_ROOT_USER=ACCESS_KEY, MINIO_ROOT_PASSWORD=SECRET_KEY, MINIO_UPDATE="off",
+                       MINIO_BROWSER="off", HOME=str(scratch))
+    process = resources.enter_context(
+        subprocess.Popen(["minio", "server", "--quiet", "--address", address, scratch / "minio"], env=environment))
+    resources.callback(process.kill)
+    while process.poll() is None:
+        with contextlib.suppress(OSError), urllib.request.urlopen(f"http://{address}/minio/health/cluster"):
+            return f"http://{address}"
+        time.sleep(0.1)
+    raise RuntimeError("MinIO did not start")
+
+
 class Clients(unittest.TestCase):
     def test_trees_round_trip_while_a_primary_is_killed(self):
         expected = files_in(tree)
@@ -147,6 +164,39 @@ class Clients(unittest.TestCase):
             for trip in trips:
                 self.assertTrue(trip.result() == expected, "the tree differs")
         self.assertTrue(run("leasefs", "cat", "/held/large") == expected["large"], "the file differs")
+
+    def test_the_documented_move_from_minio(self):
+        source = start_minio()
+        os.environ["MC_CONFIG_DIR"] = str(scratch / "mc")
+        run("mc", "alias", "set", "minio", source, ACCESS_KEY, SECRET_KEY)
+        run("mc", "alias", "set", "leasefs", endpoint, ACCESS_KEY, SECRET_KEY)
+        minio = connect(source)
+        minio.create_bucket(Bucket="data")
+        objects = {"public/a b+ü": b"text", "empty": b"", "tmp/large": (tree / "large").read_bytes()}
+        for key, body in objects.items():
+            minio.put_object(Bucket="data", Key=key, Body=body, ContentType="text/csv", Metadata={"origin": "minio"},
+                             Tagging="team=etl")
+        run("mc", "ilm", "rule", "add", "--expire-days", "30", "minio/data")
+        run("mc", "anonymous", "set", "download", "minio/data/public")
+
+        section = (SOURCE / "docs/using/s3.md").read_text().split("## Move from MinIO")[1]
+        commands = section.split("```")[1].removeprefix("sh")
+        # mc reports some failures only on standard error.
+        moved = subprocess.run(["bash", "-eo", "pipefail", "-c", commands], cwd=scratch, capture_output=True)
+        self.assertEqual((moved.returncode, moved.stderr.decode()), (0, ""))
+
+        for key, body in objects.items():
+            copy = plain.get_object(Bucket="data", Key=key)
+            self.assertTrue(copy["Body"].read() == body, key)
+            self.assertEqual((copy["ContentType"], copy["Metadata"]["origin"], copy.get("TagCount")),
+                             ("text/csv", "minio", 1))
+        self.assertIn(b"`download`", run("mc", "anonymous", "get", "leasefs/data/public"))
+        run("mc", "ilm", "rule", "add", "--prefix", "tmp/", "--expire-days", "7", "leasefs/data")
+        rules = json.loads(run("mc", "ilm", "rule", "export", "leasefs/data"))["Rules"]
+        self.assertEqual([rule["Expiration"]["Days"] for rule in rules], [30, 7])
+        run("mc", "mirror", "--preserve", "leasefs/data", scratch / "mirror")
+        self.assertTrue(files_in(scratch / "mirror") == objects, "the mirror differs")
+        run("mc", "rb", "--force", "leasefs/data")
 
     def test_pyarrow_writes_and_reads_parquet(self):
         plain.create_bucket(Bucket="parquet")

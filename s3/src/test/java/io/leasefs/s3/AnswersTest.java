@@ -7,6 +7,7 @@ import static io.leasefs.s3.TestGateways.put;
 import static io.leasefs.s3.TestGateways.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.client.CreateOptions;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.OwnershipControlsRule;
 
 /** Checks the fields that Amazon's API reference describes. */
 @ExtendWith(TestGateways.class)
@@ -146,5 +148,71 @@ class AnswersTest {
         .contains(text);
     assertThat(new RawRequest("GET", "/absent", Map.of(setting, "")).send(""))
         .contains("<Code>NoSuchBucket</Code>");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "GET, metadata, 200",
+    "HEAD, other, 200",
+    "GET, session, 501",
+    "GET, retention, 501",
+    "DELETE, other, 501",
+    "PUT, versioning, 501",
+    "PUT, encryption, 501",
+    "PUT, object-lock, 501"
+  })
+  void onlyReadsIgnoreUnknownParameters(String method, String name, int status) throws IOException {
+    assertThat(new RawRequest(method, "/" + bucket, Map.of(name, "true")).send(""))
+        .startsWith("HTTP/1.1 " + status);
+  }
+
+  @Test
+  void aBucketIsCreatedWithItsTags() throws IOException {
+    String name = bucket + "-tagged";
+    String xml =
+        "<CreateBucketConfiguration><Tags><Tag><Key>env</Key><Value>dev</Value></Tag></Tags></CreateBucketConfiguration>";
+
+    assertThat(new RawRequest("PUT", "/" + name, Map.of()).send(xml.replace("env", "")))
+        .contains("InvalidTag");
+    assertThat(fs.exists("/" + name)).isFalse();
+    assertThat(new RawRequest("PUT", "/" + name, Map.of()).send(xml)).startsWith("HTTP/1.1 200");
+    assertThat(s3.getBucketTagging(it -> it.bucket(name)).tagSet())
+        .extracting(tag -> tag.key() + "=" + tag.value())
+        .containsExactly("env=dev");
+  }
+
+  @Test
+  void ownershipControlsCanBeDeletedAndSetAgain() {
+    s3.deleteBucketOwnershipControls(it -> it.bucket(bucket));
+    assertFails(
+        "OwnershipControlsNotFoundError",
+        () -> s3.getBucketOwnershipControls(it -> it.bucket(bucket)));
+
+    var rule = OwnershipControlsRule.builder().objectOwnership("BucketOwnerEnforced").build();
+    s3.putBucketOwnershipControls(
+        it -> it.bucket(bucket).ownershipControls(all -> all.rules(rule)));
+    assertThat(s3.getBucketOwnershipControls(it -> it.bucket(bucket)).ownershipControls().rules())
+        .containsExactly(rule);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a.b.HTML, text/html",
+    "a.css, text/css",
+    "a.mjs, text/javascript",
+    "a.svg, image/svg+xml",
+    "html, application/octet-stream"
+  })
+  void aFileHasTheTypeOfItsExtension(String key, String type) {
+    fs.touch("/" + bucket + "/" + key, CreateOptions.DEFAULT, 0);
+    assertThat(s3.headObject(it -> it.bucket(bucket).key(key)).contentType()).isEqualTo(type);
+  }
+
+  @Test
+  void theKeyOfAnUploadDoesNotChooseItsType() throws IOException {
+    assertThat(new RawRequest("PUT", "/" + bucket + "/a.html", Map.of()).send("<p>"))
+        .startsWith("HTTP/1.1 200");
+    assertThat(s3.headObject(it -> it.bucket(bucket).key("a.html")).contentType())
+        .isEqualTo("application/octet-stream");
   }
 }

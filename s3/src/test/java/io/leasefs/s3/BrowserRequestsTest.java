@@ -123,6 +123,27 @@ class BrowserRequestsTest {
   }
 
   @Test
+  void theFileNameIsReplacedInEveryFieldBeforeThePolicyApplies() {
+    List<String> signed =
+        Forms.signed(KEY, FUTURE, conditions + ", {'x-amz-meta-name': 'a b.png'}");
+
+    assertThat(
+            post(
+                    signed,
+                    2,
+                    "key",
+                    "up/1",
+                    "content-type",
+                    "image/png",
+                    "x-amz-meta-name",
+                    "${filename}")
+                .statusCode())
+        .isEqualTo(204);
+    assertThat(s3.headObject(it -> it.bucket(bucket).key("up/1")).metadata())
+        .containsEntry("name", "a b.png");
+  }
+
+  @Test
   void aFormThatBreaksItsPolicyStoresNothing() {
     List<String> signed = Forms.signed(KEY, FUTURE, conditions);
     String[] valid = {"key", "up/a", "content-type", "image/png"};

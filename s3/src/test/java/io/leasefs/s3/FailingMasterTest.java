@@ -24,6 +24,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Quota;
 import io.leasefs.s3.access.Account;
 import io.leasefs.s3.access.Authorizer;
 import io.leasefs.s3.access.SettingsReader;
@@ -108,7 +109,7 @@ class FailingMasterTest {
   @Test
   void aDeleteThatStopsAtAnyStepShowsNoDirectory() {
     stopAtEachStep(
-        name -> fs.touch("/" + name + "/" + KEY, CreateOptions.DEFAULT.withParents(true), 0),
+        name -> put(name, KEY, new byte[0]),
         name -> store.delete(new ObjectKey(new Bucket(name), KEY), DeleteCondition.NONE));
   }
 
@@ -155,7 +156,7 @@ class FailingMasterTest {
   @Test
   void aPutDoesNotClearAwayADirectoryThatHasJustBecomeAnObject() {
     fs.mkdir("/" + bucket + "/jobs");
-    fs.setXattr("/" + bucket + "/jobs", "s3.implicit", new byte[0]);
+    fs.setXattr("/" + bucket + "/jobs", "s3.implicit", "creator=".getBytes(UTF_8));
     beforeFirstRemoval(() -> true);
 
     assertThatThrownBy(
@@ -205,6 +206,35 @@ class FailingMasterTest {
     assertThat(keys(bucket, "")).containsExactly("jobs/day/");
     store.delete(new ObjectKey(new Bucket(bucket), "jobs/day/"), DeleteCondition.NONE);
 
+    assertThat(entries(bucket)).isZero();
+  }
+
+  @Test
+  void aQuotaThatIsSetDuringPruningKeepsItsDirectory() {
+    String jobs = "/" + bucket + "/jobs";
+    put(bucket, "jobs/task", new byte[0]);
+    fails =
+        method -> {
+          if (CHANGES.contains(method) && !fs.exists(jobs + "/task")) {
+            fs.setQuota(jobs, new Quota(1 << 20, Quota.UNLIMITED));
+          }
+          return false;
+        };
+
+    store.delete(new ObjectKey(new Bucket(bucket), "jobs/task"), DeleteCondition.NONE);
+
+    assertThat(fs.list(jobs)).isExhausted();
+  }
+
+  @Test
+  void objectsExpireWithMastersThatCannotTellWhatIsInUse() {
+    put(bucket, "old", new byte[0]);
+    var expirations = store.expirations(fs.stat("/" + bucket));
+    AtomicBoolean refused = new AtomicBoolean();
+    failure = LeaseFsException.decode(ErrorCode.INVALID_ARGUMENT, "unknown kind of change");
+    fails = method -> method.equals("writeFiles") && !refused.getAndSet(true);
+
+    assertThat(expirations.delete(store.stat(new ObjectKey(new Bucket(bucket), "old")))).isTrue();
     assertThat(entries(bucket)).isZero();
   }
 

@@ -12,6 +12,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.PublishOptions;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.s3.lifecycle.ExpiryPass;
 import io.leasefs.s3.settings.LifecycleRules;
 import io.leasefs.s3.store.Expirations;
@@ -24,9 +28,12 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.LifecycleRule;
@@ -35,6 +42,7 @@ import software.amazon.awssdk.services.s3.model.Tag;
 @ExtendWith(TestGateways.class)
 class LifecycleTest {
   private static final long FAR_FUTURE = Long.MAX_VALUE;
+  private static final String AFTER_A_DAY = "<Expiration><Days>1</Days></Expiration>";
 
   private final String bucket = newBucket();
   private final String root = "/" + bucket;
@@ -141,6 +149,97 @@ class LifecycleTest {
     expireAtOnce(s3, bucket, "other rules/");
     assertThat(expirations.delete(listed.get(3))).isFalse();
     assertThat(keys(bucket, "")).containsExactly("a", "b", "d");
+  }
+
+  @Test
+  void ageCountsFromArrivalAndNotFromTagging() {
+    fs.touch(root + "/copied", CreateOptions.DEFAULT, 0);
+    put(bucket, "tagged", new byte[1]);
+    s3.putObjectTagging(
+        it ->
+            it.bucket(bucket)
+                .key("tagged")
+                .tagging(tags -> tags.tagSet(Tag.builder().key("k").value("v").build())));
+    fs.rename(root + "/copied", root + "/moved", false);
+
+    assertThat(pass(AFTER_A_DAY).step(System.currentTimeMillis()).objects()).isZero();
+    assertThat(expirations().objects("", "", 10).objects())
+        .extracting(StoredObject::arrivedMillis)
+        .containsExactly(
+            fs.stat(root + "/moved").details().changedMillis(),
+            fs.stat(root + "/tagged").modifiedMillis());
+  }
+
+  @Test
+  void aFileExpiresOnlyOnceItIsClosed() {
+    put(bucket, "log", new byte[1]);
+    FileId log = fs.stat(root + "/log").id();
+
+    fs.hold(log);
+    assertThat(pass(AFTER_A_DAY).step(FAR_FUTURE).objects()).isZero();
+    fs.release(log);
+    assertThat(pass(AFTER_A_DAY).step(FAR_FUTURE).objects()).isOne();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', true", "'', false", "file, true", "file, false"})
+  void configuredDirectoriesStayUnlisted(String name, boolean byRule) {
+    List<String> kept = List.of("mode", "owner", "quota", "schedule", "snapshot", "xattr");
+    kept.forEach(directory -> put(bucket, directory + "/" + name, new byte[0]));
+    put(bucket, "plain/deep/" + name, new byte[0]);
+    fs.setMode(root + "/mode", 0700);
+    fs.setOwner(root + "/owner", "alice", null);
+    fs.setQuota(root + "/quota", new Quota(1 << 20, Quota.UNLIMITED));
+    fs.snapshots().setSchedule(root + "/schedule", new SnapshotSchedule(86_400_000, 86_400_000));
+    fs.snapshots().create(root + "/snapshot", "s");
+    fs.setXattr(root + "/xattr", "user.note", new byte[1]);
+
+    if (byRule) {
+      assertThat(pass(AFTER_A_DAY).step(FAR_FUTURE).objects()).isEqualTo(kept.size() + 1);
+    } else {
+      keys(bucket, "").forEach(key -> s3.deleteObject(it -> it.bucket(bucket).key(key)));
+    }
+
+    assertThat(keys(bucket, "/")).isEmpty();
+    assertThat(fs.entries(root)).extracting(it -> it.path().name()).containsExactlyElementsOf(kept);
+  }
+
+  @Test
+  void theDirectoriesOfOtherClientsGoOnlyWhenTheyAreNamed() {
+    fs.touch(root + "/logs/app/1", CreateOptions.DEFAULT.withParents(true), 0);
+    fs.mkdir(root + "/named");
+    List.of("logs/app/", "logs/app/day/2").forEach(key -> put(bucket, key, new byte[0]));
+
+    assertThat(pass(AFTER_A_DAY).step(FAR_FUTURE).objects()).isEqualTo(3);
+    s3.deleteObject(it -> it.bucket(bucket).key("named/"));
+    TestGateways.assertFails("KeyConflict", () -> put(bucket, "logs", new byte[0]));
+
+    assertThat(keys(bucket, "/")).isEmpty();
+    assertThat(fs.entries(root + "/logs/app")).isEmpty();
+    assertThat(fs.exists(root + "/named")).isFalse();
+  }
+
+  @Test
+  void theDirectoriesOfOlderGatewaysGoIfTheirOriginIsKnown() {
+    fs.mkdir(root + "/unknown");
+    fs.setXattr(root + "/unknown", "s3.implicit", new byte[0]);
+    put(bucket, "unknown/a", new byte[0]);
+    PublishOptions asObject =
+        PublishOptions.NONE.withXattrs(fs.stat(root + "/unknown/a").details().xattrs());
+    try (BulkWriter bulk = fs.bulkWriter()) {
+      LeaseFs.join(
+          bulk.put(
+              root + "/old/day/b",
+              ByteBuffer.allocate(0),
+              CreateOptions.DEFAULT.withParents(true),
+              true,
+              Optional.empty(),
+              asObject));
+    }
+    put(bucket, "old/day/a", new byte[0]);
+
+    assertThat(pass(AFTER_A_DAY).step(FAR_FUTURE).objects()).isEqualTo(3);
+    assertThat(fs.entries(root)).extracting(it -> it.path().name()).containsExactly("unknown");
   }
 
   @Test

@@ -1,19 +1,26 @@
 package io.leasefs.s3.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.s3.policy.Action;
 import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.protocol.Tags;
 import io.leasefs.s3.protocol.Timestamps;
 import io.leasefs.s3.protocol.XmlElement;
 import io.leasefs.s3.protocol.XmlWriter;
 import io.leasefs.s3.store.Buckets;
+import io.leasefs.s3.store.Setting;
 import java.util.List;
+import java.util.Map;
 
 /** The operations on buckets themselves. */
 final class BucketOperations {
   private static final int MAX_BUCKETS = 10_000;
+  private static final String CONFIGURATION = "CreateBucketConfiguration";
 
   private BucketOperations() {}
 
@@ -55,17 +62,32 @@ final class BucketOperations {
 
   static S3Response create(S3Call call) {
     byte[] document = RequestContent.document(call, ChecksumHeaders.sent(call.request()));
-    call.store()
-        .buckets()
-        .create(call.bucket(), document.length == 0 ? "" : locationIn(document), isPrivate(call));
+    XmlElement configuration =
+        document.length == 0
+            ? new XmlElement(CONFIGURATION, "", List.of())
+            : XmlElement.parse(document, CONFIGURATION);
+    Tags tags =
+        configuration
+            .child("Tags")
+            .map(all -> Tags.of(all.only("Tag").children(), Tags.MAX_OF_BUCKET))
+            .orElse(Tags.NONE);
+    if (!tags.isEmpty()) {
+      var _ = call.access().onBucket(Action.PUT_BUCKET_TAGGING, call.bucket(), Map.of());
+    }
+    call.store().buckets().create(call.bucket(), locationIn(configuration), isPrivate(call));
+    if (!tags.isEmpty()) {
+      FileStatus bucket = call.store().buckets().require(call.bucket());
+      call.access()
+          .caller()
+          .set(bucket, Setting.TAGS, new String(tags.toDocument().finish(), UTF_8));
+    }
     return S3Response.ok().header("Location", "/" + PercentEncoding.encode(call.bucket().name()));
   }
 
   /** A location is only a label, since a cluster answers for every region. */
-  private static String locationIn(byte[] document) {
-    XmlElement configuration = XmlElement.parse(document, "CreateBucketConfiguration");
+  private static String locationIn(XmlElement configuration) {
     for (XmlElement setting : configuration.children()) {
-      if (!setting.children().isEmpty()) {
+      if (!setting.children().isEmpty() && !setting.name().equals("Tags")) {
         throw S3Error.NOT_IMPLEMENTED.exception(
             "The bucket setting " + setting.name() + " is not implemented.");
       }

@@ -2,6 +2,8 @@ package io.leasefs.s3.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Splitter;
+import com.google.common.xml.XmlEscapers;
 import io.leasefs.s3.access.Authorizer;
 import io.leasefs.s3.auth.Authenticator;
 import io.leasefs.s3.auth.Payload;
@@ -15,6 +17,7 @@ import io.leasefs.s3.protocol.Tags;
 import io.leasefs.s3.protocol.XmlWriter;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -25,6 +28,8 @@ import java.util.regex.Pattern;
 
 /** PostObject: a form that has been checked against its policy, as the equivalent PUT. */
 public final class FormUpload {
+  private static final String FILE_NAME = "${filename}";
+  private static final int MAX_INSERTED_CHARS = 64 << 10;
   private static final Pattern HEADER_NAME = Pattern.compile("[\\w.-]+");
   private static final Pattern REDIRECT =
       Pattern.compile("(?i)(https?://[!-~&&[^#]]{1,2048})(#[!-~]{0,1024})?");
@@ -35,12 +40,11 @@ public final class FormUpload {
 
   /** Fails unless the form is unsigned, or its signature and its policy hold. */
   public FormUpload(S3Request post, UploadForm form, Authenticator authenticator, Instant now) {
-    fields = new TreeMap<>(form.fields());
-    String key = fields.getOrDefault("key", "").replace("${filename}", form.fileName());
+    fields = withFileName(form);
+    String key = fields.getOrDefault("key", "");
     if (key.isEmpty()) {
       throw S3Error.INVALID_ARGUMENT.exception("The form needs the field 'key' before its file.");
     }
-    fields.put("key", key);
     fields.put("bucket", post.bucket());
     accessKey = authenticator.authenticateForm(fields);
     Optional<FormPolicy> policy =
@@ -56,6 +60,30 @@ public final class FormUpload {
             form.file(
                 policy.map(FormPolicy::minBytes).orElse(0L),
                 policy.map(FormPolicy::maxBytes).orElse(Long.MAX_VALUE)));
+  }
+
+  /** Replaces the variable in every field. The policy applies to the result. */
+  private static Map<String, String> withFileName(UploadForm form) {
+    Map<String, String> fields = new TreeMap<>(form.fields());
+    long inserted = 0;
+    for (Map.Entry<String, String> field : fields.entrySet()) {
+      List<String> pieces = Splitter.on(FILE_NAME).splitToList(field.getValue());
+      if (pieces.size() > 1) {
+        String name =
+            switch (field.getKey()) {
+              case "tagging" -> XmlEscapers.xmlContentEscaper().escape(form.fileName());
+              case "success_action_redirect", "redirect" -> PercentEncoding.encode(form.fileName());
+              default -> form.fileName();
+            };
+        inserted += (pieces.size() - 1L) * name.length();
+        if (inserted > MAX_INSERTED_CHARS) {
+          throw S3Error.MAX_POST_PRE_DATA_LENGTH_EXCEEDED_ERROR.exception(
+              "The form's fields are too long once " + FILE_NAME + " is replaced.");
+        }
+        field.setValue(String.join(name, pieces));
+      }
+    }
+    return fields;
   }
 
   /** Takes nothing that is stored from the headers of the POST, which its policy does not cover. */

@@ -6,10 +6,12 @@ import com.google.common.collect.ImmutableSet;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /**
  * The supported operations. A request selects the first one whose method, target and required
- * parameters it has, and is refused if it has any parameter that this one does not know.
+ * parameters it has, and is refused if it has a parameter that this one does not know. A read
+ * ignores those that name no other operation, such as the ones that MinIO's client adds.
  */
 public enum Operation {
   LIST_BUCKETS("GET", Target.SERVICE, "", "prefix max-buckets continuation-token bucket-region"),
@@ -24,6 +26,7 @@ public enum Operation {
   HEAD_BUCKET("HEAD", Target.BUCKET, "", ""),
   DELETE_BUCKET_CORS("DELETE", Target.BUCKET, "cors", ""),
   DELETE_BUCKET_LIFECYCLE("DELETE", Target.BUCKET, "lifecycle", ""),
+  DELETE_BUCKET_OWNERSHIP_CONTROLS("DELETE", Target.BUCKET, "ownershipControls", ""),
   DELETE_BUCKET_POLICY("DELETE", Target.BUCKET, "policy", ""),
   DELETE_BUCKET_TAGGING("DELETE", Target.BUCKET, "tagging", ""),
   DELETE_PUBLIC_ACCESS_BLOCK("DELETE", Target.BUCKET, "publicAccessBlock", ""),
@@ -99,6 +102,26 @@ public enum Operation {
       ImmutableSet.of(
           "x-id", "AWSAccessKeyId", "Expires", "Signature", "content-type", "content-md5");
 
+  /** The parameters that select an operation: here, at Amazon or, for events, at MinIO. */
+  private static final ImmutableSet<String> SUBRESOURCES =
+      Stream.concat(
+              Stream.of(values())
+                  .map(operation -> operation.required)
+                  .filter(name -> !name.isEmpty()),
+              Stream.of(
+                  "abac",
+                  "events",
+                  "metadataConfiguration",
+                  "metadataTable",
+                  "partNumber",
+                  "renameObject",
+                  "restore",
+                  "select",
+                  "session",
+                  "torrent",
+                  "versionId"))
+          .collect(ImmutableSet.toImmutableSet());
+
   private final String method;
   private final Target target;
   private final String required;
@@ -115,7 +138,7 @@ public enum Operation {
   /**
    * Fails with NotImplemented if the request is no supported operation.
    *
-   * @param unsigned such a download may have unknown parameters, which pages add to defeat caches
+   * @param unsigned such a download may have any parameters, which pages add to defeat caches
    */
   public static Operation of(S3Request request, boolean unsigned) {
     Target target = targetOf(request);
@@ -145,7 +168,8 @@ public enum Operation {
             || COMMON.contains(name)
             || optional.contains(name.startsWith("response-") ? "response-" : name)
             || name.toLowerCase(Locale.ROOT).startsWith(S3Request.AMZ);
-    if (!known) {
+    boolean isRead = method.equals("GET") || method.equals("HEAD");
+    if (!known && (!isRead || SUBRESOURCES.contains(name))) {
       throw S3Error.NOT_IMPLEMENTED.exception(
           method + " with the parameter '" + name + "' is not implemented.");
     }

@@ -102,6 +102,7 @@ public record S3Call(
       case PUT_PUBLIC_ACCESS_BLOCK -> SettingOperations.putPublicAccessBlock(this);
       case DELETE_BUCKET_CORS -> SettingOperations.delete(this, Setting.CORS);
       case DELETE_BUCKET_LIFECYCLE -> SettingOperations.delete(this, Setting.LIFECYCLE);
+      case DELETE_BUCKET_OWNERSHIP_CONTROLS -> SettingOperations.deleteOwnership(this);
       case DELETE_BUCKET_POLICY -> SettingOperations.delete(this, Setting.POLICY);
       case DELETE_BUCKET_TAGGING -> SettingOperations.delete(this, Setting.TAGS);
       case DELETE_PUBLIC_ACCESS_BLOCK ->
@@ -142,8 +143,7 @@ public record S3Call(
     }
     settings()
         .lifecycle()
-        .ofObject(
-            object.key(), object.size(), object.metadata().tags(), object.status().modifiedMillis())
+        .ofObject(object.key(), object.size(), object.metadata().tags(), object.arrivedMillis())
         .ifPresent(
             expiry ->
                 response.header(

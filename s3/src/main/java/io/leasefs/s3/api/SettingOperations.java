@@ -120,17 +120,26 @@ final class SettingOperations {
 
   /** ACLs are always disabled, so the only change accepted is to disable them. */
   static S3Response putOwnership(S3Call call) {
-    var _ = directory(call);
+    FileStatus bucket = directory(call);
     List<XmlElement> rules =
         XmlElement.parse(body(call), "OwnershipControls").only("Rule").children();
     if (rules.size() != 1 || !rules.getFirst().require("ObjectOwnership").equals(ENFORCED)) {
       throw S3Error.NOT_IMPLEMENTED.exception("ACLs cannot be enabled. Use a bucket policy.");
     }
+    call.store().buckets().remove(bucket, Setting.NO_OWNERSHIP_CONTROLS);
     return S3Response.ok();
   }
 
+  /** Changes no access, but Terraform waits until the controls are reported as missing. */
+  static S3Response deleteOwnership(S3Call call) {
+    put(call, Setting.NO_OWNERSHIP_CONTROLS, new byte[0]);
+    return S3Response.noContent();
+  }
+
   static S3Response ownership(S3Call call) {
-    var _ = directory(call);
+    if (StoredSetting.of(directory(call), Setting.NO_OWNERSHIP_CONTROLS).isPresent()) {
+      throw DefaultSettings.absent(call, S3Error.OWNERSHIP_CONTROLS_NOT_FOUND_ERROR);
+    }
     return S3Response.of(
         new XmlWriter("OwnershipControls").begin("Rule").add("ObjectOwnership", ENFORCED));
   }

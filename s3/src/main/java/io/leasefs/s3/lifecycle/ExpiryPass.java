@@ -70,10 +70,7 @@ public final class ExpiryPass {
     for (StoredObject object : page.objects()) {
       Optional<LifecycleRules.Expiry> expiry =
           rules.ofObject(
-              object.key(),
-              object.size(),
-              object.metadata().tags(),
-              object.status().modifiedMillis());
+              object.key(), object.size(), object.metadata().tags(), object.arrivedMillis());
       if (isDue(expiry, nowMillis) && bucket.delete(object)) {
         deleted++;
       }

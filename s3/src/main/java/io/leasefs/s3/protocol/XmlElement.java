@@ -3,13 +3,15 @@ package io.leasefs.s3.protocol;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Ascii;
+import com.google.common.base.CharMatcher;
 import com.google.common.primitives.Longs;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
+import java.nio.CharBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import javax.xml.stream.Location;
 import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamConstants;
 import javax.xml.stream.XMLStreamException;
@@ -27,9 +29,7 @@ public record XmlElement(String name, String text, List<XmlElement> children) {
     factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
     factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
     try {
-      // Decoded here, because the parser prints encoding errors to standard error.
-      String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(document)).toString();
-      XMLStreamReader reader = factory.createXMLStreamReader(new StringReader(text));
+      XMLStreamReader reader = factory.createXMLStreamReader(new StringReader(decode(document)));
       reader.nextTag();
       XmlElement element = new Parser(reader).element(1);
       while (reader.hasNext()) {
@@ -39,9 +39,34 @@ public record XmlElement(String name, String text, List<XmlElement> children) {
         throw malformed("the root element must be " + root);
       }
       return element;
-    } catch (XMLStreamException | CharacterCodingException e) {
-      throw malformed("it must be well-formed UTF-8 and have no DTD");
+    } catch (XMLStreamException e) {
+      Location at = e.getLocation();
+      // The parser has no position in a document that ends within its declaration.
+      throw malformed(
+          "it must be well-formed and have no DTD"
+              + (at == null || at.getLineNumber() < 1
+                  ? positionAfter(decode(document))
+                  : position(at.getLineNumber(), at.getColumnNumber())));
     }
+  }
+
+  /** The parser would print encoding errors to standard error. Drops a byte order mark. */
+  private static String decode(byte[] document) {
+    CharBuffer decoded = CharBuffer.allocate(document.length);
+    boolean failed = UTF_8.newDecoder().decode(ByteBuffer.wrap(document), decoded, true).isError();
+    String text = decoded.flip().toString();
+    if (failed) {
+      throw malformed("it must be UTF-8" + positionAfter(text));
+    }
+    return text.startsWith("\uFEFF") ? text.substring(1) : text;
+  }
+
+  private static String positionAfter(String text) {
+    return position(1 + CharMatcher.is('\n').countIn(text), text.length() - text.lastIndexOf('\n'));
+  }
+
+  private static String position(int line, int column) {
+    return " (line " + line + ", column " + column + ")";
   }
 
   public static S3Exception malformed(String why) {

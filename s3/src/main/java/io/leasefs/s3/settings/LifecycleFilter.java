@@ -17,15 +17,15 @@ record LifecycleFilter(String prefix, Tags tags, long largerThan, long smallerTh
   private static final String LARGER = "ObjectSizeGreaterThan";
   private static final String SMALLER = "ObjectSizeLessThan";
 
-  /** Reads a rule's Filter, or its older element Prefix. */
+  /** Reads a rule's Filter, or its older element Prefix. With neither, it selects everything. */
   static LifecycleFilter of(XmlElement rule) {
     Optional<XmlElement> filter = rule.child("Filter");
-    if (filter.isPresent() == rule.child("Prefix").isPresent()) {
-      throw XmlElement.malformed("a Rule needs either a Filter or a Prefix");
+    if (filter.isPresent() && !rule.value("Prefix").orElse("").isEmpty()) {
+      throw XmlElement.malformed("a Rule cannot have both a Filter and a Prefix");
     }
     filter.ifPresent(xml -> xml.only("And", "Prefix", "Tag", LARGER, SMALLER));
     // The tests beside an And, which Amazon refuses, count like those inside it.
-    List<XmlElement> tests = new ArrayList<>(rule.all("Prefix"));
+    List<XmlElement> tests = new ArrayList<>(filter.isPresent() ? List.of() : rule.all("Prefix"));
     for (XmlElement test : filter.map(XmlElement::children).orElse(List.of())) {
       tests.addAll(
           test.name().equals("And")

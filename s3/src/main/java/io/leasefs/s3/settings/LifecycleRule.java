@@ -21,6 +21,10 @@ record LifecycleRule(
   private static final String NONCURRENT = "NoncurrentVersionExpiration";
   private static final String DELETE_MARKER = "ExpiredObjectDeleteMarker";
 
+  // MinIO's extensions.
+  private static final String MARKER_EXPIRATION = "DelMarkerExpiration";
+  private static final String ALL_VERSIONS = "ExpiredObjectAllVersions";
+
   /** The actions on old versions and delete markers are accepted, since a bucket has neither. */
   static LifecycleRule parse(XmlElement xml) {
     xml.only(
@@ -31,6 +35,7 @@ record LifecycleRule(
         "Expiration",
         ABORT,
         NONCURRENT,
+        MARKER_EXPIRATION,
         "Transition",
         "NoncurrentVersionTransition");
     String status = xml.value("Status").orElse("");
@@ -41,14 +46,12 @@ record LifecycleRule(
       throw S3Error.INVALID_STORAGE_CLASS.exception(
           "Transitions are not supported, because the only storage class is STANDARD.");
     }
-    if (Stream.of("Expiration", ABORT, NONCURRENT).allMatch(name -> xml.child(name).isEmpty())) {
+    if (Stream.of("Expiration", ABORT, NONCURRENT, MARKER_EXPIRATION)
+        .allMatch(name -> xml.child(name).isEmpty())) {
       throw S3Error.INVALID_REQUEST.exception("A lifecycle rule needs at least one action.");
     }
-    xml.child(NONCURRENT)
-        .ifPresent(
-            it ->
-                requireDays(
-                    it.only("NoncurrentDays", "NewerNoncurrentVersions"), "NoncurrentDays"));
+    xml.child(NONCURRENT).ifPresent(LifecycleRule::checkNoncurrent);
+    xml.child(MARKER_EXPIRATION).ifPresent(it -> requireDays(it.only("Days"), "Days"));
     Optional<XmlElement> expiration = xml.child("Expiration").map(LifecycleRule::checkExpiration);
     LifecycleRule rule =
         new LifecycleRule(
@@ -69,8 +72,19 @@ record LifecycleRule(
     return rule;
   }
 
+  private static void checkNoncurrent(XmlElement action) {
+    action.only("NoncurrentDays", "NewerNoncurrentVersions");
+    if (days(action, "NoncurrentDays").isEmpty()
+        && action.number("NewerNoncurrentVersions", 1, Integer.MAX_VALUE).isEmpty()) {
+      throw XmlElement.malformed(NONCURRENT + " has no NoncurrentDays");
+    }
+  }
+
   private static XmlElement checkExpiration(XmlElement expiration) {
-    expiration.only("Days", "Date", DELETE_MARKER);
+    expiration.only("Days", "Date", DELETE_MARKER, ALL_VERSIONS);
+    if (expiration.flag(ALL_VERSIONS)) {
+      requireDays(expiration, "Days");
+    }
     if (expiration.all("Days").size() + expiration.all("Date").size() > 1
         || expiration.children().isEmpty()
         || (expiration.flag(DELETE_MARKER) && expiration.children().size() > 1)) {

@@ -49,10 +49,11 @@ public final class LifecycleRules {
     return new LifecycleRules(rules.stream().filter(LifecycleRule::enabled).toList(), NONE.day);
   }
 
-  /** Returns a document in which every rule has an ID. */
+  /** Returns a document in which every rule has an ID, without MinIO's time of the last update. */
   public static XmlElement withIds(byte[] document, Supplier<String> newId) {
     List<XmlElement> rules = new ArrayList<>();
-    for (XmlElement rule : XmlElement.parse(document, ROOT).only("Rule").children()) {
+    for (XmlElement rule :
+        XmlElement.parse(document, ROOT).only("Rule", "ExpiryUpdatedAt").all("Rule")) {
       String id = rule.value("ID").filter(given -> !given.isEmpty()).orElseGet(newId);
       List<XmlElement> parts = new ArrayList<>(List.of(new XmlElement("ID", id, List.of())));
       rule.children().stream().filter(part -> !part.name().equals("ID")).forEach(parts::add);
@@ -70,13 +71,13 @@ public final class LifecycleRules {
     return rules.isEmpty();
   }
 
-  public Optional<Expiry> ofObject(String key, long size, Tags tags, long modifiedMillis) {
+  public Optional<Expiry> ofObject(String key, long size, Tags tags, long arrivedMillis) {
     return earliest(
         rule -> rule.filter().matches(key, size, tags),
         rule ->
             rule.date()
                 .map(Instant::toEpochMilli)
-                .or(() -> rule.days().map(days -> after(modifiedMillis, days))));
+                .or(() -> rule.days().map(days -> after(arrivedMillis, days))));
   }
 
   public Optional<Expiry> ofUpload(String key, long initiatedMillis) {

@@ -197,10 +197,10 @@ public final class Buckets {
 
     for (FileStatus entry : fs.entries(path)) {
       if (StagingName.isStaging(entry)) {
-        Lookups.discard(fs, directories.prepareDelete(entry.path()));
+        Lookups.discard(fs, directories.prepareDelete(entry).text());
       } else if (entry.isDirectory() && !StoredObject.isObject(entry)) {
         deleteInvisible(entry.path().text());
-        fs.delete(directories.prepareDelete(entry.path()), false, true);
+        fs.delete(directories.prepareDelete(entry).text(), false, true);
       }
     }
   }

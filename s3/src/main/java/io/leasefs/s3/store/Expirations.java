@@ -38,8 +38,7 @@ public final class Expirations {
   /** Returns whether it was deleted. */
   public boolean delete(StoredObject object) {
     return object.canExpire()
-        && unlessForbidden(
-            () -> deletion.deleteIfUnchanged(object.status(), List.of(sameSettings)));
+        && unlessForbidden(() -> deletion.expire(object.status(), sameSettings));
   }
 
   /** Lists the uploads whose keys have a prefix, and possibly others, as they are needed. */

@@ -9,6 +9,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.s3.protocol.S3Error;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -18,8 +19,11 @@ import org.slf4j.LoggerFactory;
  * Creates and removes the directories that exist only for the keys below them.
  *
  * <p>An empty directory is an object unless it is marked as implicit. The gateway therefore creates
- * a directory together with its mark or its first object, and marks a directory before it deletes
- * from it. Whatever a request leaves when it stops between two steps is invisible.
+ * a directory together with its mark, and marks a directory before it deletes from it. Whatever a
+ * request leaves when it stops between two steps is invisible.
+ *
+ * <p>The mark also says whether a gateway created the directory. Only such a directory is removed
+ * without being named, and only if nobody has configured it. The others stay, unlisted.
  */
 final class ImplicitDirectories {
   private static final Logger LOG = LoggerFactory.getLogger(ImplicitDirectories.class);
@@ -63,7 +67,7 @@ final class ImplicitDirectories {
                 directory.path(),
                 child,
                 InheritedModes.directoryIn(directory),
-                S3Attributes.ofImplicitDirectory());
+                S3Attributes.ofCreatedDirectory(user));
       } catch (LeaseFsException failure) {
         if (!Lookups.isOccupied(failure)) {
           throw failure;
@@ -78,37 +82,53 @@ final class ImplicitDirectories {
    * Marks the directory of an entry, and returns the path by which to delete the entry. That path
    * cannot lead into a new, unmarked directory of the same name.
    */
-  String prepareDelete(FilePath entry) {
-    if (entry.parent().parent().isRoot()) {
-      return entry.text();
+  FilePath prepareDelete(FileStatus entry) {
+    FilePath path = entry.path();
+    if (path.parent().parent().isRoot()) {
+      return path;
     }
-    FileStatus parent = fs.stat(entry.parent().text());
-    mark(parent);
-    return FilePath.ofId(parent.id()).child(entry.name()).text();
+    FileStatus parent = fs.stat(path.parent().text());
+    if (wasCreatedFor(parent, entry)) {
+      tryToMark(() -> S3Attributes.setCreated(fs, parent));
+    } else {
+      mark(parent);
+    }
+    return FilePath.ofId(parent.id()).child(path.name());
+  }
+
+  /**
+   * Older gateways record no creator. They make the directories of a small object in the step that
+   * stores it, so all have the same creation time. Only a PUT gives a file an ETag without a
+   * suffix.
+   */
+  private static boolean wasCreatedFor(FileStatus parent, FileStatus entry) {
+    return parent.createdMillis() == entry.createdMillis()
+        && parent.owner().equals(entry.owner())
+        && !S3Attributes.isCreated(parent)
+        && (entry.isDirectory()
+            ? S3Attributes.isCreated(entry)
+            : S3Attributes.metadata(entry).filter(it -> !it.etag().contains("-")).isPresent());
   }
 
   void mark(FileStatus directory) {
-    if (!directory.isDirectory() || S3Attributes.isImplicit(directory)) {
-      return;
+    if (directory.isDirectory() && !S3Attributes.isImplicit(directory)) {
+      tryToMark(() -> S3Attributes.setImplicit(fs, FilePath.ofId(directory.id()).text()));
     }
-    // Another user's sticky directory, or one with no room for the mark, was not made by S3.
-    Tolerated.run(
-        () -> S3Attributes.setImplicit(fs, FilePath.ofId(directory.id()).text()),
-        ErrorCode.PERMISSION,
-        ErrorCode.INVALID_ARGUMENT);
   }
 
-  /** Removes a directory and those above it while they are implicit and empty. Never fails. */
+  /** Another user's sticky directory, or one with no room for the mark, was not made by S3. */
+  private static void tryToMark(Runnable change) {
+    Tolerated.run(change, ErrorCode.PERMISSION, ErrorCode.INVALID_ARGUMENT);
+  }
+
+  /** Removes a directory and those above it while they are disposable and empty. Never fails. */
   void prune(FilePath start) {
     try {
       for (FilePath path = start; !path.parent().isRoot(); path = path.parent()) {
         FileStatus directory = fs.stat(path.text());
-        if (directory.chunkCount() > 0
-            || !S3Attributes.isImplicit(directory)
-            || !isDisposable(directory)) {
+        if (!isDisposable(directory) || !remove(directory, List.of())) {
           return;
         }
-        deleteIfUnchanged(directory);
       }
     } catch (LeaseFsException kept) {
       // Another request has filled, changed or removed it, or the caller may not remove it.
@@ -120,30 +140,21 @@ final class ImplicitDirectories {
   boolean clear(FilePath path) {
     try {
       FileStatus directory = fs.stat(path.text());
-      if (!directory.isDirectory()
-          || StoredObject.isObject(directory)
-          || !isDisposable(directory)) {
+      if (!isDisposable(directory)) {
         return false;
       }
       for (FileStatus entry : fs.entries(path.text())) {
         if (StagingName.isNewDirectory(entry)) {
-          mark(directory);
           fs.delete(entry.path().text(), false, true);
         } else if (StagingName.isStaging(entry) || !clear(entry.path())) {
           return false;
         }
       }
-      // Deleting its entries has marked it.
       FileStatus emptied = fs.stat(path.text());
-      if (!emptied.isDirectory() || S3Attributes.hasOthersThanImplicit(emptied)) {
-        return false;
-      }
-      deleteIfUnchanged(emptied);
-      return true;
+      return (isDisposable(emptied) && remove(emptied, List.of())) || !fs.exists(path.text());
     } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.NOT_EMPTY
-          || failure.code() == ErrorCode.ALREADY_EXISTS
-          || failure.code() == ErrorCode.PERMISSION) {
+      if (failure.code() == ErrorCode.NOT_EMPTY || failure.code() == ErrorCode.PERMISSION) {
+
         return false;
       }
       if (failure.code() == ErrorCode.NOT_FOUND) {
@@ -153,16 +164,38 @@ final class ImplicitDirectories {
     }
   }
 
-  /** Fails with ALREADY_EXISTS if a request has replaced the directory or made it an object. */
-  private void deleteIfUnchanged(FileStatus directory) {
-    FilePath path = FilePath.parse(prepareDelete(directory.path()));
-    PathChange delete = new PathChange.Delete(false, true, false);
-    fs.apply(List.of(GuardedChanges.unchanged(directory, path), delete.at(path)));
+  /** Removes a directory if it is empty, unchanged and not configured. Returns if it did. */
+  boolean remove(FileStatus directory, List<PathChange.At> preconditions) {
+    if (directory.chunkCount() > 0 || !hasDefaultAttributes(directory)) {
+      return false;
+    }
+    FilePath path = prepareDelete(directory);
+    List<PathChange.At> all = new ArrayList<>(preconditions);
+    all.add(GuardedChanges.unchanged(directory, path));
+    PathChange.At delete = new PathChange.Delete(false, true, false).at(path);
+    return Tolerated.get(
+            () ->
+                GuardedChanges.deleteIfUnused(
+                    fs, all, delete, changes -> applyUnlessLimited(directory, changes)),
+            ErrorCode.NOT_EMPTY)
+        .orElse(false);
+  }
+
+  private boolean applyUnlessLimited(FileStatus directory, List<PathChange.At> changes) {
+    if (!fs.quota(directory.path().text()).quota().equals(Quota.NONE)) {
+      return false;
+    }
+    fs.apply(changes);
+    return true;
+  }
+
+  private static boolean isDisposable(FileStatus directory) {
+    return S3Attributes.isCreated(directory) && !StoredObject.isObject(directory);
   }
 
   /** A directory stays if removing it would lose a setting, or its owner's place to write. */
-  private boolean isDisposable(FileStatus directory) {
-    if (S3Attributes.hasOthersThanImplicit(directory)) {
+  private boolean hasDefaultAttributes(FileStatus directory) {
+    if (S3Attributes.hasForeign(directory)) {
       return false;
     }
     FileStatus parent = fs.stat(directory.path().parent().text());
@@ -170,7 +203,6 @@ final class ImplicitDirectories {
         && directory.group().equals(parent.group())
         && (InheritedModes.isShared(parent)
             || directory.owner().equals(parent.owner())
-            || directory.owner().equals(user))
-        && fs.quota(directory.path().text()).quota().equals(Quota.NONE);
+            || directory.owner().equals(user));
   }
 }

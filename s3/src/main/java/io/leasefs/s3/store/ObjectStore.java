@@ -207,7 +207,7 @@ public final class ObjectStore {
     }
     StoredObject object = readable(key, StoredObject.of(fs, key.text(), found.get()));
     condition.check(object);
-    return deletion.deleteIfUnchanged(object.status(), List.of());
+    return deletion.deleteIfUnchanged(object.status());
   }
 
   /** Repeats a guarded change until no other request has come in between. */

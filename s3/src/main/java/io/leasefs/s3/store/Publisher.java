@@ -199,19 +199,12 @@ final class Publisher {
   private Placement putting(ByteBuffer content, ObjectMetadata metadata) {
     Xattrs attributes = S3Attributes.ofNewFile(metadata, content.remaining());
     return (target, nearest) -> {
-      FilePath parent = FilePath.parse(target.path()).parent();
-      // The master creates missing parents in the same step, but only with the default mode.
-      boolean parents =
-          !parent.equals(nearest.path())
-              && InheritedModes.directoryIn(nearest) == InheritedModes.DEFAULT_DIRECTORY;
-      if (!parents) {
-        directories.create(nearest, parent);
-      }
+      directories.create(nearest, FilePath.parse(target.path()).parent());
       return LeaseFs.join(
           smallFiles.put(
               target.path(),
               content,
-              InheritedModes.fileIn(nearest).withParents(parents),
+              InheritedModes.fileIn(nearest).withParents(false),
               target.replace(),
               Optional.empty(),
               target.options().withXattrs(attributes)));

@@ -7,11 +7,13 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileDetails;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.Tags;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -113,7 +115,9 @@ final class S3Attributes {
         changes.add(new PathChange.RemoveXattr(name));
       }
     }
-    changes.add(new PathChange.SetXattr(ofImplicitDirectory(), true, true));
+    if (!isImplicit(directory)) {
+      changes.add(new PathChange.SetXattr(Xattrs.NONE.with(IMPLICIT, new byte[0]), true, true));
+    }
     return changes;
   }
 
@@ -159,16 +163,39 @@ final class S3Attributes {
     return directory.isDirectory() && directory.details().xattrs().get(IMPLICIT).isPresent();
   }
 
-  static Xattrs ofImplicitDirectory() {
-    return Xattrs.NONE.with(IMPLICIT, new byte[0]);
+  static Xattrs ofCreatedDirectory(String creator) {
+    return Xattrs.NONE.with(IMPLICIT, createdBy(creator));
+  }
+
+  static void setCreated(LeaseFs fs, FileStatus directory) {
+    fs.setXattr(FilePath.ofId(directory.id()).text(), IMPLICIT, createdBy(directory.owner()));
+  }
+
+  /** Whether a gateway created a directory, and it has not been given to another user since. */
+  static boolean isCreated(FileStatus directory) {
+    return directory.isDirectory()
+        && directory
+            .details()
+            .xattrs()
+            .get(IMPLICIT)
+            .filter(
+                mark ->
+                    directory.owner().isEmpty()
+                        ? mark.length > 0
+                        : Arrays.equals(mark, createdBy(directory.owner())))
+            .isPresent();
+  }
+
+  private static byte[] createdBy(String user) {
+    return ("creator=" + user).getBytes(ISO_8859_1);
   }
 
   static void setImplicit(LeaseFs fs, String path) {
     fs.setXattr(path, IMPLICIT, new byte[0]);
   }
 
-  static boolean hasOthersThanImplicit(FileStatus directory) {
-    return !directory.details().xattrs().names().stream().allMatch(IMPLICIT::equals);
+  static boolean hasForeign(FileStatus directory) {
+    return !List.of(IMPLICIT, OBJECT, TAGS).containsAll(directory.details().xattrs().names());
   }
 
   static Optional<Fields> upload(FileStatus directory) {

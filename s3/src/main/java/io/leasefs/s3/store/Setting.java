@@ -6,6 +6,8 @@ import com.google.common.base.Ascii;
 public enum Setting {
   CORS,
   LIFECYCLE,
+  /** Present once the ownership controls, which a new bucket has, are deleted. */
+  NO_OWNERSHIP_CONTROLS,
   POLICY,
   PUBLIC_ACCESS_BLOCK,
   TAGS;

@@ -7,7 +7,11 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.checksum.Digests;
 import io.leasefs.s3.protocol.EntityTags;
 import java.util.Collections;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.eclipse.jetty.http.MimeTypes;
 
 /** A file or directory seen as an object. */
 public record StoredObject(String key, FileStatus status, ObjectMetadata metadata) {
@@ -23,7 +27,7 @@ public record StoredObject(String key, FileStatus status, ObjectMetadata metadat
             .orElseGet(
                 () ->
                     new ObjectMetadata(
-                        derivedEtag(status), Optional.empty(), Collections.emptySortedMap()))
+                        derivedEtag(status), Optional.empty(), derivedHeaders(status)))
             .withTags(S3Attributes.tags(status)));
   }
 
@@ -49,6 +53,24 @@ public record StoredObject(String key, FileStatus status, ObjectMetadata metadat
     }
     String identity = status.id() + " " + S3Attributes.contentStamp(status);
     return Digests.hex(Digests.md5().digest(identity.getBytes(UTF_8))) + "-1";
+  }
+
+  private static SortedMap<String, String> derivedHeaders(FileStatus status) {
+    String type =
+        status.isDirectory() ? null : MimeTypes.DEFAULTS.getMimeByExtension(status.path().name());
+    return type == null
+        ? Collections.emptySortedMap()
+        : new TreeMap<>(Map.of("content-type", type));
+  }
+
+  /**
+   * When its age begins. A file that is copied or moved here may keep an old modification time, so
+   * its change time counts too, unless that may only be the time of its tags.
+   */
+  public long arrivedMillis() {
+    long written = Math.max(status.createdMillis(), status.modifiedMillis());
+    boolean tagged = !metadata.tags().isEmpty() && S3Attributes.metadata(status).isPresent();
+    return tagged ? written : Math.max(written, status.details().changedMillis());
   }
 
   /** Lifecycle rules leave a directory alone unless it has been put as an object. */

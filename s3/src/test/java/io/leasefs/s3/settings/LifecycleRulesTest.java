@@ -51,6 +51,19 @@ class LifecycleRulesTest {
   @ValueSource(
       strings = {
         DAY,
+        "<Prefix/><Filter><Prefix>a</Prefix></Filter>" + DAY,
+        "<Expiration><Days>1</Days><ExpiredObjectAllVersions>true</ExpiredObjectAllVersions></Expiration>",
+        "<DelMarkerExpiration><Days>1</Days></DelMarkerExpiration>" + DAY,
+        "<NoncurrentVersionExpiration><NewerNoncurrentVersions>2</NewerNoncurrentVersions></NoncurrentVersionExpiration>"
+            + DAY
+      })
+  void theRulesOfMinioAreAccepted(String rule) {
+    assertThat(parse(rule).ofObject("a", 1, Tags.NONE, NOON)).isPresent();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
         "<Filter>logs/</Filter>" + DAY,
         "<Filter><prefix>logs/</prefix></Filter>" + DAY,
         "<Filter><Prefix><Value>logs/</Value></Prefix></Filter>" + DAY,
