@@ -112,7 +112,8 @@ final class SmallChunkReceiver {
         throw new DiskFullException("disk " + disk + " is nearly full");
       }
       boolean force =
-          chunks.stream().anyMatch(chunk -> chunk.spec().durability() == Durability.SYNCED);
+          chunks.stream()
+              .anyMatch(chunk -> chunk.sync() || chunk.spec().durability() == Durability.SYNCED);
       CompletableFuture<Void> stored =
           volume
               .storeWhole(chunks.stream().map(this::admit).toList(), force)
@@ -135,7 +136,8 @@ final class SmallChunkReceiver {
     return new SmallFiles.Chunk(
         chunk.spec().withOrigin(RewriteOrigins.of(caller.get())),
         chunk.checksum(),
-        chunk.content());
+        chunk.content(),
+        chunk.sync());
   }
 
   private void report(List<ReplicaReport> reports) {

@@ -194,6 +194,6 @@ final class FakeMaster implements ClusterApi {
   @Override
   public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
     return CompletableFuture.completedFuture(
-        new SmallFiles.Reservation(new SessionId(1), chunk, new FileId(1), 1, targets, true));
+        new SmallFiles.Reservation(new SessionId(1), chunk, new FileId(1), 1, targets, true, true));
   }
 }

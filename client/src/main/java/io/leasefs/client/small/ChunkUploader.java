@@ -226,7 +226,10 @@ final class ChunkUploader {
     private final boolean chained;
     private final List<Entry> entries = new ArrayList<>();
     private final List<Chunk> chunks = new ArrayList<>();
+
+    /** The chunks that need a second request, because a server may be too old for the flag. */
     private final List<Chunk> toSync = new ArrayList<>();
+
     private final Set<ServerId> awaited = new TreeSet<>();
     private boolean ended;
     private int bytes;
@@ -260,7 +263,7 @@ final class ChunkUploader {
       entries.add(entry);
       chunks.add(chunk);
       bytes += entry.bytes();
-      if (entry.upload.synced()) {
+      if (entry.upload.synced() && !chunk.sync()) {
         toSync.add(chunk);
       }
     }

@@ -57,7 +57,8 @@ final class HandleRange {
     return new Chunk(
         new ChunkSpec(handle, file, upload.chunkBytes(), upload.durability(), upload.origin()),
         upload.checksum(),
-        upload.content());
+        upload.content(),
+        upload.synced() && reservation.syncs());
   }
 
   /** This many handles have been committed or given up. */

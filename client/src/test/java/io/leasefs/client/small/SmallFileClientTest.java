@@ -16,6 +16,7 @@ import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.mutation.WriteLimits;
 import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SmallFiles.Batch;
 import io.leasefs.common.api.SmallFiles.BatchResult;
@@ -30,6 +31,7 @@ import io.leasefs.common.api.SmallFiles.Target;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
@@ -68,6 +70,9 @@ class SmallFileClientTest {
   private int staleBatches;
   private int storeCalls;
   private boolean forwards;
+  private boolean syncs;
+  private int syncCalls;
+  private int syncedStores;
   private boolean peersCut;
   private long sentBytes;
   private long storeNanos = MILLI;
@@ -159,6 +164,27 @@ class SmallFileClientTest {
       time.pass(SECOND);
     }
     assertThat(storeCalls).isEqualTo(1 + 3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyOlderServersAreAskedToSyncSeparately(boolean older) {
+    syncs = !older;
+    FileStatus file = Layouts.status(0, 0, 0);
+    Draft draft =
+        new Draft(
+            file,
+            ByteBuffer.allocate(10),
+            true,
+            stored ->
+                new Delegating.Step(
+                    new Delegating.Rewrite(file.id(), stored, 0), 0, Optional.empty()));
+    var committed = client.commitInOrder(SESSION, List.of(draft));
+    time.pass(SECOND);
+
+    assertThat(committed).isCompleted();
+    assertThat(syncCalls).isEqualTo(older ? 3 : 0);
+    assertThat(syncedStores).isEqualTo(older ? 0 : 3);
   }
 
   @Test
@@ -297,10 +323,18 @@ class SmallFileClientTest {
   private FakeChunkServer chunkServer(int number) {
     return new FakeChunkServer() {
       @Override
+      public CompletableFuture<Void> sync(
+          ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+        syncCalls++;
+        return later(null);
+      }
+
+      @Override
       public CompletableFuture<Void> storeChunks(
           DiskId disk, List<Chunk> chunks, List<ServerId> chain) {
         SmallFiles.verify(chunks);
         storeCalls++;
+        syncedStores += chunks.get(0).sync() ? 1 : 0;
         sentBytes += chunks.stream().mapToInt(chunk -> chunk.content().remaining()).sum();
         CompletableFuture<Void> answer = new CompletableFuture<>();
         if ((peersCut && !chain.isEmpty())
@@ -336,7 +370,7 @@ class SmallFileClientTest {
       long first = 10_000L * (reservations.size() + 1);
       Reservation reservation =
           new Reservation(
-              SESSION, new ChunkHandle(first), new FileId(first), count, targets, forwards);
+              SESSION, new ChunkHandle(first), new FileId(first), count, targets, forwards, syncs);
       reservations.add(reservation);
       return later(reservation);
     }

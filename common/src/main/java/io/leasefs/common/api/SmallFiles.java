@@ -63,6 +63,7 @@ public final class SmallFiles {
    * {@code count} consecutive handles, each paired with the file id that a {@link Put} of it gets.
    *
    * @param forwards whether the targets can forward chunks to each other
+   * @param syncs whether they obey {@link Chunk#sync}
    */
   public record Reservation(
       SessionId session,
@@ -70,19 +71,20 @@ public final class SmallFiles {
       FileId firstFile,
       int count,
       List<Target> targets,
-      boolean forwards) {
+      boolean forwards,
+      boolean syncs) {
     public Reservation {
       targets = List.copyOf(targets);
     }
 
-    /** A reservation whose targets do not forward. */
+    /** A reservation whose targets neither forward nor sync. */
     public Reservation(
         SessionId session,
         ChunkHandle firstChunk,
         FileId firstFile,
         int count,
         List<Target> targets) {
-      this(session, firstChunk, firstFile, count, targets, false);
+      this(session, firstChunk, firstFile, count, targets, false, false);
     }
 
     public boolean contains(ChunkHandle chunk) {
@@ -93,8 +95,17 @@ public final class SmallFiles {
   /** A disk that stores one replica of every chunk of a reservation. */
   public record Target(ServerId server, DiskId disk, ServerAddress address) {}
 
-  /** A whole chunk with its CRC32C. Its version is 1 and its replica id equals its handle. */
-  public record Chunk(ChunkSpec spec, int checksum, ByteBuffer content) {
+  /**
+   * A whole chunk with its CRC32C. Its version is 1 and its replica id equals its handle.
+   *
+   * @param sync whether to fsync it whatever its durability; older servers ignore this
+   */
+  public record Chunk(ChunkSpec spec, int checksum, ByteBuffer content, boolean sync) {
+    /** A chunk that is stored as durably as its spec demands. */
+    public Chunk(ChunkSpec spec, int checksum, ByteBuffer content) {
+      this(spec, checksum, content, false);
+    }
+
     public Content summary() {
       return new Content(spec.handle(), content.remaining(), checksum);
     }

@@ -53,6 +53,7 @@ public final class ReservationReplies {
         new FileId(reserved.firstFile()),
         reserved.count(),
         targets,
-        view.featureLevel().has(Feature.SMALL_FILE_CHAINS));
+        view.featureLevel().has(Feature.SMALL_FILE_CHAINS),
+        view.featureLevel().has(Feature.SYNCED_STORES));
   }
 }

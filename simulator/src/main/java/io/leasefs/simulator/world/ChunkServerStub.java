@@ -502,7 +502,8 @@ final class ChunkServerStub implements ChunkApi {
                                     new SmallFiles.Chunk(
                                         one.spec(),
                                         one.checksum(),
-                                        one.content().asReadOnlyBuffer()))
+                                        one.content().asReadOnlyBuffer(),
+                                        one.sync()))
                             .toList(),
                         chain)
                     .thenApply(stored -> true))

@@ -39,6 +39,31 @@ public final class ScriptedMount {
     network.delayContent(nanos);
   }
 
+  /** From now on, lists the requests other than renewals. Parallel ones of a kind count once. */
+  public List<String> recordRoundTrips() {
+    List<String> methods = new ArrayList<>();
+    List<CompletableFuture<?>> inFlight = new ArrayList<>();
+    network.observe(
+        (method, _, result) -> {
+          if (result instanceof CompletableFuture<?> answer && !method.startsWith("renew")) {
+            inFlight.removeIf(CompletableFuture::isDone);
+            if (inFlight.isEmpty() || !methods.getLast().equals(method)) {
+              methods.add(method);
+            }
+            inFlight.add(answer);
+          }
+        });
+    return methods;
+  }
+
+  public CompletableFuture<?> remove(FileStatus directory, String name) {
+    return client.namespace.remove(directory, name);
+  }
+
+  public CompletableFuture<?> sync(FileStatus directory) {
+    return client.sync(directory);
+  }
+
   public void cutOffFromMasters(long nanos) {
     network.clog(nanos);
   }

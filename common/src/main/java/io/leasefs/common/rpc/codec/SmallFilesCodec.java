@@ -44,7 +44,8 @@ public final class SmallFilesCodec {
             .setFirstChunk(value.firstChunk().value())
             .setFirstFile(value.firstFile().value())
             .setCount(value.count())
-            .setForwards(value.forwards());
+            .setForwards(value.forwards())
+            .setSyncs(value.syncs());
     for (Target target : value.targets()) {
       to.addTargets(
           ReservationProto.Target.newBuilder()
@@ -62,7 +63,8 @@ public final class SmallFilesCodec {
         new FileId(from.getFirstFile()),
         from.getCount(),
         each(from.getTargetsList(), SmallFilesCodec::toModel),
-        from.getForwards());
+        from.getForwards(),
+        from.getSyncs());
   }
 
   private static Target toModel(ReservationProto.Target from) {
@@ -77,6 +79,7 @@ public final class SmallFilesCodec {
         .setSpec(ProtoCodec.toProto(value.spec()))
         .setChecksum(value.checksum())
         .setContent(UnsafeByteOperations.unsafeWrap(value.content()))
+        .setSync(value.sync())
         .build();
   }
 
@@ -84,7 +87,8 @@ public final class SmallFilesCodec {
     return new Chunk(
         ProtoCodec.toModel(from.getSpec()),
         from.getChecksum(),
-        from.getContent().asReadOnlyByteBuffer());
+        from.getContent().asReadOnlyByteBuffer(),
+        from.getSync());
   }
 
   public static FileBatchProto toProto(Batch value) {
