@@ -26,6 +26,15 @@ public final class InternalAccess {
     return client.handles().handle(file.descriptor(), file.status());
   }
 
+  /** Keeps the client's handles from moving this modification time back when they close. */
+  public static void timeShown(LeaseFs client, FileStatus status) {
+    client
+        .handles()
+        .table()
+        .find(status.id())
+        .ifPresent(file -> file.shown(status.modifiedMillis()));
+  }
+
   public static RangeSession session(RangeLocks locks) {
     return locks.session();
   }

@@ -229,7 +229,10 @@ final class DelegatedContent implements DelegatedFiles {
   }
 
   private static void written(Node node, long millis) {
-    node.modified(Math.max(node.changedMillis, millis)); // They come in any order.
+    // Acknowledgements come in any order, and may follow a change of attributes.
+    boolean setAhead = node.modifiedMillis > node.changedMillis;
+    node.modifiedMillis = setAhead ? millis : Math.max(node.modifiedMillis, millis);
+    node.changedMillis = Math.max(node.changedMillis, millis);
     node.contentVersion = FileDetails.UNSETTLED;
   }
 

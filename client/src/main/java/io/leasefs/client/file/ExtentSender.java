@@ -15,6 +15,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +54,7 @@ final class ExtentSender {
   private final Users users;
   private final OverwritePipeline overwrites;
   private final AtomicReference<@Nullable AppendPipeline> stream = new AtomicReference<>();
+  private final AtomicLong shownMillis = new AtomicLong(Long.MIN_VALUE);
   private @Nullable AsyncEditor editor;
   private @Nullable AppendPipeline appender;
   private Optional<Long> writtenMillis = Optional.empty();
@@ -73,7 +75,7 @@ final class ExtentSender {
     this.file = file;
     this.address = address;
     this.users = users;
-    this.opener = new WriterOpener(context, file.id(), address, () -> endStream(null));
+    this.opener = new WriterOpener(context, file.id(), address, this::endStreamForAnotherWriter);
     this.overwrites =
         new OverwritePipeline(
             (long) context.framesInFlight() * Frame.MAX_PAYLOAD,
@@ -95,6 +97,11 @@ final class ExtentSender {
   /** The time that the writers will report when they close. */
   Optional<Long> writtenMillis() {
     return writtenMillis;
+  }
+
+  /** Has the writers report no earlier time than this. Any thread. */
+  void shown(long millis) {
+    shownMillis.accumulateAndGet(millis, Math::max);
   }
 
   boolean isStreaming() {
@@ -372,9 +379,20 @@ final class ExtentSender {
     return closing.close(claimed, takeWrittenMillis());
   }
 
+  /** Each report must be later than the last, and the next writer's extents may have this time. */
+  private CompletableFuture<Void> endStreamForAnotherWriter() {
+    if (!isStreaming()) {
+      return Steps.done();
+    }
+    Optional<Long> time = takeWrittenMillis();
+    writtenMillis = time.map(millis -> millis - 1);
+    return endStream(null).thenRun(() -> writtenMillis = time);
+  }
+
   /** Each report changes the file's time, so only the last writer to close makes one. */
   private Optional<Long> takeWrittenMillis() {
-    Optional<Long> time = writtenMillis;
+    long shown = shownMillis.getAndSet(Long.MIN_VALUE);
+    Optional<Long> time = writtenMillis.map(written -> Math.max(written, shown));
     writtenMillis = Optional.empty();
     return time;
   }

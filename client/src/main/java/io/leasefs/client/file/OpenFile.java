@@ -145,6 +145,15 @@ public final class OpenFile {
     return writing ? Optional.of(new Pending(end, writtenMillis)) : Optional.empty();
   }
 
+  /** A program has seen this modification time, which may be a provisional one of the master. */
+  public synchronized void shown(long millis) {
+    if (writing
+        && millis > Math.max(writtenMillis, modifiedMillis)
+        && millis - context.edges().clock().wallMillis() < MAX_SKEW_MILLIS) {
+      writers.shown(millis);
+    }
+  }
+
   /** Changes whenever readers that were opened earlier may return old bytes. */
   public long generation() {
     return generation.get();
@@ -217,6 +226,7 @@ public final class OpenFile {
 
   synchronized void wroteInMemory(Descriptor writer) {
     memoryWriters.add(writer);
+    modifiedMillis = context.edges().clock().wallMillis();
     changed();
   }
 
@@ -391,7 +401,7 @@ public final class OpenFile {
           boolean staysOpen = willBeClosed || (writers.isOpen() && !writers.isStreaming());
           long nowMillis;
           synchronized (this) {
-            nowMillis = nextWriteMillis();
+            nowMillis = Math.max(nextWriteMillis(), writtenMillis + 1);
             used();
           }
           CompletableFuture<Void> applied =

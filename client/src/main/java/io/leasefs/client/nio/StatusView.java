@@ -1,5 +1,6 @@
 package io.leasefs.client.nio;
 
+import io.leasefs.client.InternalAccess;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FilePath;
@@ -79,6 +80,8 @@ record StatusView(String name, ClusterPath path, boolean followsLinks)
   }
 
   private FileStatus status() throws IOException {
-    return Lookup.existing(path, followsLinks);
+    FileStatus status = Lookup.existing(path, followsLinks);
+    InternalAccess.timeShown(path.client(), status);
+    return status;
   }
 }

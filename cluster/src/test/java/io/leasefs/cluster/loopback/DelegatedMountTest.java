@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A mount without a kernel that holds a delegation, and what other clients see of its work. */
@@ -261,6 +262,37 @@ class DelegatedMountTest {
     assertThat(client.exists(path + "/tmp")).isFalse();
   }
 
+  @ParameterizedTest
+  @CsvSource({"7, true", "5000000, true", "7, false", "5000000, false"})
+  void timesThatWereShownAfterAResizeStay(long length, boolean delegated) {
+    mountAndObtainDelegation(false);
+    long inode = mount.put(dir, "f", "x".repeat(400_000));
+    OpenFile file = mount.open(dir, "f", READ_WRITE);
+    if (!delegated) {
+      Waits.join(mount.delegations.close());
+    }
+    mount.write(file, 0, "changed");
+    Stat shown = mount.fs.setAttributes(inode, length(length));
+    mount.close(file);
+
+    mount.close();
+
+    assertSame(shown, client.stat(path + "/f"));
+    mount = new KernelStandIn(cluster);
+  }
+
+  @Test
+  void timesOfAStreamWhoseHeaderWasRewrittenStay() {
+    mountAndObtainDelegation(false);
+    OpenFile file = mount.create(dir, "f", EXCLUSIVE);
+    mount.write(file, 0, "x".repeat(1_500_000));
+    mount.write(file, 0, "header");
+    Stat shown = mount.fs.getAttributes(file.inode());
+    mount.close(file);
+
+    assertSame(shown, client.stat(path + "/f"));
+  }
+
   @Test
   void lockThatTheMountGrantedItselfExcludesAnotherMount() {
     mountAndObtainDelegation(false);
@@ -321,6 +353,17 @@ class DelegatedMountTest {
         OptionalInt.empty(),
         OptionalLong.empty(),
         OptionalLong.of(millis),
+        false,
+        ExactTimes.NONE);
+  }
+
+  private static Operations.Changes length(long bytes) {
+    return new Operations.Changes(
+        OptionalInt.empty(),
+        OptionalInt.empty(),
+        OptionalInt.empty(),
+        OptionalLong.of(bytes),
+        OptionalLong.empty(),
         false,
         ExactTimes.NONE);
   }

@@ -17,6 +17,7 @@ public enum Feature {
   SMALL_FILE_CHAINS(2, "forwarding small files between chunkservers"),
   UNUSED_CONDITION(2, "requiring that a path is unused"),
   SYNCED_STORES(2, "storing and syncing small files in one request"),
+  PROVISIONAL_TIMES(2, "provisional modification times"),
   MAINTENANCE(2, "maintenance mode"),
   ALLOWANCES(2, "delegations under quotas"),
   PARTIAL_COPIES(2, "copies that lack blocks");

@@ -82,6 +82,9 @@ final class InodeAttributes {
     Optional<String> link = status.details().linkTarget();
     long length = Math.max(status.lengthBytes(), pendingEnd);
     inode.shownLength = length;
+    if (pending.isPresent()) {
+      InternalAccess.timeShown(fs, status);
+    }
     return new Stat(
         inode.number,
         FileTypes.of(status) | (status.mode() & Stat.PERMISSION_MASK),

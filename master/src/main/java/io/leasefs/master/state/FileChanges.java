@@ -317,7 +317,7 @@ final class FileChanges {
           ordinal,
           operation.wallMillis());
     }
-    ModificationTimes.Times before = ModificationTimes.Times.of(file);
+    ModificationTimes.Times before = times.settled(file);
     if (open) {
       times.closing(operation.file());
     }

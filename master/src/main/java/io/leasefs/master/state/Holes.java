@@ -41,7 +41,7 @@ final class Holes {
         };
     namespace.markSparse(file);
     if (changed) {
-      namespace.edit(file).setModified(wallMillis);
+      new ModificationTimes(namespace, chunks).contentChanged(file, wallMillis);
     }
   }
 

@@ -1,10 +1,12 @@
 package io.leasefs.master.state;
 
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.WriterTable;
 import java.util.Arrays;
 
 /**
@@ -13,6 +15,9 @@ import java.util.Arrays;
  * <p>The master learns of writes only from a seal, which can come seconds after the last writer has
  * closed the file. A time that a user sets in between is marked as final, and seals keep it until a
  * writer opens or closes the file.
+ *
+ * <p>While a file is open, the time of a seal, truncation or hole is provisional. The only writer
+ * replaces it with the earlier time of its last write, which programs have already seen.
  */
 final class ModificationTimes {
   /**
@@ -57,12 +62,41 @@ final class ModificationTimes {
     }
   }
 
+  /** The master has learned of a change of the content. */
+  void contentChanged(Inode.File file, long wallMillis) {
+    FileId id = new FileId(file.id);
+    if (namespace.has(Feature.PROVISIONAL_TIMES) && !namespace.writers().openings(id).isEmpty()) {
+      Times former = settled(file);
+      namespace
+          .writers()
+          .setProvisionalTime(
+              id,
+              new WriterTable.ProvisionalTime(
+                  wallMillis, former.modifiedMillis, former.changedMillis));
+    }
+    namespace.edit(file).setModified(wallMillis);
+  }
+
+  /** The file's times without a provisional one, unless that may stand for another writer. */
+  Times settled(Inode.File file) {
+    FileId id = new FileId(file.id);
+    WriterTable.ProvisionalTime time = namespace.writers().provisionalTime(id).orElse(null);
+    if (time == null
+        || time.millis() != file.modifiedMillis
+        || namespace.writers().openings(id).size() > 1) {
+      return Times.of(file);
+    }
+    return new Times(
+        time.formerModifiedMillis(),
+        file.changedMillis == time.millis() ? time.formerChangedMillis() : file.changedMillis);
+  }
+
   /**
    * Applies the time of a writer's last write, after its close. Content versions derive from the
    * modification time, so it must change whatever the writer's clock says. It moves back only from
-   * a time that a user has set in the future.
+   * a provisional time, or one that a user has set in the future.
    *
-   * @param before the times before the close, whose seal has replaced them
+   * @param before the {@link #settled} times before the close, whose seal has replaced them
    */
   void written(Inode.File file, Times before, long writtenMillis, long wallMillis) {
     long time = plausible(writtenMillis, wallMillis);
@@ -94,7 +128,7 @@ final class ModificationTimes {
     if (namespace.writers().hasFinalTime(id)) {
       namespace.writers().setFinalTime(id, openChunks(file) > 0);
     } else if (hasData) {
-      namespace.edit(file).setModified(wallMillis);
+      contentChanged(file, wallMillis);
     }
   }
 

@@ -76,7 +76,7 @@ public final class Truncation {
       chunks.put(shortened);
     }
     if (length < end) {
-      namespace.edit(file).setModified(operation.wallMillis());
+      new ModificationTimes(namespace, chunks).contentChanged(file, operation.wallMillis());
     }
   }
 }

@@ -14,6 +14,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -53,6 +54,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MetadataStateTest {
   private static final long TERM = 4;
@@ -1051,6 +1054,24 @@ class MetadataStateTest {
     closeWritten(second, 30);
     closeWritten(opened, 20);
     assertThat(state.stat(FILE).modifiedMillis()).isEqualTo(31);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, 1, 20, 20", "2, 1, 5, 11", "2, 2, 20, 100", "1, 1, 20, 100"})
+  void onlyWriterReplacesTheTimeOfASeal(int level, int writers, long written, long expected) {
+    done(new Operation.RaiseFeatureLevel(new FeatureLevel(level)));
+    Opened opened = create(FILE, A, B, C);
+    setTime(FILE, 10);
+    closeWithoutSeal(opened, Optional.empty());
+    Opened last = opened;
+    for (int i = 0; i < writers; i++) {
+      last = (Opened) done(new Operation.OpenForWrite(call(WRITER), FILE, 0, 0, Optional.empty()));
+    }
+    done(lateSeal(opened));
+
+    closeWritten(last, written);
+
+    assertThat(state.stat(FILE).modifiedMillis()).isEqualTo(expected);
   }
 
   @Test

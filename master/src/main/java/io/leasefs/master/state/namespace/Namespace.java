@@ -737,7 +737,7 @@ public final class Namespace {
     trash.capture(snapshot);
     snapshot.addList(
         new ArrayList<>(removals.pendingDeletion), (sink, inode) -> sink.number(inode.id));
-    snapshot.add(writers::write);
+    snapshot.add(sink -> writers.write(sink, featureLevel()));
     snapshot.add(holds::write);
     snapshots.capture(snapshot);
     references.capture(snapshot);

@@ -2,6 +2,8 @@ package io.leasefs.master.state.namespace;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
@@ -20,6 +22,9 @@ import java.util.function.LongSupplier;
 
 /** The files that are open for writing, their fencing tokens, and the owners of unfinished puts. */
 public final class WriterTable {
+  /** A time that the master has given an open file, and the times that it has replaced. */
+  public record ProvisionalTime(long millis, long formerModifiedMillis, long formerChangedMillis) {}
+
   private final NavigableMap<Long, List<Opening>> openings = new TreeMap<>();
   private final NavigableMap<SessionId, NavigableSet<FileId>> openFiles = new TreeMap<>();
   private final NavigableMap<Long, Long> fenceFloors = new TreeMap<>();
@@ -32,6 +37,9 @@ public final class WriterTable {
 
   /** Files whose exclusive writer has let its delegation session expire. */
   private final NavigableSet<Long> expired = new TreeSet<>();
+
+  /** Each lasts until an opening of its file ends. */
+  private final NavigableMap<Long, ProvisionalTime> provisionalTimes = new TreeMap<>();
 
   public List<Opening> openings(FileId file) {
     return openings.getOrDefault(file.value(), List.of());
@@ -96,6 +104,14 @@ public final class WriterTable {
     } else {
       finalTimes.remove(file.value());
     }
+  }
+
+  public Optional<ProvisionalTime> provisionalTime(FileId file) {
+    return Optional.ofNullable(provisionalTimes.get(file.value()));
+  }
+
+  public void setProvisionalTime(FileId file, ProvisionalTime time) {
+    provisionalTimes.put(file.value(), time);
   }
 
   public void setFirstLockToken(LongSupplier source) {
@@ -183,9 +199,11 @@ public final class WriterTable {
     hidden.remove(inode.id);
     truncated.remove(inode.id);
     finalTimes.remove(inode.id);
+    provisionalTimes.remove(inode.id);
   }
 
   private void putOpenings(FileId file, List<Opening> left) {
+    provisionalTimes.remove(file.value());
     if (left.isEmpty()) {
       openings.remove(file.value());
       expired.remove(file.value());
@@ -204,7 +222,7 @@ public final class WriterTable {
     }
   }
 
-  void write(StateSink sink) {
+  void write(StateSink sink, FeatureLevel level) {
     sink.number(openings.size());
     openings.forEach(
         (file, list) -> {
@@ -235,6 +253,16 @@ public final class WriterTable {
     finalTimes.forEach(sink::number);
     sink.number(expired.size());
     expired.forEach(sink::number);
+    if (level.has(Feature.PROVISIONAL_TIMES)) {
+      sink.number(provisionalTimes.size());
+      provisionalTimes.forEach(
+          (file, time) -> {
+            sink.number(file);
+            sink.number(time.millis());
+            sink.number(time.formerModifiedMillis());
+            sink.number(time.formerChangedMillis());
+          });
+    }
   }
 
   void read(StateSource source) {
@@ -268,6 +296,10 @@ public final class WriterTable {
     for (long left = source.format() >= 7 ? source.number() : 0; left > 0; left--) {
       expired.add(source.number());
     }
+    for (long left = source.format() >= 11 ? source.number() : 0; left > 0; left--) {
+      provisionalTimes.put(
+          source.number(), new ProvisionalTime(source.number(), source.number(), source.number()));
+    }
   }
 
   void invariant(InodeTable inodes) {
@@ -281,6 +313,7 @@ public final class WriterTable {
           }
         });
     require(expected.equals(openFiles), "open files by session");
+    require(openings.keySet().containsAll(provisionalTimes.keySet()), "provisional times");
     for (long file : fenceFloors.keySet()) {
       require(inodes.get(file) != null, "fence floor of " + file);
     }
