@@ -159,7 +159,11 @@ final class DelegatedContent implements DelegatedFiles {
           DelegationSession session = sessions.current();
           Node node = session == null ? null : session.trees.known(file);
           if (session == null || node == null) {
-            return holder.flushing.thenApply(returned -> false);
+            CompletableFuture<Void> sent =
+                session == null
+                    ? holder.flushing
+                    : CompletableFuture.allOf(holder.flushing, session.journal.flushRemoval(file));
+            return sent.handle((done, reported) -> false);
           }
           session.contents.commit(node, false);
           return session.journal.flush(node.sequence).handle((sent, failure) -> failure == null);

@@ -6,6 +6,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -46,6 +47,10 @@ final class Journal {
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();
 
   private final NavigableMap<Long, CompletableFuture<Void>> waiters = new TreeMap<>();
+
+  /** For each inode whose removal is unacknowledged, the number of that entry. */
+  private final Map<FileId, Long> removals = new HashMap<>();
+
   private long acknowledged;
   private int inFlight;
   private long bytes;
@@ -95,6 +100,16 @@ final class Journal {
       send();
     }
     return last();
+  }
+
+  /** Notes that the newest entry takes this inode out of the trees. */
+  void removed(FileId inode) {
+    removals.put(inode, last());
+  }
+
+  /** Sends the entries up to the inode's removal, if that is among them. */
+  CompletableFuture<Void> flushRemoval(FileId inode) {
+    return flush(removals.getOrDefault(inode, 0L));
   }
 
   /** Takes back the newest entry if it is this one and has not been sent. Another must follow. */
@@ -163,6 +178,7 @@ final class Journal {
       bytes -= entries.remove().draft.bytes();
       acknowledged++;
     }
+    removals.values().removeIf(sequence -> sequence <= acknowledged);
     Map<Long, CompletableFuture<Void>> done = waiters.headMap(acknowledged, true);
     done.values().forEach(waiter -> monitor.later(() -> waiter.complete(null)));
     done.clear();

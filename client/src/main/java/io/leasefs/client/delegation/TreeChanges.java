@@ -362,6 +362,7 @@ final class TreeChanges {
     if (node.held) {
       awaited = journal.last();
     }
+    journal.removed(node.id);
     locks.forget(node);
     detach(node, now);
   }

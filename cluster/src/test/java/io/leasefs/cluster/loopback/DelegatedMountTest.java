@@ -293,6 +293,25 @@ class DelegatedMountTest {
     assertSame(shown, client.stat(path + "/f"));
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void fileThatIsRemovedBetweenLookupAndOpenIsReadable(boolean replaced) {
+    mountAndObtainDelegation(true);
+    long inode = mount.put(dir, "f", "old");
+    if (replaced) {
+      mount.put(dir, "new", "new");
+      mount.fs.rename(dir, "new", dir, "f", true);
+    } else {
+      mount.fs.remove(dir, "f");
+    }
+
+    OpenFile file = new OpenFile(inode, mount.fs.open(inode, KernelStandIn.READ).handle());
+
+    assertThat(mount.read(file)).isEqualTo("old");
+    assertThat(isDelegated()).isTrue();
+    mount.close(file);
+  }
+
   @Test
   void lockThatTheMountGrantedItselfExcludesAnotherMount() {
     mountAndObtainDelegation(false);

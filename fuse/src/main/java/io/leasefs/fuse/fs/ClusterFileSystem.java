@@ -178,7 +178,26 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     if (flags.write() && !inode.isUnlinked()) {
       Waits.join(delegations.willWrite(status));
     }
-    return openFiles.open(inode, fs.handles().open(status), flags);
+    Opened opened = openFiles.open(inode, fs.handles().open(status), flags);
+    if (inode.beingRemoved || inode.isUnlinked()) {
+      keepRemoved(openFiles.get(opened.handle()));
+    }
+    return opened;
+  }
+
+  /** The removal has not seen this opening. After ESTALE, the kernel resolves the path again. */
+  private void keepRemoved(OpenHandle handle) {
+    Inode inode = handle.file.inode;
+    try {
+      boolean delegated = Waits.join(delegations.settle(inode.id));
+      var _ = openFiles.holds.reclaim(inode.id);
+      if (!delegated && lookups.byId(inode).isEmpty()) {
+        throw Errno.ESTALE.exception();
+      }
+    } catch (RuntimeException failure) {
+      openFiles.release(handle);
+      throw failure;
+    }
   }
 
   @Override

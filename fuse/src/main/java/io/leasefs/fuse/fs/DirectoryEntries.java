@@ -275,8 +275,14 @@ final class DirectoryEntries {
       removal.run();
       return;
     }
-    openFiles.unlink(status.id(), removal);
-    inodes.find(status.id()).ifPresent(inode -> inode.removedAs = status);
+    Optional<Inode> known = inodes.find(status.id());
+    known.ifPresent(inode -> inode.beingRemoved = true);
+    try {
+      openFiles.unlink(status.id(), removal);
+      inodes.find(status.id()).ifPresent(inode -> inode.removedAs = status);
+    } finally {
+      known.ifPresent(inode -> inode.beingRemoved = false);
+    }
   }
 
   private Optional<FileStatus> find(Inode directory, String name) {

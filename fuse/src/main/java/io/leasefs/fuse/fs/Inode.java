@@ -29,6 +29,9 @@ final class Inode {
   /** Its last status, if this mount has removed its last name; otherwise null. */
   volatile @Nullable FileStatus removedAs;
 
+  /** Whether this mount is removing its last name, so that its path may name another inode. */
+  volatile boolean beingRemoved;
+
   /** The content to which the kernel's cached pages belong; null if that is unknown. */
   volatile @Nullable ContentStamp pages;
 

@@ -43,17 +43,24 @@ final class Lookups {
       inode.path = delegated.get().path();
       return delegated.get();
     }
-    Optional<FileStatus> atPath = inode.isUnlinked() ? Optional.empty() : atPath(inode);
+    Optional<FileStatus> atPath =
+        inode.beingRemoved || inode.isUnlinked() ? Optional.empty() : atPath(inode);
     if (atPath.isPresent()) {
       return atPath.get();
     }
     FileStatus status =
-        fs.find(inode.address())
-            .or(() -> reclaim.test(inode.id) ? fs.find(inode.address()) : Optional.empty())
+        byId(inode)
             .or(() -> Optional.ofNullable(inode.removedAs))
             .orElseThrow(Errno.ESTALE::exception);
     inode.path = status.path();
     return status;
+  }
+
+  /** Asks the master, which holds a deleted file if it is open and has not been purged. */
+  Optional<FileStatus> byId(Inode inode) {
+    Waits.join(delegations.settle(inode.id));
+    return fs.find(inode.address())
+        .or(() -> reclaim.test(inode.id) ? fs.find(inode.address()) : Optional.empty());
   }
 
   /** Fails if the length is not known, because the kernel would take it for the end of the file. */
@@ -99,6 +106,7 @@ final class Lookups {
             ? Optional.empty()
             : Waits.join(delegations.permits(inode.id, inode.path, access));
     if (permitted.isEmpty()) {
+      Waits.join(delegations.settle(inode.id));
       fs.checkAccess(inode.address(), access);
     } else if (!permitted.get()) {
       throw Errno.EACCES.exception();
