@@ -54,6 +54,9 @@ public final class DelegationClient {
   private final Sessions sessions;
   private final DelegatedContent content;
 
+  /** Guarded by the monitor. */
+  private long lastTenure;
+
   /** Takes over the small files of the table, which must have no open file yet. */
   public DelegationClient(Settings settings, FileContext files, OpenFileTable openFiles) {
     this.holder =
@@ -102,6 +105,22 @@ public final class DelegationClient {
         () -> {
           DelegationSession session = sessions.latest();
           return session == null ? 0 : session.lendName(entry, current);
+        });
+  }
+
+  /** Numbers the period for which no other client can have written this file; 0 if one can. */
+  public long tenure(FileId file) {
+    return monitor.callUnderLock(
+        () -> {
+          DelegationSession session = sessions.current();
+          Node node = session == null ? null : session.trees.known(file);
+          if (node == null || !node.plain) {
+            return 0L;
+          }
+          if (node.tenure == 0) {
+            node.tenure = ++lastTenure;
+          }
+          return node.tenure;
         });
   }
 

@@ -72,6 +72,9 @@ final class Node {
   /** Present for the root of a delegation under a quota. */
   @Nullable Budget budget;
 
+  /** See {@link DelegationClient#tenure}; 0 until that is called. */
+  long tenure;
+
   /** The last journal entry that concerns it. */
   long sequence;
 

@@ -8,6 +8,7 @@ import static io.leasefs.fuse.kernel.Operations.ROOT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.client.FileHandle;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.blocking.Waits;
@@ -310,6 +311,35 @@ class DelegatedMountTest {
     assertThat(mount.read(file)).isEqualTo("old");
     assertThat(isDelegated()).isTrue();
     mount.close(file);
+  }
+
+  @Test
+  void lockKeepsCachedBytesUntilTheyMayBeStale() {
+    mountAndObtainDelegation(false);
+    mount.put(dir, "db", "first");
+    OpenFile file = mount.open(dir, "db", KernelStandIn.READ);
+    assertThat(readLocked(file)).isEqualTo("first");
+    mount.invalidatedContent.clear();
+    assertThat(readLocked(file)).isEqualTo("first");
+    assertThat(mount.invalidatedContent).isEmpty();
+
+    mount.fs.setAttributes(file.inode(), length(3));
+    assertThat(readLocked(file)).isEqualTo("fir");
+
+    try (FileHandle other = client.handles().open(client.stat(path + "/db"))) {
+      other.write(0, UTF_8.encode("other"));
+    }
+    mount.invalidatedContent.clear();
+    assertThat(readLocked(file)).isEqualTo("other");
+    assertThat(mount.invalidatedContent).contains(file.inode());
+    mount.close(file);
+  }
+
+  private String readLocked(OpenFile file) {
+    mount.fs.setLock(file.handle(), lock(1, FileLock.Type.SHARED), PATIENT);
+    String content = mount.read(file);
+    mount.fs.setLock(file.handle(), lock(1, FileLock.Type.UNLOCKED), PATIENT);
+    return content;
   }
 
   @Test

@@ -237,8 +237,9 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public void allocate(long handle, long lengthBytes) {
-    openFiles.get(handle).data.extend(lengthBytes);
+  public void allocate(long number, long lengthBytes) {
+    OpenHandle handle = openFiles.get(number);
+    handle.file.cache.change(() -> handle.data.extend(lengthBytes));
   }
 
   @Override
@@ -255,8 +256,12 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   @Override
   public long copyRange(
       long source, long sourceOffset, long target, long targetOffset, long bytes) {
-    return clones.copy(
-        openFiles.get(source), sourceOffset, openFiles.get(target), targetOffset, bytes);
+    OpenHandle to = openFiles.get(target);
+    try {
+      return clones.copy(openFiles.get(source), sourceOffset, to, targetOffset, bytes);
+    } finally {
+      to.file.cache.clear();
+    }
   }
 
   @Override

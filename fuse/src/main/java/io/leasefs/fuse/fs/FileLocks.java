@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps {@code fcntl} and {@code flock} locks at the master, or under a delegation. Mapped and
- * buffered bytes are flushed before a lock changes, and cached bytes are discarded after one is
- * granted, so a holder sees all that earlier holders wrote.
+ * buffered bytes are flushed before a lock changes, and cached bytes that may be stale are
+ * discarded after one is granted, so a holder sees all that earlier holders wrote.
  */
 final class FileLocks implements AutoCloseable {
   /** How often a waiter checks whether it has been interrupted. */
@@ -158,8 +158,11 @@ final class FileLocks implements AutoCloseable {
           (_, _) -> ranges.isEmpty() ? null : new HeldLocks.Holding(locks, handle.number, ranges));
     }
     if (!unlocks) {
-      handle.data.invalidateReads();
-      pages.invalidate(file.inode);
+      file.cache.lockGranted(
+          () -> {
+            handle.data.invalidateReads();
+            pages.invalidate(file.inode);
+          });
     }
     return true;
   }

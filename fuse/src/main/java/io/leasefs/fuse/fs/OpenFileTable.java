@@ -15,6 +15,7 @@ import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -32,6 +33,7 @@ final class OpenFileTable {
   private final Map<Long, OpenHandle> handles = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
 
+  private final Semaphore cachePermits = new Semaphore(LockedFileCache.MAX_FILES);
   final OpenFileHolds holds;
 
   OpenFileTable(LeaseFs fs, DelegationClient delegations, Lookups lookups, PageInvalidator pages) {
@@ -62,7 +64,7 @@ final class OpenFileTable {
   void withHandle(Inode inode, FileStatus status, Consumer<OpenHandle> change) {
     OpenHandle handle = add(inode, fs.handles().open(status), false);
     try {
-      change.accept(handle);
+      handle.file.cache.change(() -> change.accept(handle));
     } finally {
       release(handle);
     }
@@ -71,7 +73,7 @@ final class OpenFileTable {
   private OpenHandle add(Inode inode, FileHandle data, boolean direct) {
     OpenInode file;
     synchronized (this) {
-      file = files.computeIfAbsent(inode.id, _ -> new OpenInode(inode, delegations));
+      file = files.computeIfAbsent(inode.id, _ -> new OpenInode(inode, delegations, cachePermits));
       file.handles++;
     }
     data.readWith(() -> lookups.reader(inode));
@@ -137,6 +139,7 @@ final class OpenFileTable {
       }
       files.remove(file.inode.id);
     }
+    file.cache.clear();
     try {
       if (file.held) {
         fs.release(file.inode.id);
@@ -155,6 +158,7 @@ final class OpenFileTable {
         Printable.of(String.valueOf(cause.getMessage())));
     OpenInode file = files.get(id);
     if (file != null) {
+      file.cache.clear();
       pages.invalidateLater(file.inode);
     }
   }

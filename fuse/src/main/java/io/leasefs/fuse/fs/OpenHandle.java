@@ -55,7 +55,7 @@ final class OpenHandle {
     if (!direct) {
       file.confirmPages(stamp, writesAtOpen);
     }
-    var _ = data.read(offset, target);
+    file.cache.read(offset, target, () -> data.read(offset, target));
   }
 
   void write(long offset, ByteBuffer source, Operations.WriteCall call) {
@@ -66,14 +66,29 @@ final class OpenHandle {
 
   private void writeOrAppend(long offset, ByteBuffer source, Operations.WriteCall call) {
     if (call.append()) {
-      append(offset, source, call.thread());
+      file.cache.change(() -> append(offset, source, call.thread()));
     } else {
       endSplitAppend();
-      data.write(offset, source);
+      overwrite(offset, source);
     }
     // The kernel follows a write with an fsync only if it went through the pages.
     if (call.sync() && direct) {
       data.sync();
+    }
+  }
+
+  private void overwrite(long offset, ByteBuffer source) {
+    ByteBuffer bytes = source.slice();
+    try {
+      data.write(offset, source);
+    } catch (RuntimeException failure) {
+      file.cache.clear();
+      throw failure;
+    }
+    if (direct) {
+      file.cache.clear(); // The kernel's pages lack these bytes.
+    } else {
+      file.cache.written(offset, bytes);
     }
   }
 
@@ -97,13 +112,15 @@ final class OpenHandle {
   }
 
   private void endSplitAppend() {
-    appends.take().ifPresent(record -> data.write(FileHandle.APPEND, record));
+    appends
+        .take()
+        .ifPresent(record -> file.cache.change(() -> data.write(FileHandle.APPEND, record)));
   }
 
   void punchHole(long offset, long bytes) {
     checkLocks();
     file.noteWrite();
-    hidingLostBytes(() -> data.punchHole(offset, bytes));
+    file.cache.change(() -> hidingLostBytes(() -> data.punchHole(offset, bytes)));
   }
 
   /** The end of the file counts as a hole. */
@@ -146,6 +163,7 @@ final class OpenHandle {
       endSplitAppend();
       call.run();
     } catch (LeaseFsException failure) {
+      file.cache.clear();
       pages.invalidate(file.inode);
       throw failure;
     }

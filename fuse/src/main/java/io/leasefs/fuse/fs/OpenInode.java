@@ -3,12 +3,14 @@ package io.leasefs.fuse.fs;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.delegation.DelegationClient;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /** What the mount keeps for a file while the kernel has it open, besides the client's handles. */
 final class OpenInode {
   final Inode inode;
   final HeldLocks locks = new HeldLocks();
+  final LockedFileCache cache;
   final long openedNanos = System.nanoTime();
   private final DelegationClient delegations;
 
@@ -24,7 +26,8 @@ final class OpenInode {
   // Guarded by this.
   private long writes;
 
-  OpenInode(Inode inode, DelegationClient delegations) {
+  OpenInode(Inode inode, DelegationClient delegations, Semaphore cachePermits) {
+    this.cache = new LockedFileCache(() -> delegations.tenure(inode.id), cachePermits);
     this.inode = inode;
     this.delegations = delegations;
   }
