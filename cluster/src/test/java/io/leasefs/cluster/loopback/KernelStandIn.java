@@ -62,6 +62,14 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
     invalidatedContent.add(inode);
   }
 
+  @Override
+  public boolean prune(List<Long> inodes) {
+    return true;
+  }
+
+  @Override
+  public void invalidateEntry(long directory, String name) {}
+
   OpenFile create(long directory, String name, OpenFlags flags) {
     Operations.Created created = fs.create(ME, directory, name, 0644, flags);
     return new OpenFile(created.stat().inode(), created.opened().handle());

@@ -38,6 +38,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   private final DelegationClient delegations;
   private final boolean secure;
   private final InodeTable inodes;
+  private final InodeEvictor evictor;
   private final Lookups lookups;
   private final PageInvalidator pages;
   private final OpenFileTable openFiles;
@@ -76,6 +77,8 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     this.xattrs = new ExtendedAttributes(fs, lookups);
     this.locks = new FileLocks(fs, delegations, pages);
     this.clones = new FileClones(fs, delegations, lookups);
+    this.evictor = new InodeEvictor(inodes, openFiles::isOpen, kernel);
+    evictor.start();
   }
 
   private static void logLoss(LeaseFsException cause, int changes) {
@@ -342,6 +345,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   @Override
   public void close() {
     try (pages;
+        evictor;
         locks;
         openFiles.holds) {
       fs.handles().flushAll();

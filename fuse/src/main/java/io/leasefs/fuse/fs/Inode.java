@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class Inode {
   final long number;
   final FileId id;
+  final boolean isDirectory;
 
   /** The kernel's references. Guarded by {@link InodeTable}. */
   long references;
@@ -44,6 +45,7 @@ final class Inode {
   Inode(long number, FileStatus status) {
     this.number = number;
     this.id = status.id();
+    this.isDirectory = status.isDirectory();
     this.path = status.path();
   }
 

@@ -4,14 +4,21 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** The inodes to which the kernel holds references. The kernel bounds their number. */
+/** The inodes to which the kernel holds references. {@link InodeEvictor} bounds their number. */
 final class InodeTable {
   private final Map<Long, Inode> inodes = new ConcurrentHashMap<>();
+
+  /** Least recently looked up first. Guarded by this. */
+  private final SequencedSet<Inode> byAge = new LinkedHashSet<>();
+
   private final FileId root;
   private final Consumer<Inode> onForgotten;
 
@@ -42,7 +49,19 @@ final class InodeTable {
   synchronized Inode reference(FileStatus status) {
     Inode inode = inodes.computeIfAbsent(numberOf(status.id()), n -> new Inode(n, status));
     inode.references++;
+    byAge.addLast(inode);
     return inode;
+  }
+
+  int size() {
+    return inodes.size();
+  }
+
+  /** Returns the oldest inodes and makes them the newest, because those in use will stay. */
+  synchronized List<Inode> nextToEvict(int count) {
+    List<Inode> oldest = byAge.stream().limit(count).toList();
+    oldest.forEach(byAge::addLast);
+    return oldest;
   }
 
   synchronized void forget(long number, long references) {
@@ -51,6 +70,7 @@ final class InodeTable {
       inode.references -= references;
       if (inode.references <= 0) {
         inodes.remove(number);
+        byAge.remove(inode);
         onForgotten.accept(inode);
       }
     }

@@ -7,6 +7,8 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,6 +28,8 @@ public final class FuseSession implements KernelCache {
   private static final int OPCODE_TMPFILE = 51;
   private static final int OPCODE_STATX = 52;
   private static final int OPCODE_UNKNOWN = 0x7fff;
+  private static final int NOTIFY_PRUNE = 9;
+  private static final int PRUNE_HEADER_BYTES = 32;
   private static final Path DEVICE = Path.of("/dev/fuse");
   private static final String INSTALL =
       "install the package fuse3, for example with 'apt-get install fuse3' or 'dnf install fuse3'";
@@ -108,6 +112,31 @@ public final class FuseSession implements KernelCache {
   @Override
   public void invalidateContent(long inode) {
     invalidate(inode, 0);
+  }
+
+  /** Writes {@code fuse_out_header} and {@code fuse_notify_prune_out}, which libfuse 3.14 lacks. */
+  @Override
+  public synchronized boolean prune(List<Long> inodes) {
+    try (Arena arena = Arena.ofConfined()) {
+      int bytes = PRUNE_HEADER_BYTES + Long.BYTES * inodes.size();
+      MemorySegment message = arena.allocate(bytes, Long.BYTES);
+      ByteBuffer fields = message.asByteBuffer().order(ByteOrder.nativeOrder());
+      fields.putInt(bytes).putInt(NOTIFY_PRUNE).putLong(0).putInt(inodes.size());
+      fields.position(PRUNE_HEADER_BYTES);
+      inodes.forEach(fields::putLong);
+      return session == 0 || Libc.write(fuse.descriptor.callForInt(session), message);
+    }
+  }
+
+  @Override
+  public void invalidateEntry(long directory, String name) {
+    long mounted = session;
+    if (mounted != 0) {
+      try (Arena arena = Arena.ofConfined()) {
+        MemorySegment text = arena.allocateFrom(name);
+        fuse.invalidateEntry.call(mounted, directory, text.address(), text.byteSize() - 1);
+      }
+    }
   }
 
   private void invalidate(long inode, long fromOffset) {

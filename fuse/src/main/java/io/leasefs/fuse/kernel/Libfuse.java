@@ -25,6 +25,8 @@ final class Libfuse {
   final NativeFunction receive;
   final NativeFunction process;
   final NativeFunction invalidateInode;
+  final NativeFunction invalidateEntry;
+  final NativeFunction descriptor;
   final NativeFunction context;
   final NativeFunction interrupted;
   final NativeFunction addEntry;
@@ -50,6 +52,8 @@ final class Libfuse {
     receive = new NativeFunction(library, "fuse_session_receive_buf", 2);
     process = new NativeFunction(library, "fuse_session_process_buf", 2);
     invalidateInode = new NativeFunction(library, "fuse_lowlevel_notify_inval_inode", 4);
+    invalidateEntry = new NativeFunction(library, "fuse_lowlevel_notify_inval_entry", 4);
+    descriptor = new NativeFunction(library, "fuse_session_fd", 1);
     context = new NativeFunction(library, "fuse_req_ctx", 1);
     interrupted = new NativeFunction(library, "fuse_req_interrupted", 1);
     addEntry = new NativeFunction(library, "fuse_add_direntry", 6);
