@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.Splitter;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.Streams;
+import io.leasefs.fuse.kernel.Libc;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,8 +31,12 @@ final class Daemon {
     return System.getenv(MARKER) != null;
   }
 
-  /** Called in the child once it has mounted. */
+  /**
+   * Called in the child once it has mounted. Until then it stays in its caller's process group,
+   * because autofs makes every process outside the automounter's group wait for the mount.
+   */
   static void reportReady(Streams streams) {
+    Libc.startSession();
     try {
       streams.out().write(READY);
       streams.out().flush();
@@ -73,7 +78,6 @@ final class Daemon {
     String line = Files.readString(Path.of("/proc/self/cmdline"));
     List<String> words = Splitter.on('\0').splitToList(line);
     List<String> command = new ArrayList<>();
-    command.add("setsid");
     command.add(Path.of("/proc/self/exe").toRealPath().toString());
     command.addAll(words.subList(1, words.size() - 1));
     return command;

@@ -11,6 +11,11 @@ public final class Libc {
 
   private Libc() {}
 
+  /** Leaves the process group and the terminal, unless this process leads that group. */
+  public static void startSession() {
+    new NativeFunction(LIBRARY, "setsid", 0).call();
+  }
+
   /** Returns whether one call has written all the bytes. */
   static boolean write(int descriptor, MemorySegment bytes) {
     return WRITE.call(descriptor, bytes.address(), bytes.byteSize()) == bytes.byteSize();
