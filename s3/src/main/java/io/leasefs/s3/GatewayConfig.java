@@ -62,11 +62,16 @@ public record GatewayConfig(
 
   /** The default settings, with plain HTTP on free loopback ports. */
   public static GatewayConfig onLoopback(LeaseFsConfig cluster, AccessKey key) {
+    return onLoopback(cluster, key, 0);
+  }
+
+  /** The same, with S3 on this port. */
+  public static GatewayConfig onLoopback(LeaseFsConfig cluster, AccessKey key, int port) {
     ServerAddress free = new ServerAddress("127.0.0.1", 0);
     return new GatewayConfig(
         cluster,
         List.of(key),
-        free,
+        new ServerAddress(free.host(), port),
         free,
         Optional.empty(),
         "",

@@ -17,17 +17,22 @@ public final class FreePorts {
 
   private FreePorts() {}
 
+  static boolean isFree(int port) throws IOException {
+    try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+      return true;
+    } catch (BindException taken) {
+      return false;
+    }
+  }
+
   /** An address that is free now and was not returned recently. */
   public static ServerAddress next() throws IOException {
-    for (int attempt = 1; ; attempt++) {
+    for (int attempt = 0; attempt < COUNT; attempt++) {
       int port = FIRST + next.getAndIncrement() % COUNT;
-      try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+      if (isFree(port)) {
         return new ServerAddress("127.0.0.1", port);
-      } catch (BindException e) {
-        if (attempt == COUNT) {
-          throw e;
-        }
       }
     }
+    throw new BindException("no free port from " + FIRST + " to " + (FIRST + COUNT - 1));
   }
 }

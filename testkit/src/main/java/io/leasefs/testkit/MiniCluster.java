@@ -49,6 +49,7 @@ public final class MiniCluster implements AutoCloseable {
   private static final String MASTER = "master";
   private static final String MASTER_MAIN = "io.leasefs.master.MasterMain";
   private static final String CHUNKSERVER_MAIN = "io.leasefs.chunkserver.ChunkServerMain";
+  private static final String ADMIN_SUFFIX = "-admin";
   private static final String ANY_PORT = "127.0.0.1:0";
 
   private final MiniConfig config;
@@ -112,6 +113,7 @@ public final class MiniCluster implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(cluster.hook);
     try {
       cluster.startMaster();
+      cluster.savePorts();
       for (ServerChild chunkServer : chunkServers) {
         cluster.launch(chunkServer);
       }
@@ -135,8 +137,10 @@ public final class MiniCluster implements AutoCloseable {
     List<ServerChild> masters = new ArrayList<>();
     for (int i = 1; i <= config.masters(); i++) {
       String name = config.masterNames().get(i - 1);
-      List<String> flags =
-          new ArrayList<>(List.of("--id", Integer.toString(i), "--admin", ANY_PORT));
+      List<String> flags = new ArrayList<>(List.of("--id", Integer.toString(i)));
+      flags.addAll(
+          List.of(
+              "--admin", new SavedPorts(config.folder()).choose(name + ADMIN_SUFFIX).toString()));
       flags.addAll(List.of("--data", config.folder().resolve(name).toString()));
       flags.addAll(MiniCertificates.flags(config, MASTER + i));
       flags.addAll(config.masterFlags());
@@ -147,6 +151,15 @@ public final class MiniCluster implements AutoCloseable {
       masters.add(child(config, name, MASTER_MAIN, flags));
     }
     return List.copyOf(masters);
+  }
+
+  /** Clients learn the ports of the chunkservers from the masters. */
+  private void savePorts() {
+    SavedPorts ports = new SavedPorts(config.folder());
+    for (ServerChild master : masters) {
+      ports.save(master.name(), master.address());
+      ports.save(master.name() + ADMIN_SUFFIX, ServerAddress.parse(master.fact("admin")));
+    }
   }
 
   private void addJoiningMasters() {
@@ -355,11 +368,7 @@ public final class MiniCluster implements AutoCloseable {
   /** Avoids ephemeral ports, which another server could be assigned while the master is down. */
   private ServerAddress listenAddress(ServerChild master) {
     ServerAddress previous = masterAddresses.get(master);
-    try {
-      return previous == null ? FreePorts.next() : previous;
-    } catch (IOException e) {
-      throw new UncheckedIOException("no free port for " + master.name(), e);
-    }
+    return previous == null ? new SavedPorts(config.folder()).choose(master.name()) : previous;
   }
 
   /**

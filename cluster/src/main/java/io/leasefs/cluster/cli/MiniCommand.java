@@ -64,7 +64,7 @@ public final class MiniCommand extends BaseCommand {
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "Data directory. Default: a temporary one.")
+      description = "Data directory, which also keeps the ports. Default: a temporary one.")
   private @Nullable Path data;
 
   @Option(names = "--keep", description = "Do not remove the temporary directory at the end.")

@@ -2,11 +2,13 @@ package io.leasefs.cluster.cli;
 
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Output;
+import io.leasefs.common.model.ServerAddress;
 import io.leasefs.s3.AccessKey;
 import io.leasefs.s3.AccessKeys;
 import io.leasefs.s3.GatewayConfig;
 import io.leasefs.s3.S3Gateway;
 import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.SavedPorts;
 import java.util.Map;
 
 /** The S3 gateway that {@code leasefs mini --s3} runs in its own process. */
@@ -16,7 +18,11 @@ final class MiniS3 implements AutoCloseable {
 
   MiniS3(MiniCluster cluster, AccessKey key) {
     this.key = key;
-    this.gateway = S3Gateway.start(GatewayConfig.onLoopback(cluster.clientConfig(), key));
+    SavedPorts ports = new SavedPorts(cluster.directory());
+    ServerAddress address = ports.choose("s3");
+    this.gateway =
+        S3Gateway.start(GatewayConfig.onLoopback(cluster.clientConfig(), key, address.port()));
+    ports.save("s3", address);
   }
 
   /** Returns the key from the environment, or a new one. */
