@@ -72,6 +72,22 @@ class MountScenariosTest {
   }
 
   @Test
+  void unmountWithNothingToSendDoesNotWaitForAMaster() {
+    FileStatus file = await(holder.stat(directory, "first"));
+    Descriptor open = await(holder.openLocked(lock(holder, file), file));
+    await(open.writeThrough(0, ByteBuffer.wrap(new byte[] {7})));
+    script.world.kill(script.world.masters().first());
+
+    CompletableFuture<?> unmounted = holder.unmount();
+    script.pass(8 * SECOND);
+
+    assertThat(unmounted).isCompleted();
+    script.world.kill(script.clientHost(1));
+    script.restartMaster();
+    assertThat(await(other.read(file)).array()).containsExactly(7);
+  }
+
+  @Test
   void slowFlushContinuesAtANewLeader() {
     holder.delayContent(10 * SECOND);
     await(save("late", 20));

@@ -445,7 +445,7 @@ public final class DelegationClient {
             () -> {
               holder.lastLoss = null;
               CompletableFuture<Void> told = sessions.close();
-              return holder.returning.thenCompose(sent -> briefly(told));
+              return holder.flushing.thenCompose(sent -> briefly(told));
             })
         .thenRun(
             () ->

@@ -44,6 +44,7 @@ public final class OpenFile {
   private static final long TICK_NANOS = 250_000_000L;
   private static final long FLUSH_NANOS = 1_000_000_000L;
   private static final long CLOSE_NANOS = 10_000_000_000L;
+  private static final long IDLE_SHUTDOWN_NANOS = 5_000_000_000L;
 
   /** A modification time that is further ahead was set by a user, not by a faster clock. */
   private static final long MAX_SKEW_MILLIS = 5_000;
@@ -83,6 +84,9 @@ public final class OpenFile {
 
   /** Incomplete while a delegation keeps the writers open after a close. */
   private CompletableFuture<Void> keptWriters = Steps.done();
+
+  /** Ends the wait for idle writers at shutdown. Later calls do not wait for those again. */
+  private @Nullable CompletableFuture<Void> shutdownDeadline;
 
   private boolean writing;
   private boolean streaming;
@@ -255,7 +259,20 @@ public final class OpenFile {
   /** Closes the writers whoever uses them, and fails if that loses bytes. */
   CompletableFuture<Void> shutDown() {
     long before = losses();
-    return withBuffer(writers::close).thenRun(() -> throwLossAfter(before));
+    return brieflyIfIdle(withBuffer(writers::close)).thenRun(() -> throwLossAfter(before));
+  }
+
+  /**
+   * If no master answers, writers that have nothing to send are closed when their sessions expire.
+   */
+  private synchronized CompletableFuture<?> brieflyIfIdle(CompletableFuture<Void> closed) {
+    if (closed.isDone() || keepers > 0 || !unacknowledged.isEmpty()) {
+      return closed;
+    }
+    if (shutdownDeadline == null) {
+      shutdownDeadline = Steps.whenOver(Steps.start(() -> context.pause(IDLE_SHUTDOWN_NANOS)));
+    }
+    return CompletableFuture.anyOf(closed, shutdownDeadline);
   }
 
   /** Notes the modification time that a descriptor has found. A write must give a later one. */
@@ -573,6 +590,7 @@ public final class OpenFile {
   private void used() {
     usedNanos = context.now();
     writing = true;
+    shutdownDeadline = null;
     scheduleTick();
   }
 
