@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.workload.ScriptedMount;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -27,8 +27,16 @@ class FsyncRoundTripsTest {
     script.close();
   }
 
-  @Test
-  void sqliteCommitTakesSevenRoundTrips() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void sqliteCommitTakesSevenRoundTrips(boolean underQuota) {
+    if (underQuota) {
+      Quota quota = new Quota(1L << 30, 10_000);
+      await(
+          mount
+              .router()
+              .change("quota", (master, id) -> master.setQuota(id, directory.path(), quota)));
+    }
     obtainDelegation();
     Descriptor database = await(mount.create(directory, "db", 8192));
     commit(database);
@@ -81,10 +89,12 @@ class FsyncRoundTripsTest {
         .isEqualTo(chunk.active().members());
   }
 
+  /** A request is refused while an earlier change is still being applied. */
   private void obtainDelegation() {
-    await(mount.create(directory, "first", 1).thenCompose(Descriptor::release));
-    await(mount.create(directory, "second", 1).thenCompose(Descriptor::release));
-    script.pass(SECOND);
+    for (int i = 0; i < 3; i++) {
+      await(mount.create(directory, "early" + i, 1).thenCompose(Descriptor::release));
+      script.pass(SECOND / 2);
+    }
     assertThat(mount.delegated()).containsExactly(directory.path());
   }
 

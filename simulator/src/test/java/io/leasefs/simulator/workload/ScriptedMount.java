@@ -45,6 +45,7 @@ public final class ScriptedMount {
     List<CompletableFuture<?>> inFlight = new ArrayList<>();
     network.observe(
         (method, _, result) -> {
+          calls.add(method);
           if (result instanceof CompletableFuture<?> answer && !method.startsWith("renew")) {
             inFlight.removeIf(CompletableFuture::isDone);
             if (inFlight.isEmpty() || !methods.getLast().equals(method)) {
@@ -54,10 +55,6 @@ public final class ScriptedMount {
           }
         });
     return methods;
-  }
-
-  public CompletableFuture<?> remove(FileStatus directory, String name) {
-    return client.namespace.remove(directory, name);
   }
 
   public CompletableFuture<?> sync(FileStatus directory) {
