@@ -65,6 +65,21 @@ class DelegationCostTest {
   }
 
   @Test
+  void creationWaitsForTheAllowanceOfASlowHolder() {
+    FileStatus held = await(other.mkdir(D.child("held")));
+    FileStatus beside = await(other.mkdir(D.child("beside")));
+    setQuota(new Quota(2_000, 5));
+    for (String name : List.of("first", "second")) {
+      await(holder.create(held, name, 1).thenCompose(Descriptor::release));
+    }
+    script.pass(SECOND);
+    holder.delayContent(17 * SECOND);
+    await(holder.create(held, "late", 1).thenCompose(Descriptor::release));
+
+    assertFails(other.create(beside, "extra", 1), ErrorCode.QUOTA_EXCEEDED);
+  }
+
+  @Test
   void readerSeesEveryFile() {
     assertCheap(
         files ->

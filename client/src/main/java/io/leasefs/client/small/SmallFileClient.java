@@ -25,6 +25,7 @@ import io.leasefs.common.api.SmallFiles.Put;
 import io.leasefs.common.api.SmallFiles.Succeeded;
 import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.FileId;
@@ -249,13 +250,15 @@ public final class SmallFileClient {
         .writeFiles(what, batch)
         .thenCompose(
             answer ->
-                isBusy(answer) && attempt < MAX_COMMIT_ATTEMPTS
+                mayApplyAgain(answer, attempt)
                     ? apply(what, batch, attempt + 1)
                     : CompletableFuture.completedFuture(statuses(answer)));
   }
 
-  private static boolean isBusy(BatchResult result) {
-    return result.outcomes().get(0) instanceof Failed failed && failed.code() == ErrorCode.BUSY;
+  private static boolean mayApplyAgain(BatchResult result, int attempts) {
+    return result.outcomes().get(0) instanceof Failed failed
+        && failed.code() == ErrorCode.BUSY
+        && mayCommitAgain(failed, attempts);
   }
 
   private static List<FileStatus> statuses(BatchResult result) {
@@ -279,10 +282,14 @@ public final class SmallFileClient {
     return uploaders.computeIfAbsent(upload.replication(), newUploader).store(upload);
   }
 
-  /** Whether a change that was rejected like this may succeed with newly stored content. */
+  /**
+   * Whether a change that was rejected like this may succeed with newly stored content. The master
+   * paces and bounds the wait for a delegation.
+   */
   static boolean mayCommitAgain(Failed failed, int attempts) {
     return (failed.code() == ErrorCode.STALE_VERSION || failed.code() == ErrorCode.BUSY)
-        && attempts < MAX_COMMIT_ATTEMPTS;
+        && (attempts < MAX_COMMIT_ATTEMPTS
+            || failed.reason() == ErrorReason.WAITING_FOR_DELEGATION);
   }
 
   /**

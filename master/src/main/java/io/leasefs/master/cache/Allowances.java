@@ -72,7 +72,12 @@ public final class Allowances {
   void releaseReturned(Holder holder) {
     SessionId session = holder.session().session();
     for (FilePath directory : context.read(view -> view.allowances(session))) {
-      if (table.delegationOf(holder, directory).isEmpty()) {
+      // Under a wider delegation, the holder may have moved the quota to where no recall finds it.
+      boolean moved =
+          !context
+              .read(view -> view.conditions(directory))
+              .contains(Delegating.Condition.UNDER_QUOTA);
+      if (moved || table.delegationOf(holder, directory).isEmpty()) {
         context.propose(
             new Operation.SetAllowance(session, directory, Optional.empty()), (_, _) -> {});
       }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.Delegating.Allowance;
 import io.leasefs.common.api.Delegating.Demand;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
@@ -112,6 +113,17 @@ class CooperativeDelegationTest {
     world.pass(world.terms.grantorValidityNanos());
 
     assertRoomForOne();
+  }
+
+  @Test
+  void allowanceEndsWhenItsHolderMovesTheQuota() {
+    holder.allowance("/q/a");
+    var rename = new PathChange.Rename(new FilePath("/moved"), false).at(Q);
+    assertThat(holder.holding("/").flush(holder.step(rename))).containsExactly("OK");
+
+    assertThat(holder.demands()).isEmpty();
+
+    assertThat(world.state.allowances(holder.id())).isEmpty();
   }
 
   @Test
