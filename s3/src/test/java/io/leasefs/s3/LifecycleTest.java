@@ -243,6 +243,23 @@ class LifecycleTest {
   }
 
   @Test
+  void anObjectReplacesTheEmptiedDirectoriesOfOlderGateways() {
+    for (String name : List.of("/old", "/old/day", "/closed", "/closed/day")) {
+      fs.mkdir(root + name);
+      fs.setXattr(root + name, "s3.implicit", new byte[0]);
+    }
+    fs.setMode(root + "/closed", 0700);
+    put(bucket, "old/day/a", new byte[0]);
+    s3.deleteObject(it -> it.bucket(bucket).key("old/day/a"));
+
+    put(bucket, "old", new byte[1]);
+    TestGateways.assertFails("KeyConflict", () -> put(bucket, "closed", new byte[0]));
+
+    assertThat(keys(bucket, "")).containsExactly("old");
+    assertThat(fs.exists(root + "/closed/day")).isTrue();
+  }
+
+  @Test
   void uploadsExpireByPrefixAndAge() {
     List.of("keep", "tmp/a")
         .forEach(key -> s3.createMultipartUpload(it -> it.bucket(bucket).key(key)));

@@ -136,11 +136,13 @@ final class ImplicitDirectories {
     }
   }
 
-  /** Removes a tree of disposable directories that is in an object's way. Returns if it is gone. */
+  /**
+   * Removes a tree of replaceable directories that is in an object's way. Returns if it is gone.
+   */
   boolean clear(FilePath path) {
     try {
       FileStatus directory = fs.stat(path.text());
-      if (!isDisposable(directory)) {
+      if (!isReplaceable(directory) || !hasDefaultAttributes(directory)) {
         return false;
       }
       for (FileStatus entry : fs.entries(path.text())) {
@@ -151,10 +153,9 @@ final class ImplicitDirectories {
         }
       }
       FileStatus emptied = fs.stat(path.text());
-      return (isDisposable(emptied) && remove(emptied, List.of())) || !fs.exists(path.text());
+      return (isReplaceable(emptied) && remove(emptied, List.of())) || !fs.exists(path.text());
     } catch (LeaseFsException failure) {
       if (failure.code() == ErrorCode.NOT_EMPTY || failure.code() == ErrorCode.PERMISSION) {
-
         return false;
       }
       if (failure.code() == ErrorCode.NOT_FOUND) {
@@ -191,6 +192,12 @@ final class ImplicitDirectories {
 
   private static boolean isDisposable(FileStatus directory) {
     return S3Attributes.isCreated(directory) && !StoredObject.isObject(directory);
+  }
+
+  /** The emptied directories of older gateways stay, but must not block a key for good. */
+  private static boolean isReplaceable(FileStatus directory) {
+    return isDisposable(directory)
+        || (S3Attributes.hasOldMark(directory) && !StoredObject.isObject(directory));
   }
 
   /** A directory stays if removing it would lose a setting, or its owner's place to write. */

@@ -29,6 +29,8 @@ final class S3Attributes {
   private static final String UPLOAD = "s3.upload";
   private static final String BUCKET = "s3.bucket";
   private static final String IMPLICIT = "s3.implicit";
+  private static final String CREATOR = "creator=";
+  private static final String KEPT = "kept";
 
   /** Stands for the content of a staged file whose version is not known yet. */
   private static final String PLANNED = "planned";
@@ -116,7 +118,9 @@ final class S3Attributes {
       }
     }
     if (!isImplicit(directory)) {
-      changes.add(new PathChange.SetXattr(Xattrs.NONE.with(IMPLICIT, new byte[0]), true, true));
+      changes.add(
+          new PathChange.SetXattr(
+              Xattrs.NONE.with(IMPLICIT, KEPT.getBytes(ISO_8859_1)), true, true));
     }
     return changes;
   }
@@ -181,17 +185,23 @@ final class S3Attributes {
             .filter(
                 mark ->
                     directory.owner().isEmpty()
-                        ? mark.length > 0
+                        ? new String(mark, ISO_8859_1).startsWith(CREATOR)
                         : Arrays.equals(mark, createdBy(directory.owner())))
             .isPresent();
   }
 
+  /** Whether an older gateway marked a directory, which says nothing about its creator. */
+  static boolean hasOldMark(FileStatus directory) {
+    return directory.isDirectory()
+        && directory.details().xattrs().get(IMPLICIT).filter(mark -> mark.length == 0).isPresent();
+  }
+
   private static byte[] createdBy(String user) {
-    return ("creator=" + user).getBytes(ISO_8859_1);
+    return (CREATOR + user).getBytes(ISO_8859_1);
   }
 
   static void setImplicit(LeaseFs fs, String path) {
-    fs.setXattr(path, IMPLICIT, new byte[0]);
+    fs.setXattr(path, IMPLICIT, KEPT.getBytes(ISO_8859_1));
   }
 
   static boolean hasForeign(FileStatus directory) {
