@@ -5,6 +5,7 @@ import com.google.common.collect.Multiset;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
@@ -32,17 +33,24 @@ import io.leasefs.master.state.snapshot.SnapshotGuard;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.LeaderContext;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Logs client requests exactly once and passes their effects on to the rest of the leader. */
 final class ClientMutations {
+  private static final int MAX_UNSUPPORTED = 1_024;
+
   private record Request(ClientId client, long sequence) {}
 
   /** The attempts that are waiting for the log. */
   private final Multiset<Request> pending = HashMultiset.create();
+
+  /** Requests refused for the feature level, whose repetition must not succeed after an upgrade. */
+  private final SequencedMap<Request, LeaseFsException> unsupported = new LinkedHashMap<>();
 
   private final LeaderContext context;
   private final CacheLeases caches;
@@ -98,6 +106,10 @@ final class ClientMutations {
     Request request = new Request(id.client(), id.sequence());
     Operation made;
     try {
+      LeaseFsException refusal = unsupported.get(request);
+      if (refusal != null) {
+        throw refusal;
+      }
       if (context.read(view -> view.client(id.client())).isEmpty()) {
         ClientCollector.requireRoom(context);
       }
@@ -112,6 +124,12 @@ final class ClientMutations {
                   context.upgradesRules()));
       checkRestoredFiles(made);
     } catch (LeaseFsException e) {
+      if (e.reason() == ErrorReason.UNSUPPORTED) {
+        unsupported.put(request, e);
+        if (unsupported.size() > MAX_UNSUPPORTED) {
+          unsupported.pollFirstEntry();
+        }
+      }
       // An earlier attempt that is still being logged may be applied, so no refusal is final yet.
       LeaderCheck.refuse(context, result, pending.contains(request) ? stillLogging() : e);
       return;

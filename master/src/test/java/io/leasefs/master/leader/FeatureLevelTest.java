@@ -124,6 +124,16 @@ class FeatureLevelTest {
   }
 
   @Test
+  void aRefusedRequestIsNotAppliedWhenItIsRepeatedAfterFinalizing() {
+    var id = world.request();
+    Runnable send =
+        () -> world.get(world.client.setSnapshotSchedule(id, FilePath.ROOT, Optional.empty()));
+    assertThatThrownBy(send::run).hasMessageContaining("'leasefs upgrade finalize'");
+    world.get(world.operator.finalizeUpgrade());
+    assertThatThrownBy(send::run).hasMessageContaining("'leasefs upgrade finalize'");
+  }
+
+  @Test
   void levelNeverFallsAndAnUnknownOneStopsTheMaster() {
     world.get(world.operator.finalizeUpgrade());
     world.log.follow(new Operation.RaiseFeatureLevel(FeatureLevel.AUTOMATIC));
