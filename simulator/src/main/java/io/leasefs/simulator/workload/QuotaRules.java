@@ -1,5 +1,8 @@
 package io.leasefs.simulator.workload;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
+import com.google.common.collect.Sets;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkSeal;
@@ -158,9 +161,17 @@ public final class QuotaRules implements Checks.LogObserver {
       return false;
     }
     long needed = add.neededBytes() + add.seal().map(ChunkSeal::lengthBytes).orElse(0L);
-    for (FilePath below = path; !below.isRoot(); below = below.parent()) {
-      long length = view.usage(below.parent()).lengthBytes();
-      if (exceeds(length, length + needed, view.quota(below.parent()).quota().maxBytes())) {
+    // Each hard link counts with the full length.
+    Multiset<FilePath> namesBelow = HashMultiset.create();
+    for (FilePath name : Sets.union(Set.of(path), new LinkedHashSet<>(view.paths(add.file())))) {
+      for (FilePath below = name; !below.isRoot(); below = below.parent()) {
+        namesBelow.add(below.parent());
+      }
+    }
+    for (FilePath directory : namesBelow.elementSet()) {
+      long length = view.usage(directory).lengthBytes();
+      long after = length + needed * namesBelow.count(directory);
+      if (exceeds(length, after, view.quota(directory).quota().maxBytes())) {
         return false;
       }
     }
