@@ -206,6 +206,7 @@ public final class RestoreWorkload {
     Set<FileId> appended = new HashSet<>();
     readable.stream()
         .filter(file -> !file.path().isWithin(QuotaWorkload.ROOT))
+        .filter(file -> AllowanceWorkload.LIMITED.stream().noneMatch(file.path()::isWithin))
         .filter(file -> Trees.snapshotOf(file.path()).isEmpty())
         .filter(file -> appended.add(file.id())) // A file may have several names.
         .limit(APPENDED_FILES)
