@@ -6,6 +6,7 @@ import com.google.common.collect.RangeSet;
 import com.google.common.collect.SetMultimap;
 import com.google.common.collect.TreeRangeSet;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.model.ChunkHandle;
@@ -51,6 +52,11 @@ public final class LoadRules {
   private final Set<Recovered> recovered = new HashSet<>();
   private final Map<Fetch, RangeSet<Long>> fetched = new HashMap<>();
   private final Map<ChunkHandle, Long> frameBytes = new HashMap<>();
+  private final Map<ChunkHandle, Long> distinctBytes = new HashMap<>();
+
+  /** The lengths at which the master has sealed chunks, as it does to leave a slow server. */
+  private final Map<ChunkHandle, Long> sealedByMaster = new HashMap<>();
+
   private boolean enforced;
   private int replication;
   private long writtenBytes;
@@ -72,6 +78,9 @@ public final class LoadRules {
   void applied(Operation operation) {
     if (enforced && followsFailure(operation)) {
       loop.violated(NAME, "nothing has failed, but the master logs " + operation);
+    }
+    if (operation instanceof Operation.SealChunk seal && !seal.members().isEmpty()) {
+      sealedByMaster.put(seal.chunk(), seal.seal().lengthBytes());
     }
     if (operation instanceof Operation.AttachSpare attach && !attach.usable()) {
       // A spare on a draining or slow server is discarded, so its data must be written elsewhere.
@@ -119,6 +128,9 @@ public final class LoadRules {
     if (enforced) {
       frameBytes.merge(frame.chunk(), (long) frame.payload().remaining(), Long::sum);
       Write write = new Write(frame.chunk(), frame.session(), frame.checksums());
+      if (frame.kind() == MutationKind.APPEND && !versions.containsKey(write)) {
+        distinctBytes.merge(frame.chunk(), (long) frame.payload().remaining(), Long::sum);
+      }
       if (versions.put(write, frame.version()) && versions.get(write).size() > 1) {
         newVersionBytes += frame.payload().remaining();
       }
@@ -143,14 +155,22 @@ public final class LoadRules {
             .flatMap(ranges -> ranges.asRanges().stream())
             .mapToLong(range -> range.upperEndpoint() - range.lowerEndpoint())
             .sum();
-    long necessary = replication * writtenBytes + readBytes + background + newVersionBytes;
+    long again = newVersionBytes + displacedBytes();
+    long necessary = replication * writtenBytes + readBytes + background + again;
     String traffic =
         "%s bytes were sent %s, and %s were necessary {written=%s, read=%s, copied=%s, again=%s}"
-            .formatted(
-                sent, sentBytes, necessary, writtenBytes, readBytes, background, newVersionBytes);
+            .formatted(sent, sentBytes, necessary, writtenBytes, readBytes, background, again);
     loop.note("TRAFFIC " + traffic);
     if (loop.evaluates(NAME, sent > 0) && sent > MAX_SENT_PER_NECESSARY * necessary) {
       loop.violated(NAME, traffic);
     }
+  }
+
+  /** The appends that were under way beyond a master's seal, and so must go to the next chunk. */
+  private long displacedBytes() {
+    return sealedByMaster.entrySet().stream()
+        .mapToLong(
+            seal -> Math.max(0, distinctBytes.getOrDefault(seal.getKey(), 0L) - seal.getValue()))
+        .sum();
   }
 }
