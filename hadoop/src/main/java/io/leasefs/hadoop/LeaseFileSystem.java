@@ -1,7 +1,6 @@
 package io.leasefs.hadoop;
 
 import static io.leasefs.hadoop.Failures.onEntry;
-import static org.apache.hadoop.fs.Options.OpenFileOptions.FS_OPTION_OPENFILE_SPLIT_END;
 
 import com.google.common.primitives.Longs;
 import io.leasefs.client.CreateOptions;
@@ -70,6 +69,9 @@ import org.jspecify.annotations.Nullable;
  * HDFS. Each change is one atomic operation at the master; paths are not checked beforehand.
  */
 public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
+  /** Hadoop 3.3.4 has no constant for it. */
+  private static final String SPLIT_END_OPTION = "fs.option.openfile.split.end";
+
   static final String SCHEME = "leasefs";
 
   private static final long MIN_CHUNK_BYTES = 1L << 20;
@@ -228,7 +230,7 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
   @Override
   protected CompletableFuture<FSDataInputStream> openFileWithOptions(
       Path path, OpenFileParameters parameters) throws IOException {
-    Long splitEnd = Longs.tryParse(parameters.getOptions().get(FS_OPTION_OPENFILE_SPLIT_END, ""));
+    Long splitEnd = Longs.tryParse(parameters.getOptions().get(SPLIT_END_OPTION, ""));
     return super.openFileWithOptions(path, parameters)
         .thenApply(
             in -> {
