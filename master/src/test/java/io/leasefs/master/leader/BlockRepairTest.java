@@ -21,7 +21,7 @@ class BlockRepairTest {
   private final World world = World.with("cs1", "cs2", "cs3", "cs4");
   private final ChunkHandle chunk = world.closed("/f");
   private final List<Member> members = world.chunk(chunk).active().members();
-  private final FakeServer rotten = world.server(members.get(1).server().name());
+  private final FakeServer faulty = world.server(members.get(1).server().name());
 
   private void rot(FakeServer server) {
     server.copy(chunk).state = ReplicaState.DAMAGED;
@@ -30,11 +30,11 @@ class BlockRepairTest {
 
   @Test
   void replicaRepairedInTimeStaysAMember() {
-    rot(rotten);
+    rot(faulty);
     world.pass(3 * SECOND);
 
     RepairCommand order =
-        rotten.commands.stream()
+        faulty.commands.stream()
             .filter(RepairCommand.class::isInstance)
             .map(RepairCommand.class::cast)
             .findFirst()
@@ -44,9 +44,9 @@ class BlockRepairTest {
         .extracting(Target::member)
         .containsExactly(members.get(0), members.get(2));
     assertThat(world.get(world.operator.why(chunk)))
-        .anyMatch(wait -> wait.what().contains("repairing corrupt blocks on " + rotten.id));
+        .anyMatch(wait -> wait.what().contains("repairing corrupt blocks on " + faulty.id));
 
-    rotten.copy(chunk).state = ReplicaState.SEALED;
+    faulty.copy(chunk).state = ReplicaState.SEALED;
     world.pass(60 * SECOND);
     assertThat(world.chunk(chunk).active().members()).isEqualTo(members);
     assertThat(copies()).isZero();
@@ -54,14 +54,14 @@ class BlockRepairTest {
 
   @Test
   void replicaNotRepairedInTimeIsReplacedElsewhere() {
-    rot(rotten);
+    rot(faulty);
     world.pass(20 * SECOND);
     assertThat(copies()).isZero();
     world.pass(60 * SECOND);
     assertThat(world.chunk(chunk).active().members())
         .extracting(Member::server)
         .hasSize(3)
-        .doesNotContain(rotten.id);
+        .doesNotContain(faulty.id);
   }
 
   @Test
@@ -69,8 +69,8 @@ class BlockRepairTest {
     world.servers.values().stream()
         .filter(server -> !server.copies.containsKey(chunk))
         .forEach(FakeServer::kill);
-    rotten.copy(chunk).state = ReplicaState.DAMAGED;
-    rotten.copy(chunk).awaitsRoom = true;
+    faulty.copy(chunk).state = ReplicaState.DAMAGED;
+    faulty.copy(chunk).awaitsRoom = true;
     world.pass(60 * SECOND);
     assertThat(world.chunk(chunk).active().members()).isEqualTo(members);
   }
@@ -81,10 +81,10 @@ class BlockRepairTest {
     world.servers.values().stream()
         .filter(server -> !server.copies.containsKey(chunk))
         .forEach(FakeServer::kill);
-    rot(rotten);
+    rot(faulty);
     world.pass(200 * SECOND);
     assertThat(world.chunk(chunk).active().members()).isEqualTo(members);
-    assertThat(rotten.copies).containsKey(chunk);
+    assertThat(faulty.copies).containsKey(chunk);
   }
 
   /** As after a disk was restored from an old image: no other replica has blocks that match. */
@@ -93,8 +93,8 @@ class BlockRepairTest {
     world.servers.values().stream()
         .filter(server -> !server.copies.containsKey(chunk))
         .forEach(FakeServer::kill);
-    rot(rotten);
-    rotten.copy(chunk).seal = Optional.of(new ChunkSeal(99, 1, 1));
+    rot(faulty);
+    faulty.copy(chunk).seal = Optional.of(new ChunkSeal(99, 1, 1));
     world.pass(200 * SECOND);
     assertThat(world.chunk(chunk).active().members()).hasSize(3).doesNotContain(members.get(1));
   }
