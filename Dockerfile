@@ -4,7 +4,7 @@
 
 # A Debian or Ubuntu image with Maven and JDK 25.
 ARG BUILD_IMAGE=maven:3.9-eclipse-temurin-25
-# An image with glibc, bash, coreutils, flock and useradd. It needs no Java.
+# An image with glibc, bash, coreutils, flock, useradd, and either fuse3 or apt-get. It needs no Java.
 ARG BASE_IMAGE=debian:trixie-slim
 
 # The project without its code. It changes only with the build files, so the layer that builds it stays cached.
@@ -29,6 +29,8 @@ COPY . .
 RUN mvn -Dmaven.test.skip=true package
 
 FROM ${BASE_IMAGE}
+RUN command -v fusermount3 \
+  || (apt-get update && apt-get install -y --no-install-recommends fuse3 && rm -rf /var/lib/apt/lists/*)
 RUN useradd --uid 10001 --user-group --create-home --shell /usr/sbin/nologin leasefs \
   && mkdir /data && chown leasefs:leasefs /data
 COPY --from=build /usr/bin/tini-static /usr/local/bin/tini

@@ -39,6 +39,7 @@ class ImageContainersIT {
       assertThat(run(container, "touch /data/x && echo yes")).isEqualTo("yes\n");
       assertThat(run(container, "find /opt/leasefs -writable | wc -l")).isEqualTo("0\n");
       assertThat(run(container, "ls /opt/leasefs/lib/aot/*.aot | wc -l")).isEqualTo("3\n");
+      assertThat(run(container, "fusermount3 --version && ldconfig -p")).contains("libfuse3.so");
     }
   }
 
