@@ -210,6 +210,7 @@ public final class MiniCluster implements AutoCloseable {
     command.addAll(
         List.of(
             "-Xmx256m",
+            "-XX:MinHeapSize=32m",
             "-XX:MaxDirectMemorySize=256m",
             "-XX:+UseSerialGC",
             "-XX:-UsePerfData",
