@@ -79,12 +79,10 @@ services:
     <<: *secure
     environment: *tls
     volumes: ["tls-cs4:/tls:ro"]
-  # Its key acts as "admin". Its health route is plain HTTP.
+  # Its key acts as "admin".
   s3:
     environment: *tls
     volumes: ["tls-admin:/tls:ro"]
-    healthcheck:
-      test: ["CMD", "env", "LEASEFS_TLS_CERT=", "/opt/leasefs/bin/leasefs-health", "9801"]
   cli:
     environment: *tls
     volumes: ["tls-admin:/tls:ro"]

@@ -64,6 +64,7 @@ import io.leasefs.server.rpc.direct.DirectReadSecurity;
 import io.leasefs.server.security.TokenVerifier;
 import io.leasefs.server.start.Advertised;
 import io.leasefs.server.start.DataDirectory;
+import io.leasefs.server.start.Reachability;
 import io.leasefs.server.start.ServerKeys;
 import io.leasefs.server.start.ServerProcess;
 import io.leasefs.server.threads.SecureRandomSource;
@@ -243,6 +244,8 @@ public final class ChunkServerMain {
     Config config = process.config();
     ServerId name = new ServerId(config.get(NAME));
     process.checkTls(name, List.of(config.get(LISTEN)), Advertised.hosts(config, LISTEN));
+    AdminServer admin = process.startAdmin(Advertised.hosts(config, LISTEN));
+    Reachability.check(config, LISTEN, config.get(MASTER));
     Optional<Faults> faults =
         config.get(ServerKeys.ALLOW_FAULTS)
             ? Optional.of(
@@ -289,7 +292,7 @@ public final class ChunkServerMain {
             events,
             faults);
     ChunkServerMetrics.register(process.metrics(), server, storage.volumes());
-    serve(process, host, server, listen(process, host, server, storage, tokens));
+    serve(process, host, server, admin, listen(process, host, server, storage, tokens));
   }
 
   private static DiskSettings diskSettings(Config config) {
@@ -553,13 +556,11 @@ public final class ChunkServerMain {
         config, LISTEN, bound.port(), boundExternal.map(ServerAddress::port));
   }
 
-  /** Starts the admin port and the registration, and reports that the process is ready. */
+  /** Starts the registration, and reports that the process is ready. */
   private static void serve(
-      ServerProcess process, Host host, ChunkServer server, Endpoints endpoints)
+      ServerProcess process, Host host, ChunkServer server, AdminServer admin, Endpoints endpoints)
       throws IOException {
-    AdminServer admin =
-        process.startAdmin(
-            Advertised.hosts(process.config(), LISTEN), () -> health(server, endpoints));
+    process.reportHealth(() -> health(server, endpoints));
     process.onStop(
         "chunkserver",
         () -> {

@@ -43,6 +43,7 @@ import io.leasefs.server.rpc.Servers;
 import io.leasefs.server.security.TokenSigner;
 import io.leasefs.server.start.Advertised;
 import io.leasefs.server.start.DataDirectory;
+import io.leasefs.server.start.Reachability;
 import io.leasefs.server.start.ServerKeys;
 import io.leasefs.server.start.ServerProcess;
 import io.leasefs.server.threads.SecureRandomSource;
@@ -54,6 +55,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +100,8 @@ public final class MasterMain {
     MasterConfig mine = MasterConfig.of(config);
     Path data = config.get(ServerKeys.DATA);
     RatisSettings raft = ratis(config, mine, data.resolve("log")).withTls(process.tls());
+    AdminServer admin = process.startAdmin(Advertised.hosts(config, MasterConfig.LISTEN));
+    checkReachability(config, mine, raft);
     DataDirectory directory = openDirectory(process, mine, raft);
     // Used only if this master becomes the first leader of a new cluster.
     String proposedCluster = directory.cluster().orElseGet(DataDirectory::newClusterId);
@@ -126,9 +130,6 @@ public final class MasterMain {
         .map(settings -> new BackupSchedule(settings, group))
         .ifPresent(schedule -> startBackups(process, schedule, master, state, clock));
     Endpoints endpoints = listen(process, master, group);
-    AdminServer admin =
-        process.startAdmin(
-            Advertised.hosts(config, MasterConfig.LISTEN), () -> health(master, cluster.get()));
     registerMetrics(process, master, state, control);
     admin.beforeScrape(
         new ClusterMetrics(process.metrics(), master.operators(Endpoints::internal))::refresh);
@@ -136,6 +137,7 @@ public final class MasterMain {
     installPlugins(process, mine, master, state, group, admin, clock);
     group.advertise(endpoints, config.find(MasterConfig.ADVERTISE_ADMIN).orElse(admin.address()));
     group.bindMetrics(process.metrics());
+    process.reportHealth(() -> health(master, cluster.get()));
     process.onStop("leadership", group::resign);
     awaitUntil(
         () -> group.isWaitingToBeAdded() || (isServed(master.role()) && !cluster.get().isEmpty()));
@@ -143,6 +145,16 @@ public final class MasterMain {
       directory.joinCluster(cluster.get());
     }
     process.ready(facts(mine, cluster.get(), endpoints, admin.address()));
+  }
+
+  private static void checkReachability(Config config, MasterConfig mine, RatisSettings raft) {
+    Collection<ServerAddress> peers = raft.peers().values();
+    Reachability.check(config, MasterConfig.LISTEN, peers);
+    Reachability.check(
+        MasterConfig.LISTEN_RAFT,
+        raft.listen(),
+        mine.peers().map(all -> all.get(mine.self())),
+        peers);
   }
 
   /** Checks the certificate, locks the data directory and makes its log ready to open. */

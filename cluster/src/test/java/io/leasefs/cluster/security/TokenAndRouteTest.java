@@ -70,7 +70,8 @@ class TokenAndRouteTest {
   private static final CreateOptions PRIVATE =
       CreateOptions.DEFAULT.withReplication(1).withMode(0600);
   private static final Identity ETL = new Identity("etl", Role.USER);
-  private static final List<String> OPEN = List.of("/", "/health", "/auth/login", "/auth/logout");
+  private static final List<String> OPEN =
+      List.of("/", "/live", "/health", "/auth/login", "/auth/logout");
   private static final List<String> FOR_USERS =
       List.of(
           "/auth/code",

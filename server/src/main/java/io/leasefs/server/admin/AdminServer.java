@@ -39,11 +39,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves {@code /health} (200 or 503 with one line of JSON), {@code /metrics} (Prometheus text) and
- * pages that other components add. With TLS, each route admits only its {@link Audience}. Without,
- * there is no authentication. A web page must not reach it through a browser on this host, so
- * requests that carry a foreign Origin, or a Host name with a dot that is neither an address nor
- * {@linkplain #allowHosts allowed}, are refused.
+ * Serves {@code /live} (always 200), {@code /health} (200 or 503 with one line of JSON), {@code
+ * /metrics} (Prometheus text) and pages that other components add. With TLS, each route admits only
+ * its {@link Audience}. Without, there is no authentication. A web page must not reach it through a
+ * browser on this host, so requests that carry a foreign Origin, or a Host name with a dot that is
+ * neither an address nor {@linkplain #allowHosts allowed}, are refused.
  */
 public final class AdminServer implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(AdminServer.class);
@@ -76,16 +76,15 @@ public final class AdminServer implements AutoCloseable {
   private final Map<String, Audience> routes = new ConcurrentSkipListMap<>();
   private final List<String> allowedHosts = new CopyOnWriteArrayList<>();
   private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
-  private volatile AdminPage home =
-      request ->
-          AdminAnswer.text(
-              request.path().equals("/") ? 200 : 404, "LeaseFS serves /health and /metrics here\n");
+  private volatile AdminPage home;
 
   private AdminServer(
       HttpServer server,
       ExecutorService requests,
       ServerAddress address,
+      Supplier<Health> health,
       Optional<Security> security) {
+    this.home = request -> defaultHome(request, health.get());
     this.tls = security.map(Security::tls);
     this.guard = security.map(secure -> new HttpGuard(secure.access()));
     this.server = server;
@@ -133,7 +132,12 @@ public final class AdminServer implements AutoCloseable {
             server,
             requests,
             new ServerAddress(listen.host(), server.getAddress().getPort()),
+            health,
             security);
+    admin.add(
+        "/live",
+        Audience.ANYONE,
+        _ -> new AdminAnswer(200, "application/json", "{\"live\":true}\n"));
     admin.add(
         "/health", Audience.ANYONE, request -> answer(admin.visibleTo(request, health.get())));
     admin.add(
@@ -146,6 +150,14 @@ public final class AdminServer implements AutoCloseable {
     server.setExecutor(exchange -> requests.execute(() -> admin.deadlines.serve(exchange)));
     server.start();
     return admin;
+  }
+
+  private static AdminAnswer defaultHome(AdminRequest request, Health health) {
+    return health.equals(Health.STARTING)
+        ? AdminAnswer.text(503, "this server is starting\n")
+        : AdminAnswer.text(
+            request.path().equals("/") ? 200 : 404,
+            "LeaseFS serves /live, /health and /metrics here\n");
   }
 
   private static HttpsServer https(InetSocketAddress at, Tls tls) throws IOException {

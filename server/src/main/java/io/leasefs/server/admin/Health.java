@@ -12,6 +12,9 @@ import java.util.Map;
  * @param facts additional fields, printed in iteration order after the other two
  */
 public record Health(boolean serving, String state, Map<String, ?> facts) {
+  public static final Health STARTING = new Health(false, "starting", Map.of());
+  public static final Health STOPPING = new Health(false, "stopping", Map.of());
+
   public Health {
     facts = Collections.unmodifiableMap(new LinkedHashMap<>(facts));
   }

@@ -95,6 +95,8 @@ public final class ServerProcess implements AutoCloseable {
   /** Guarded by this. */
   private Map<String, Object> facts = Map.of();
 
+  private volatile Supplier<Health> health = () -> Health.STARTING;
+
   private ServerProcess(String role, Config config, boolean within) {
     this.role = role;
     this.config = config;
@@ -213,19 +215,25 @@ public final class ServerProcess implements AutoCloseable {
 
   /**
    * Opens the admin port, under the advertised and configured host names, until the process stops.
+   * Call it before any slow step, so that a liveness probe is answered.
    */
-  public AdminServer startAdmin(List<String> advertisedHosts, Supplier<Health> health) {
+  public AdminServer startAdmin(List<String> advertisedHosts) {
     AdminServer admin =
         AdminServer.start(
             config.get(ServerKeys.ADMIN),
-            health,
+            () -> health.get(),
             metrics,
             tls.map(own -> new AdminServer.Security(own, access)));
     onStop("admin", admin);
     admin.allowHosts(advertisedHosts);
     config.find(ServerKeys.ADMIN_HOSTS).ifPresent(admin::allowHosts);
-    monitor(() -> standardServices.setServing(health.get().serving()));
     return admin;
+  }
+
+  /** Sets the source of {@code /health} and of gRPC health. Until then, the server is starting. */
+  public void reportHealth(Supplier<Health> source) {
+    health = source;
+    monitor(() -> standardServices.setServing(source.get().serving()));
   }
 
   /** Adds TLS, gRPC health, reflection and RPC metrics. Call it before the servers listen. */
@@ -388,6 +396,7 @@ public final class ServerProcess implements AutoCloseable {
 
   private void stop() {
     logger.info("stopping role={}", role);
+    health = () -> Health.STOPPING;
     monitor.close();
     tls.ifPresent(Tls::stopReloading);
     standardServices.stop();

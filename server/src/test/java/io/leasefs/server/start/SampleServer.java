@@ -29,7 +29,8 @@ final class SampleServer {
         DataDirectory.open(
             process.config().get(ServerKeys.DATA), "sample", "one", Optional.empty());
     process.onStop("folder", folder);
-    AdminServer admin = process.startAdmin(List.of(), () -> new Health(true, "serving", Map.of()));
+    AdminServer admin = process.startAdmin(List.of());
+    process.reportHealth(() -> new Health(true, "serving", Map.of()));
     if (process.config().get(CRASH)) {
       var _ =
           new TimerThread("timer")

@@ -3,6 +3,8 @@ package io.leasefs.server.start;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.server.admin.Health;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -18,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -58,6 +61,38 @@ class ServerProcessTest {
             "stopped part=admin",
             "stopped part=folder",
             "stopped role=sample");
+  }
+
+  @Test
+  void isLiveButNotReadyWhileItStartsAndStops() throws Exception {
+    List<String> seen = new ArrayList<>();
+    ServerProcess.Start server =
+        process -> {
+          ServerAddress admin = process.startAdmin(List.of()).address();
+          seen.add(statuses(admin));
+          process.reportHealth(() -> new Health(true, "serving", Map.of()));
+          seen.add(statuses(admin));
+          process.onStop("part", () -> seen.add(statuses(admin)));
+        };
+
+    ServerProcess.within("sample", List.of(), List.of(ServerKeys.ADMIN), server).close();
+
+    assertThat(seen)
+        .containsExactly(
+            "/live=200 /health=503 /=503",
+            "/live=200 /health=200 /=200",
+            "/live=200 /health=503 /=200");
+  }
+
+  private static String statuses(ServerAddress admin) throws Exception {
+    List<String> statuses = new ArrayList<>();
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      for (String route : List.of("/live", "/health", "/")) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + admin + route)).build();
+        statuses.add(route + "=" + client.send(request, BodyHandlers.discarding()).statusCode());
+      }
+    }
+    return String.join(" ", statuses);
   }
 
   @Test
