@@ -207,7 +207,7 @@ public final class Quotas {
           namespace.pathOf(directory).text(),
           ErrorCode.BUSY,
           ErrorReason.WAITING_FOR_DELEGATION,
-          "the room in its quota is known once mounts have sent their delayed changes");
+          "is close to its quota; waiting for mounts to report how much they have written");
     }
   }
 
@@ -419,7 +419,7 @@ public final class Quotas {
     return LeaseFsException.at(
         namespace.pathOf(directory).text(),
         ErrorCode.BUSY,
-        "the room in its quota is known once open chunks are sealed");
+        "is close to its quota; waiting for the sizes of the files that are being written");
   }
 
   /** The nearest directory with a quota, starting at this one. */
