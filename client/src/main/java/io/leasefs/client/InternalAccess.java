@@ -1,15 +1,22 @@
 package io.leasefs.client;
 
 import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.buffer.SharedMemory;
 import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.delegation.NewEntry;
 import io.leasefs.client.lock.RangeSession;
+import io.leasefs.client.meta.Patience;
 import io.leasefs.common.model.FileStatus;
 
 /** Gives LeaseFS's own modules the parts of a client. Not an API: any release may change it. */
 public final class InternalAccess {
   private InternalAccess() {}
+
+  /** Creates one of several clients that share a heap. The caller counts it in that memory. */
+  public static LeaseFs connect(LeaseFsConfig config, Patience patience, SharedMemory memory) {
+    return LeaseFs.connect(config, patience, memory);
+  }
 
   public static NamespaceClient namespace(LeaseFs client) {
     return client.namespace;

@@ -7,11 +7,13 @@ import io.leasefs.client.blocking.IoExceptions;
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.ThreadScheduler;
 import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.buffer.SharedMemory;
 import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.edge.MemoryShare;
 import io.leasefs.client.edge.MonitoredNetwork;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.edge.RemoteNetwork;
@@ -118,6 +120,7 @@ public final class LeaseFs implements AutoCloseable {
       Network network,
       RandomSource random,
       StreamBuffers buffers,
+      MemoryShare memory,
       SendRate rate) {
     this.buffers = buffers;
     this.config = config;
@@ -128,7 +131,8 @@ public final class LeaseFs implements AutoCloseable {
             scheduler,
             random,
             new MonitoredNetwork(network, scheduler),
-            LocalHost.locality(config.rack()));
+            LocalHost.locality(config.rack()),
+            memory);
     long timeoutNanos = config.timeoutNanos();
     // Every client needs a new id: its requests and frames are numbered from 1, so under a reused
     // id they would be treated as duplicates.
@@ -174,8 +178,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Creates a client. It connects on the first call that needs the cluster. */
   public static LeaseFs connect(LeaseFsConfig config) {
-    long call = Math.min(config.timeoutNanos(), CALL_TIMEOUT_NANOS);
-    return connect(config, new RemoteNetwork(call, false, config.credentials()));
+    return connect(config, remoteNetwork(config));
   }
 
   /** Creates a client over a custom transport, which it closes when it is closed. */
@@ -187,7 +190,7 @@ public final class LeaseFs implements AutoCloseable {
   static LeaseFs connect(
       LeaseFsConfig config, Network network, StreamBuffers buffers, SendRate rate) {
     SecureRandom random = new SecureRandom();
-    return new LeaseFs(config, network, random::nextLong, buffers, rate);
+    return new LeaseFs(config, network, random::nextLong, buffers, MemoryShare.FULL, rate);
   }
 
   /** Creates a client that reports failed attempts to reach a master to a listener. */
@@ -195,6 +198,25 @@ public final class LeaseFs implements AutoCloseable {
     LeaseFs client = connect(config);
     client.router.patience(patience);
     return client;
+  }
+
+  static LeaseFs connect(LeaseFsConfig config, Patience patience, SharedMemory memory) {
+    SecureRandom random = new SecureRandom();
+    LeaseFs client =
+        new LeaseFs(
+            config,
+            remoteNetwork(config),
+            random::nextLong,
+            memory.buffers(),
+            memory,
+            new SendRate());
+    client.router.patience(patience);
+    return client;
+  }
+
+  private static Network remoteNetwork(LeaseFsConfig config) {
+    long call = Math.min(config.timeoutNanos(), CALL_TIMEOUT_NANOS);
+    return new RemoteNetwork(call, false, config.credentials());
   }
 
   /** Waits for a future from this library and throws its failure as a {@link LeaseFsException}. */

@@ -3,6 +3,7 @@ package io.leasefs.client.buffer;
 import io.leasefs.client.mutation.WriteLimits;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.SmallFiles;
+import java.util.concurrent.Semaphore;
 
 /**
  * The buffers that all streams of one client share. The pools are separate, so that idle readers
@@ -12,17 +13,28 @@ import io.leasefs.common.api.SmallFiles;
  * @param smallFiles buffers for new files that may still take the small-file path
  * @param reads buffers for sequential reads and read-ahead
  * @param unpooledFrames limits the full frames that are sent from the streams' own buffers
+ * @param scatteredWrites limits the files that buffer many small writes
  */
 public record StreamBuffers(
     BoundedBufferPool frames,
     BoundedBufferPool smallFiles,
     BoundedBufferPool reads,
-    FramePermits unpooledFrames) {
+    FramePermits unpooledFrames,
+    Semaphore scatteredWrites) {
   /** The largest buffer that a stream allocates for itself. With it, a stream needs no pool. */
   public static final int MAX_UNPOOLED_BYTES = Frame.PIECE;
 
   private static final int MAX_UNPOOLED_FRAMES = 32;
   private static final long MAX_TOTAL_BYTES = 256L << 20;
+  private static final int MAX_SCATTERED_FILES = 16;
+
+  public StreamBuffers(
+      BoundedBufferPool frames,
+      BoundedBufferPool smallFiles,
+      BoundedBufferPool reads,
+      FramePermits unpooledFrames) {
+    this(frames, smallFiles, reads, unpooledFrames, new Semaphore(MAX_SCATTERED_FILES));
+  }
 
   /** Returns pools that together hold at most a quarter of the heap limit, up to 256 MiB. */
   public static StreamBuffers forHeap(long maxHeapBytes) {

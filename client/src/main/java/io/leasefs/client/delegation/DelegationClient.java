@@ -438,6 +438,20 @@ public final class DelegationClient {
                             .thenCompose(recorded -> locks.conflict(name, range, waitNanos))));
   }
 
+  /** Sends all changes, also those of open files. Fails if any were lost since the last call. */
+  public CompletableFuture<Void> flush() {
+    return monitor
+        .call(
+            () -> {
+              DelegationSession session = sessions.current();
+              if (session != null) {
+                session.contents.dirtyFiles().forEach(file -> session.contents.commit(file, false));
+              }
+              return content.allSent();
+            })
+        .thenRun(() -> monitor.run(holder::reportLastLoss));
+  }
+
   /** Sends all changes and returns all delegations. Fails if changes are lost meanwhile. */
   public CompletableFuture<Void> close() {
     return monitor
@@ -447,14 +461,7 @@ public final class DelegationClient {
               CompletableFuture<Void> told = sessions.close();
               return holder.flushing.thenCompose(sent -> briefly(told));
             })
-        .thenRun(
-            () ->
-                monitor.run(
-                    () -> {
-                      if (holder.lastLoss != null) {
-                        throw holder.lastLoss;
-                      }
-                    }));
+        .thenRun(() -> monitor.run(holder::reportLastLoss));
   }
 
   /** If the master cannot be told, the session expires. */

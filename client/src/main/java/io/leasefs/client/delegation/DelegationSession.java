@@ -88,7 +88,7 @@ final class DelegationSession {
             holder.journalLimit,
             drafts -> holder.smallFiles.commitInOrder(id.id(), drafts),
             this::lost);
-    this.contents = new FileContents(journal);
+    this.contents = new FileContents(journal, holder.edges.memory());
     this.changes = new TreeChanges(trees, contents, locks, journal, defaults, session.firstId());
   }
 

@@ -1,5 +1,6 @@
 package io.leasefs.client.delegation;
 
+import io.leasefs.client.edge.MemoryShare;
 import io.leasefs.client.small.Draft;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.PathChange;
@@ -24,7 +25,7 @@ import java.util.function.Function;
  * cheap. A file that has left this class never returns. No I/O and no clock.
  */
 final class FileContents {
-  private static final long MAX_TOTAL_BYTES = 32L << 20;
+  private static final int MAX_TOTAL_BYTES = 32 << 20;
   private static final int MAX_DIRTY_FILES = 1_024;
   private static final int MAX_REWRITE_BYTES = 64 << 10;
 
@@ -69,6 +70,7 @@ final class FileContents {
   }
 
   private final Journal journal;
+  private final MemoryShare memory;
 
   /** Least recently used first. */
   private final Map<Node, Content> contents = new LinkedHashMap<>(16, 0.75f, true);
@@ -78,7 +80,8 @@ final class FileContents {
 
   private long totalBytes;
 
-  FileContents(Journal journal) {
+  FileContents(Journal journal, MemoryShare memory) {
+    this.memory = memory;
     this.journal = journal;
   }
 
@@ -169,7 +172,7 @@ final class FileContents {
     }
     int larger = Math.max(length, Math.min(SmallFiles.MAX_FILE_BYTES, 2 * capacity));
     Iterator<Content> oldest = contents.values().iterator();
-    while (totalBytes + larger - capacity > MAX_TOTAL_BYTES) {
+    while (totalBytes + larger - capacity > memory.of(MAX_TOTAL_BYTES)) {
       if (!oldest.hasNext()) {
         return false;
       }

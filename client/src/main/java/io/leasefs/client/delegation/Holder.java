@@ -28,7 +28,7 @@ final class Holder {
   final OpenFileTable openFiles;
   final Monitor monitor;
   final RequestPolicy policy = new RequestPolicy();
-  final JournalLimit journalLimit = new JournalLimit();
+  final JournalLimit journalLimit;
   final LateErrors lateErrors = new LateErrors();
   final List<Consumer<List<FileId>>> dropListeners = new CopyOnWriteArrayList<>();
   final List<ObjIntConsumer<LeaseFsException>> lossListeners = new CopyOnWriteArrayList<>();
@@ -56,6 +56,7 @@ final class Holder {
       OpenFileTable openFiles) {
     this.settings = settings;
     this.edges = edges;
+    this.journalLimit = new JournalLimit(edges.memory());
     this.router = router;
     this.smallFiles = smallFiles;
     this.openFiles = openFiles;
@@ -90,5 +91,14 @@ final class Holder {
           lossListeners.forEach(listener -> listener.accept(described, changes.size()));
           written.stream().distinct().forEach(file -> openFiles.lost(file, cause));
         });
+  }
+
+  /** Throws the latest loss, once. */
+  void reportLastLoss() {
+    LeaseFsException loss = lastLoss;
+    lastLoss = null;
+    if (loss != null) {
+      throw loss;
+    }
   }
 }

@@ -31,7 +31,8 @@ final class Sessions {
   /** The session, if its delegations may be used now. */
   @Nullable DelegationSession current() {
     DelegationSession used = session;
-    if (used != null && (used.trees.size() > MAX_NODES || !used.changes.hasIds())) {
+    if (used != null
+        && (used.trees.size() > holder.edges.memory().of(MAX_NODES) || !used.changes.hasIds())) {
       used.end();
     }
     return used != null && used.use() ? used : null;

@@ -32,7 +32,7 @@ final class TreeLoader {
 
   /** Lists a directory, or gives up its delegation. Never fails. */
   CompletableFuture<Boolean> list(Node directory) {
-    if (directory.parts > MAX_ENTRIES) {
+    if (directory.parts > holder.edges.memory().of(MAX_ENTRIES)) {
       session.backOff(directory.root());
       return CompletableFuture.completedFuture(false);
     }

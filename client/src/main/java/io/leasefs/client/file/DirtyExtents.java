@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * acknowledged. That bounds the memory of a client with many open files.
  */
 final class DirtyExtents {
-  static final int PERMITS_PER_CLIENT = 16;
   static final int MAX_EXTENTS = 256;
   private static final int MAX_BYTES = Frame.MAX_PAYLOAD;
 

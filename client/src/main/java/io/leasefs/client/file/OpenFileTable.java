@@ -35,7 +35,7 @@ public final class OpenFileTable {
 
   private final FileContext context;
   private final Listener listener;
-  private final Semaphore bufferPermits = new Semaphore(DirtyExtents.PERMITS_PER_CLIENT);
+  private final Semaphore bufferPermits;
 
   private volatile DelegatedFiles delegated = DelegatedFiles.NONE;
 
@@ -44,6 +44,7 @@ public final class OpenFileTable {
 
   public OpenFileTable(FileContext context, Listener listener) {
     this.context = context;
+    this.bufferPermits = context.buffers().scatteredWrites();
     this.listener = listener;
   }
 

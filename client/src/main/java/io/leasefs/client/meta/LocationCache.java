@@ -1,5 +1,6 @@
 package io.leasefs.client.meta;
 
+import io.leasefs.client.edge.MemoryShare;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileId;
@@ -22,6 +23,7 @@ public final class LocationCache {
   public static final int PAGE = 256;
 
   private final int maxFiles;
+  private final MemoryShare memory;
   private final LinkedHashMap<FileId, TreeMap<Integer, Page>> files =
       new LinkedHashMap<>(16, 0.75f, true);
 
@@ -32,6 +34,11 @@ public final class LocationCache {
       Optional<ChunkLayout> chunk, int missingPage, boolean isEnd, long askedAt, long sealedEnd) {}
 
   public LocationCache(int maxFiles) {
+    this(maxFiles, MemoryShare.FULL);
+  }
+
+  public LocationCache(int maxFiles, MemoryShare memory) {
+    this.memory = memory;
     this.maxFiles = maxFiles;
   }
 
@@ -58,7 +65,7 @@ public final class LocationCache {
       pages.tailMap(fromIndex, false).clear();
     }
     pages.put(fromIndex, page);
-    while (files.size() > maxFiles) {
+    while (files.size() > memory.of(maxFiles)) {
       files.remove(files.keySet().iterator().next());
     }
   }

@@ -319,6 +319,12 @@ public final class MasterRouter {
     }
   }
 
+  private void answeredBy(ServerAddress master) {
+    current = master;
+    everAnswered = true;
+    patience.answered(master);
+  }
+
   /** Sets the listener for failed attempts. */
   public void patience(Patience told) {
     patience = told;
@@ -414,8 +420,7 @@ public final class MasterRouter {
         deadline += edges.clock().nanos() - attemptBegun;
       }
       if (answer.isDone() && !answer.isCompletedExceptionally()) {
-        current = asked;
-        everAnswered = true;
+        answeredBy(asked);
         result.complete(answer.join());
         return;
       }
@@ -438,8 +443,7 @@ public final class MasterRouter {
           bounded,
           value -> {
             timer.cancel();
-            current = asked;
-            everAnswered = true;
+            answeredBy(asked);
             result.complete(value);
           },
           failure -> {

@@ -195,7 +195,7 @@ public final class MetadataCache {
     return Optional.ofNullable(session.lists ? session.get(path.text()) : null)
         .flatMap(Entry::found)
         .map(FileLayout::status)
-        .filter(status -> status.isDirectory() && status.chunkCount() <= maxEntries / 2);
+        .filter(status -> status.isDirectory() && status.chunkCount() <= capacity() / 2);
   }
 
   /** Discards an entry whose replica locations have failed. */
@@ -333,13 +333,14 @@ public final class MetadataCache {
       }
       opened = result;
     }
+    int capacity = capacity();
     Futures.onDone(
         router.askTimed(
-            what, 0, master -> master.openCacheSession(router.client(), name, maxEntries)),
+            what, 0, master -> master.openCacheSession(router.client(), name, capacity)),
         open -> {
           CacheSession session =
               new CacheSession(
-                  open.reply(), maxEntries, edges.clock(), open.requested(), this::dropped);
+                  open.reply(), capacity, edges.clock(), open.requested(), this::dropped);
           current = session;
           renew(session, 0);
           result.complete(Optional.of(session));
@@ -362,7 +363,7 @@ public final class MetadataCache {
   }
 
   private void renew(CacheSession session, long acknowledged) {
-    if (!isInUse(edges.clock().nanos())) {
+    if (!isInUse(edges.clock().nanos()) || exceedsShare(session)) {
       Futures.ignore(end(session));
       return;
     }
@@ -379,6 +380,15 @@ public final class MetadataCache {
           }
         },
         failure -> Futures.ignore(end(session)));
+  }
+
+  private int capacity() {
+    return edges.memory().of(maxEntries);
+  }
+
+  /** A session keeps the capacity with which it was opened, so a smaller one must replace it. */
+  private boolean exceedsShare(CacheSession session) {
+    return capacity() < maxEntries && session.size() > 2L * capacity();
   }
 
   private synchronized boolean isInUse(long now) {

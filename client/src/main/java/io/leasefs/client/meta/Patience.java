@@ -22,4 +22,7 @@ public interface Patience {
    */
   Optional<LeaseFsException> after(
       ServerAddress asked, LeaseFsException failure, long waitedNanos, long leftNanos);
+
+  /** Called after every successful attempt. */
+  default void answered(ServerAddress master) {}
 }

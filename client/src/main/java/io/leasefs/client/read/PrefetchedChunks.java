@@ -112,7 +112,7 @@ public final class PrefetchedChunks {
   private synchronized void put(ChunkRange range, byte[] content) {
     removed(chunks.put(new Key(range.chunk(), range.seal()), content));
     bytes += content.length;
-    while (bytes > MAX_BYTES || chunks.size() > MAX_CHUNKS) {
+    while (bytes > edges.memory().of(MAX_BYTES) || chunks.size() > MAX_CHUNKS) {
       removed(chunks.remove(chunks.keySet().iterator().next()));
     }
   }

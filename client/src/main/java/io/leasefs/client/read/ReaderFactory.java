@@ -24,7 +24,7 @@ public final class ReaderFactory {
   private final long timeoutNanos;
   private final ChunkReads chunkReads;
   private final @Nullable SiblingPrefetcher prefetcher;
-  private final LocationCache locations = new LocationCache(CACHED_FILES);
+  private final LocationCache locations;
 
   public ReaderFactory(
       ClientEdges edges,
@@ -33,6 +33,7 @@ public final class ReaderFactory {
       ReadMode defaultMode,
       long timeoutNanos) {
     this.edges = edges;
+    this.locations = new LocationCache(CACHED_FILES, edges.memory());
     this.masters = masters;
     this.metadata = metadata;
     this.defaultMode = defaultMode;

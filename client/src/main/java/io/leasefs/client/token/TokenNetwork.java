@@ -32,7 +32,8 @@ public final class TokenNetwork implements Network {
         edges.scheduler(),
         edges.random(),
         new TokenNetwork(edges, router),
-        edges.locality());
+        edges.locality(),
+        edges.memory());
   }
 
   @Override

@@ -2,12 +2,13 @@ package io.leasefs.client.delegation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.client.edge.MemoryShare;
 import org.junit.jupiter.api.Test;
 
 class JournalLimitTest {
   private static final long SECOND = 1_000_000_000L;
 
-  private final JournalLimit limit = new JournalLimit();
+  private final JournalLimit limit = new JournalLimit(MemoryShare.FULL);
 
   private long settleAt(long bytesPerSecond) {
     for (int batch = 0; batch < 20; batch++) {
@@ -34,5 +35,11 @@ class JournalLimitTest {
     limit.batchApplied(1_000, 0);
 
     assertThat(limit.bytes()).isEqualTo(before + 1_000);
+  }
+
+  @Test
+  void limitStaysWithinTheShareOfMemory() {
+    assertThat(new JournalLimit(full -> full / 32).bytes()).isEqualTo(JournalLimit.MAX_BYTES / 32);
+    assertThat(new JournalLimit(full -> 1).bytes()).isEqualTo(JournalLimit.MIN_BYTES);
   }
 }
