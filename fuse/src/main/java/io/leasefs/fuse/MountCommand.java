@@ -4,27 +4,12 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
-import io.leasefs.client.CacheOptions;
-import io.leasefs.client.InternalAccess;
-import io.leasefs.client.LeaseFs;
-import io.leasefs.client.LeaseFsConfig;
-import io.leasefs.client.change.ReleasedRpcs;
-import io.leasefs.client.delegation.DelegationClient;
-import io.leasefs.client.meta.MasterRouter;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.security.Identity;
-import io.leasefs.fuse.fs.ClusterFileSystem;
 import io.leasefs.fuse.kernel.FuseSession;
-import io.leasefs.fuse.kernel.ReadAhead;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -41,10 +26,7 @@ import picocli.CommandLine.Parameters;
           leasefs mount /mnt/data --root /data --read-only --allow-other
         """)
 final class MountCommand extends BaseCommand {
-  /** About half of the leases that a master grants in all. */
-  private static final int CACHED_PATHS = 30_000;
-
-  private static final Duration SLOW_START = Duration.ofSeconds(20);
+  private static final long MAX_ID = 0xfffffffeL;
 
   @Parameters(paramLabel = "MOUNTPOINT", description = "An existing local directory.")
   private String mountPoint = "";
@@ -67,6 +49,18 @@ final class MountCommand extends BaseCommand {
   private boolean allowOther;
 
   @Option(
+      names = "--uid",
+      paramLabel = "N",
+      description = "The local user who owns the files of the mount's identity (default: you).")
+  private @Nullable Long uid;
+
+  @Option(
+      names = "--gid",
+      paramLabel = "N",
+      description = "The local group of the files that have no named group.")
+  private @Nullable Long gid;
+
+  @Option(
       names = "--write-back",
       description = "Let changes in directories that nobody else uses wait for up to a second.")
   private boolean writeBack;
@@ -76,80 +70,47 @@ final class MountCommand extends BaseCommand {
 
   @Override
   protected int run() throws IOException, InterruptedException {
-    FuseSession session = FuseSession.prepare();
-    Path target = MountPoint.check(mountPoint, localPath(mountPoint));
+    MountOptions options = mountOptions();
+    FuseSession.prepare().close();
+    MountPoint target = MountPoint.check(mountPoint, localPath(mountPoint));
     if (daemon && !Daemon.isThisProcess()) {
-      return Daemon.start(target, streams());
+      return Daemon.start(target.path(), streams());
     }
-    LeaseFs fs = client();
-    connect(fs);
-    FileStatus directory = rootDirectory(fs);
-    Optional<Identity> identity = await(fs.admin().identities().whoAmI());
-    DelegationClient delegations = InternalAccess.delegate(fs, clientName(), writeBack);
-    try (ClusterFileSystem served =
-        new ClusterFileSystem(fs, delegations, directory, identity, session)) {
-      session.mount(target, mountOptions(identity.isPresent()), served);
+    try (Mount mount =
+        Mount.open(
+            settings().commandConfig(), target, options, settings().masterWait(this::note))) {
       try {
-        ReadAhead.tryRaise(target);
-        announce(target, directory);
-        session.awaitUnmount();
+        announce(target.path(), mount.root().text());
+        mount.awaitUnmount();
       } catch (InterruptedException signalled) {
         // A signal is a regular way to unmount. The open files are still to be flushed.
       } finally {
         finishUninterrupted();
-        session.unmount();
       }
     }
     return ExitCode.DONE;
   }
 
-  /**
-   * The first request also loads the network and TLS classes. On a busy machine that can use up a
-   * short timeout that is enough for all later requests, so it is repeated once.
-   */
-  private static void connect(LeaseFs fs) {
-    long begun = System.nanoTime();
-    try {
-      var _ = fs.greeting();
-    } catch (LeaseFsException e) {
-      if (!MasterRouter.isUnanswered(e) || System.nanoTime() - begun > SLOW_START.toNanos()) {
-        throw e;
-      }
-      var _ = fs.greeting();
-    }
+  private MountOptions mountOptions() {
+    MountOptions options =
+        MountOptions.of(root)
+            .withReadOnly(readOnly)
+            .withNoExec(noExec)
+            .withAllowOther(allowOther)
+            .withWriteBack(writeBack);
+    options = uid == null ? options : options.withUid(checkedId("--uid", uid));
+    return gid == null ? options : options.withGid(checkedId("--gid", gid));
   }
 
-  private FileStatus rootDirectory(LeaseFs fs) {
-    ReleasedRpcs.requireFileDetails(fs.greeting());
-    FileStatus directory = fs.stat(root);
-    if (!directory.isDirectory()) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_A_DIRECTORY, root + ": is not a directory", "pass a directory to --root");
+  private int checkedId(String flag, long id) {
+    if (id < 0 || id > MAX_ID) {
+      throw usageError(flag + " must be between 0 and " + MAX_ID);
     }
-    return directory;
+    return (int) id;
   }
 
-  /** In secure mode the master checks access. The kernel must too if users share the identity. */
-  private List<String> mountOptions(boolean secure) {
-    List<String> options = new ArrayList<>(List.of("fsname=leasefs", "subtype=leasefs"));
-    if (readOnly) {
-      options.add("ro");
-    }
-    if (noExec) {
-      options.add("noexec");
-    }
-    if (allowOther) {
-      options.add("allow_other");
-    }
-    if (allowOther || !secure) {
-      options.add("default_permissions");
-    }
-    return options;
-  }
-
-  private void announce(Path target, FileStatus directory) {
+  private void announce(Path target, String path) {
     long pid = ProcessHandle.current().pid();
-    String path = directory.path().text();
     out()
         .event(
             Json.object("mountPoint", target.toString(), "root", path, "pid", pid),
@@ -157,15 +118,6 @@ final class MountCommand extends BaseCommand {
     if (daemon) {
       Daemon.reportReady(streams());
     }
-  }
-
-  @Override
-  protected LeaseFsConfig clientConfig(LeaseFsConfig defaults) {
-    return defaults.withShortLived(false).withCache(new CacheOptions(clientName(), CACHED_PATHS));
-  }
-
-  private static String clientName() {
-    return "mount " + ProcessHandle.current().pid();
   }
 
   @Override

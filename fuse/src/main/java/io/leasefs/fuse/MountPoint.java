@@ -3,33 +3,43 @@ package io.leasefs.fuse;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Splitter;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.fuse.kernel.Libc;
+import java.io.FileInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.List;
+import java.util.Optional;
 
-/** Checks a local directory before it is mounted on. */
-final class MountPoint {
-  private MountPoint() {}
+/** The real path of a local directory to mount on. */
+record MountPoint(Path path) {
 
-  /** Returns the directory's real path, or fails with what is wrong. */
-  static Path check(String typed, Path path) throws IOException {
+  /** Fails with what is wrong. A mount whose process has ended may be there. */
+  static MountPoint check(String typed, Path path) throws IOException {
     try {
+      MountPoint point = new MountPoint(realPath(path.toAbsolutePath()));
+      if (point.isDead()) {
+        return point;
+      }
+      // Stacking a mount on another would hide that one.
+      if (point.device().isPresent()) {
+        throw new LeaseFsException(
+            ErrorCode.ALREADY_EXISTS, typed + ": is mounted already", unmountHint(typed));
+      }
       if (!Files.readAttributes(path, BasicFileAttributes.class).isDirectory()) {
         throw new LeaseFsException(
             ErrorCode.NOT_A_DIRECTORY, typed + ": is not a directory", "name a local directory");
       }
-      Path real = path.toRealPath();
-      if (isMounted(real)) {
-        throw new LeaseFsException(
-            ErrorCode.ALREADY_EXISTS, typed + ": is mounted already", unmountHint(typed));
-      }
-      return real;
+      return point;
     } catch (NoSuchFileException missing) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND, typed + ": no such local directory", "create it with mkdir");
@@ -42,10 +52,78 @@ final class MountPoint {
     }
   }
 
-  /** Stacking a mount on another would hide that one. Line format: source, directory, type. */
-  private static boolean isMounted(Path directory) throws IOException {
-    String entry = " " + directory.toString().replace(" ", "\\040") + " fuse.leasefs ";
-    return new String(Files.readAllBytes(Path.of("/proc/self/mounts")), UTF_8).contains(entry);
+  /** Older C libraries examine the directory itself, which fails if it is a dead mount. */
+  private static Path realPath(Path path) throws IOException {
+    try {
+      return path.toRealPath();
+    } catch (FileSystemException failure) {
+      Path parent = path.getParent();
+      if (parent == null) {
+        throw failure;
+      }
+      return parent.toRealPath().resolve(path.getFileName());
+    }
+  }
+
+  /** The device of the topmost mount here, if that is one of LeaseFS. It is not accessed. */
+  Optional<String> device() {
+    // Unlike a channel, this stream also works after an interrupt.
+    try (InputStream table = new FileInputStream("/proc/self/mountinfo")) {
+      return deviceIn(new String(table.readAllBytes(), UTF_8));
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  /** Line format: id, parent, device, root, mount point, options, any tags, "-", type. */
+  Optional<String> deviceIn(String table) {
+    String escaped =
+        path.toString()
+            .replace("\\", "\\134")
+            .replace(" ", "\\040")
+            .replace("\t", "\\011")
+            .replace("\n", "\\012");
+    Optional<String> device = Optional.empty();
+    for (String line : Splitter.on('\n').omitEmptyStrings().split(table)) {
+      List<String> fields = Splitter.on(' ').splitToList(line);
+      if (fields.get(4).equals(escaped)) {
+        device = line.contains(" - fuse.leasefs ") ? Optional.of(fields.get(2)) : Optional.empty();
+      }
+    }
+    return device;
+  }
+
+  void detachDead() {
+    while (isDead()) {
+      detach();
+    }
+  }
+
+  private boolean isDead() {
+    return device().isPresent() && Libc.isDisconnected(path);
+  }
+
+  /** Unmounts lazily, which sends no request to the mount. */
+  void detach() {
+    if (!Libc.detach(path) && !detachAsUser() && device().isPresent()) {
+      throw new LeaseFsException(
+          ErrorCode.PERMISSION,
+          path + ": cannot be unmounted",
+          "as root or the user who mounted it, " + unmountHint(path.toString()));
+    }
+  }
+
+  private boolean detachAsUser() {
+    try {
+      return new ProcessBuilder("fusermount3", "-uzq", "--", path.toString())
+              .start()
+              .onExit()
+              .join()
+              .exitValue()
+          == 0;
+    } catch (IOException notInstalled) {
+      return false;
+    }
   }
 
   private static String unmountHint(String typed) {

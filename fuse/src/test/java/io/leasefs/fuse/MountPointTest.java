@@ -27,4 +27,14 @@ class MountPointTest {
     Path file = Files.createFile(directory.resolve("mnt"));
     assertThatThrownBy(() -> MountPoint.check("mnt", file)).hasMessage("mnt: is not a directory");
   }
+
+  @Test
+  void onlyTheTopmostMountAtTheExactPathCounts() {
+    MountPoint point = new MountPoint(Path.of("/a b"));
+    String ours = "30 1 0:41 / /a\\040b rw shared:7 - fuse.leasefs leasefs rw\n";
+    String local = "31 1 0:42 / /a\\040b rw - tmpfs tmpfs rw\n";
+    assertThat(point.deviceIn(local + ours)).contains("0:41");
+    assertThat(point.deviceIn(ours + local)).isEmpty();
+    assertThat(new MountPoint(Path.of("/a")).deviceIn(ours)).isEmpty();
+  }
 }

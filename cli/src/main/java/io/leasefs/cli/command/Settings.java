@@ -8,6 +8,7 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.edge.RemoteNetwork;
+import io.leasefs.client.meta.Patience;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
@@ -313,18 +314,27 @@ public final class Settings {
   }
 
   LeaseFs connect(UnaryOperator<LeaseFsConfig> adjust, Consumer<String> note, boolean staleOk) {
-    long timeout = timeoutNanos();
-    LeaseFsConfig config =
-        clientConfig()
-            .withTimeout(timeout == 0 ? Duration.ofDays(365) : Duration.ofNanos(timeout))
-            .withShortLived(true);
-    config = adjust.apply(cluster().map(config::withClusterId).orElse(config));
+    LeaseFsConfig config = adjust.apply(commandConfig());
     return staleOk
         ? LeaseFs.connect(
             config,
             new RemoteNetwork(
                 config.timeout().toNanos(), /* staleLookups= */ true, config.credentials()))
-        : LeaseFs.connect(
-            config, new MasterWait(config.masters(), contextHint().orElse(null), note));
+        : LeaseFs.connect(config, masterWait(note));
+  }
+
+  /** The client's configuration with the timeout and the expected cluster. */
+  public LeaseFsConfig commandConfig() {
+    long timeout = timeoutNanos();
+    LeaseFsConfig config =
+        clientConfig()
+            .withTimeout(timeout == 0 ? Duration.ofDays(365) : Duration.ofNanos(timeout))
+            .withShortLived(true);
+    return cluster().map(config::withClusterId).orElse(config);
+  }
+
+  /** Gives notice of a wait for a master, and fails if no host name can be resolved. */
+  public Patience masterWait(Consumer<String> note) {
+    return new MasterWait(masters(), contextHint().orElse(null), note);
   }
 }

@@ -17,6 +17,7 @@ import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.fuse.fs.ClusterFileSystem;
+import io.leasefs.fuse.fs.LocalOwner;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.FileLock;
 import io.leasefs.fuse.kernel.FileLock.Family;
@@ -110,6 +111,85 @@ class ClusterFileSystemTest {
     assertThat(fs.getAttributes(inode).lengthBytes()).isOne();
     fs.forget(inode, 1);
     assertThat(mount.errno(() -> fs.getAttributes(inode))).isEqualTo(Errno.ESTALE);
+  }
+
+  @Test
+  void fileHandleOutlastsItsMountAndFollowsRenames() {
+    long sub = fs.makeDirectory(ME, dir, "sub", 0755).inode();
+    long inode = mount.put(sub, "f", "kept");
+    long above = fs.makeDirectory(ME, dir, "above", 0755).inode();
+    fs.rename(dir, "sub", above, "moved", false);
+    for (String root : List.of("/", path)) {
+      try (KernelStandIn later = new KernelStandIn(cluster, false, root, LocalOwner.DEFAULT)) {
+        assertThat(later.fs.lookUp(inode, ".").lengthBytes()).isEqualTo(4);
+        assertThat(later.fs.lookUp(sub, ".").inode()).isEqualTo(sub);
+        assertThat(later.get(sub, "f")).isEqualTo("kept");
+        assertThat(later.fs.lookUp(sub, "..").inode()).isEqualTo(above);
+        assertThat(later.fs.lookUp(above, "..").inode()).isEqualTo(root.equals(path) ? ROOT : dir);
+        assertThat(later.fs.lookUp(ROOT, "..").inode()).isEqualTo(ROOT);
+      }
+    }
+  }
+
+  @Test
+  void fileHandleIsStaleUnlessItsFileHasANameBelowTheRoot() {
+    long root = fs.makeDirectory(ME, dir, "root", 0755).inode();
+    long outside = mount.put(dir, "root2", "x");
+    long trashed = mount.put(root, "trashed", "x");
+    long linked = mount.put(root, "first", "x");
+    fs.link(linked, root, "second");
+    client.delete(path + "/root/first", false, false);
+    client.delete(path + "/root/trashed", false, false);
+    try (KernelStandIn below =
+        new KernelStandIn(cluster, false, path + "/root", LocalOwner.DEFAULT)) {
+      for (long number : List.of(dir, root, outside, trashed, 0L, -1L, Long.MAX_VALUE)) {
+        assertThat(below.errno(() -> below.fs.lookUp(number, "."))).isEqualTo(Errno.ESTALE);
+        assertThat(below.errno(() -> below.fs.lookUp(number, ".."))).isEqualTo(Errno.ESTALE);
+      }
+      fs.rename(dir, "root", dir, "renamed", false);
+      assertThat(below.fs.lookUp(linked, ".").inode()).isEqualTo(linked);
+    }
+    assertThat(other.errno(() -> other.fs.lookUp(trashed, "."))).isEqualTo(Errno.ESTALE);
+  }
+
+  @Test
+  void fileHandleFindsDelayedFilesAndSnapshots() {
+    try (KernelStandIn delayed = new KernelStandIn(cluster, true, path, LocalOwner.DEFAULT)) {
+      for (int i = 0; i < 4; i++) {
+        long inode = delayed.put(ROOT, "f" + i, "x");
+        delayed.fs.forget(inode, 1);
+        assertThat(delayed.fs.lookUp(inode, ".").lengthBytes()).isOne();
+      }
+      client.snapshots().create(path, "s");
+      long snapshot = fs.lookUp(fs.lookUp(dir, ".snapshot").inode(), "s").inode();
+      assertThat(delayed.fs.lookUp(fs.lookUp(snapshot, "f0").inode(), ".").lengthBytes()).isOne();
+    }
+  }
+
+  @Test
+  void identityAppearsAsTheChosenUserAndGroup() {
+    LocalOwner owner = new LocalOwner(OptionalInt.of(1234), OptionalInt.of(5678));
+    try (KernelStandIn mapped = new KernelStandIn(cluster, false, path, owner)) {
+      Stat made = mapped.fs.makeDirectory(new Operations.Caller(1234, 5678), ROOT, "d", 0755);
+      assertThat(List.of(made.uid(), made.gid())).containsExactly(1234, 5678);
+      assertThat(client.stat(path + "/d").owner()).isEmpty();
+      assertThat(client.stat(path + "/d").group()).isEmpty();
+    }
+  }
+
+  @Test
+  void flushOfTheMountSendsOpenFilesAndReportsALossOnce() {
+    mount.put(dir, "f", "old");
+    try (KernelStandIn writer = new KernelStandIn(cluster, true, path, LocalOwner.DEFAULT)) {
+      OpenFile file = writer.open(ROOT, "f", READ_WRITE);
+      writer.write(file, 0, "newer");
+      writer.fs.flushAll();
+      assertThat(other.get(dir, "f")).isEqualTo("newer");
+      client.delete(path, true, true);
+      writer.write(file, 0, "lost");
+      assertThat(writer.errno(writer.fs::flushAll)).isEqualTo(Errno.ESTALE);
+      writer.fs.flushAll();
+    }
   }
 
   @Test

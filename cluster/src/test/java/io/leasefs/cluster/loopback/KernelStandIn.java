@@ -8,6 +8,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.fuse.fs.ClusterFileSystem;
+import io.leasefs.fuse.fs.LocalOwner;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.KernelCache;
 import io.leasefs.fuse.kernel.LocalAccounts;
@@ -44,12 +45,24 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
   }
 
   KernelStandIn(InProcessCluster cluster, boolean writeBack) {
+    this(cluster, writeBack, "/", LocalOwner.DEFAULT);
+  }
+
+  KernelStandIn(InProcessCluster cluster, boolean writeBack, String root, LocalOwner owner) {
     client =
         LeaseFs.connect(
             LeaseFsConfig.of(List.of(cluster.masterAddress()))
                 .withCache(CacheOptions.named("mount")));
     delegations = InternalAccess.delegate(client, "mount", writeBack);
-    fs = new ClusterFileSystem(client, delegations, client.stat("/"), Optional.empty(), this);
+    fs =
+        new ClusterFileSystem(
+            client,
+            delegations,
+            client.stat(root),
+            Optional.empty(),
+            owner,
+            Runtime.getRuntime()::maxMemory,
+            this);
   }
 
   @Override

@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +45,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   private final OpenFileTable openFiles;
   private final InodeAttributes attributes;
   private final DirectoryEntries entries;
+  private final ExportedInodes exported;
   private final ExtendedAttributes xattrs;
   private final FileLocks locks;
   private final FileClones clones;
@@ -53,18 +55,21 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   /**
    * @param fs a client with a metadata cache, which the caller closes after this
    * @param identity the client's identity in secure mode
+   * @param heapBytes the part of the heap that belongs to this mount
    */
   public ClusterFileSystem(
       LeaseFs fs,
       DelegationClient delegations,
       FileStatus root,
       Optional<Identity> identity,
+      LocalOwner owner,
+      LongSupplier heapBytes,
       KernelCache kernel) {
     AttributeLeases leases =
         new AttributeLeases(fs.cacheLeases().orElseThrow(), delegations, kernel);
     delegations.whenLost(ClusterFileSystem::logLoss);
     this.delegations = delegations;
-    Owners owners = new Owners(fs, identity);
+    Owners owners = new Owners(fs, identity, owner);
     this.fs = fs;
     this.secure = identity.isPresent();
     this.inodes = new InodeTable(root, leases::forget);
@@ -74,11 +79,12 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     this.attributes = new InodeAttributes(fs, lookups, leases, openFiles, owners);
     this.entries =
         new DirectoryEntries(fs, delegations, inodes, lookups, attributes, openFiles, owners);
+    this.exported = new ExportedInodes(fs, delegations, inodes, lookups, attributes);
     this.xattrs = new ExtendedAttributes(fs, lookups);
     this.locks = new FileLocks(fs, delegations, pages);
     this.clones = new FileClones(fs, delegations, lookups);
     this.evictor = new InodeEvictor(inodes, openFiles::isOpen, kernel);
-    evictor.start();
+    evictor.start(heapBytes);
   }
 
   private static void logLoss(LeaseFsException cause, int changes) {
@@ -96,7 +102,11 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
 
   @Override
   public Stat lookUp(long parent, String name) {
-    return entries.lookUp(inodes.get(parent), name);
+    return switch (name) {
+      case "." -> exported.lookUp(parent);
+      case ".." -> exported.lookUpParent(parent);
+      default -> entries.lookUp(inodes.get(parent), name);
+    };
   }
 
   @Override
@@ -341,13 +351,18 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     locks.await(openFiles.get(handle), lock, waiter);
   }
 
+  /** Sends all buffered writes and delayed changes. Fails if any were lost since the last call. */
+  public void flushAll() {
+    openFiles.flush();
+  }
+
   /** Flushes the open files and the delayed changes. Fails if any were lost. */
   @Override
   public void close() {
     try (pages;
         evictor;
         locks;
-        openFiles.holds) {
+        openFiles) {
       fs.handles().flushAll();
     } finally {
       Waits.change(delegations.close());

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -33,11 +34,13 @@ final class InodeEvictor implements AutoCloseable {
     this.kernel = kernel;
   }
 
-  void start() {
-    long limit = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_INODE;
+  void start(LongSupplier heapBytes) {
     var _ =
         timer.scheduleWithFixedDelay(
-            () -> evictAbove(limit), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+            () -> evictAbove(heapBytes.getAsLong() / HEAP_BYTES_PER_INODE),
+            TICK_MILLIS,
+            TICK_MILLIS,
+            TimeUnit.MILLISECONDS);
   }
 
   void evictAbove(long limit) {

@@ -33,6 +33,15 @@ final class InodeTable {
     return id.equals(root) ? Operations.ROOT : id.value() + Operations.ROOT + 1;
   }
 
+  /** The inverse of {@link #numberOf}. A file handle can contain any number. */
+  FileId idOf(long number) {
+    FileId id = number > Operations.ROOT ? new FileId(number - Operations.ROOT - 1) : root;
+    if (numberOf(id) != number) {
+      throw Errno.ESTALE.exception();
+    }
+    return id;
+  }
+
   Inode get(long number) {
     Inode inode = inodes.get(number);
     if (inode == null) {

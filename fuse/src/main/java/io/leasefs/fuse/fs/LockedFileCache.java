@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * file is also kept here.
  */
 final class LockedFileCache {
-  /** How many files of a mount may keep their start. */
-  static final int MAX_FILES = 256;
+  /** How many files of all mounts may keep their start: a thirty-second of the heap. */
+  static final int MAX_FILES = Math.clamp(Runtime.getRuntime().maxMemory() >> 22, 1, 256);
 
   private static final int MAX_BYTES = 128 << 10;
 

@@ -152,7 +152,7 @@ final class Lookups {
   }
 
   /** Returns empty for every failure that a concurrent rename or a hidden name can cause. */
-  private static <T> Optional<T> ifPresent(Supplier<T> byPath) {
+  static <T> Optional<T> ifPresent(Supplier<T> byPath) {
     return Tolerated.get(
         byPath,
         ErrorCode.NOT_FOUND,

@@ -17,13 +17,16 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The files that the kernel has open. Thread-safe. */
-final class OpenFileTable {
+final class OpenFileTable implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OpenFileTable.class);
+  private static final Semaphore CACHE_PERMITS = new Semaphore(LockedFileCache.MAX_FILES);
 
   private final LeaseFs fs;
   private final DelegationClient delegations;
@@ -33,7 +36,7 @@ final class OpenFileTable {
   private final Map<Long, OpenHandle> handles = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
 
-  private final Semaphore cachePermits = new Semaphore(LockedFileCache.MAX_FILES);
+  private final AtomicReference<@Nullable LeaseFsException> lastLoss = new AtomicReference<>();
   final OpenFileHolds holds;
 
   OpenFileTable(LeaseFs fs, DelegationClient delegations, Lookups lookups, PageInvalidator pages) {
@@ -73,7 +76,7 @@ final class OpenFileTable {
   private OpenHandle add(Inode inode, FileHandle data, boolean direct) {
     OpenInode file;
     synchronized (this) {
-      file = files.computeIfAbsent(inode.id, _ -> new OpenInode(inode, delegations, cachePermits));
+      file = files.computeIfAbsent(inode.id, _ -> new OpenInode(inode, delegations, CACHE_PERMITS));
       file.handles++;
     }
     data.readWith(() -> lookups.reader(inode));
@@ -150,7 +153,31 @@ final class OpenFileTable {
     }
   }
 
+  /** Sends all buffered writes and delayed changes. Fails if any were lost since the last call. */
+  void flush() {
+    LeaseFsException loss;
+    try {
+      try {
+        fs.handles().flushAll();
+      } finally {
+        Waits.change(delegations.flush());
+      }
+    } finally {
+      loss = lastLoss.getAndSet(null);
+    }
+    if (loss != null) {
+      throw loss;
+    }
+  }
+
+  @Override
+  public void close() {
+    holds.close();
+    files.values().forEach(file -> file.cache.clear());
+  }
+
   private void lost(FileId id, LeaseFsException cause) {
+    lastLoss.set(cause);
     log.warn(
         "buffered writes failed file={} code={}: {}",
         id,

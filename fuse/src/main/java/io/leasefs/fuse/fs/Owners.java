@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Decides which local user and group own a file. The mount's identity appears as the user who
- * mounted it. So do the administrators, unless that identity is an ordinary user.
+ * Decides which local user and group own a file. The mount's identity appears as the {@link
+ * LocalOwner}. So do the administrators, unless that identity is an ordinary user.
  */
 final class Owners {
   static final int SETGID = 02000;
@@ -31,18 +31,17 @@ final class Owners {
   private final boolean mayAssign;
   private final String ownName;
 
-  Owners(LeaseFs fs, Optional<Identity> identity) {
+  Owners(LeaseFs fs, Optional<Identity> identity, LocalOwner local) {
     this.fs = fs;
     this.mayAssign = identity.isEmpty() || identity.get().role() == Role.ADMIN;
     this.ownName = identity.map(Identity::name).orElse("");
-    int uid = LocalAccounts.USERS.ownId();
+    int uid = local.uid().orElse(LocalAccounts.USERS.ownId());
     Map<String, Integer> fixedUsers = new LinkedHashMap<>();
     identity.ifPresent(me -> fixedUsers.put(me.name(), uid));
     fixedUsers.put("", mayAssign ? uid : ROOT);
     this.users = new AccountMap(LocalAccounts.USERS, fixedUsers);
-    this.groups =
-        new AccountMap(
-            LocalAccounts.GROUPS, Map.of("", mayAssign ? LocalAccounts.GROUPS.ownId() : ROOT));
+    int gid = local.gid().orElse(mayAssign ? LocalAccounts.GROUPS.ownId() : ROOT);
+    this.groups = new AccountMap(LocalAccounts.GROUPS, Map.of("", gid));
   }
 
   /** Returns the change of the owner and group, or empty if they are the given ones already. */

@@ -7,7 +7,9 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 
 /**
  * Builds libfuse's table of callbacks, each of which decodes a request and calls the file system.
@@ -29,6 +31,7 @@ final class Dispatcher {
   private static final int CONNECTION_WANT = 24;
   private static final int CONNECTION_TIME_GRANULARITY = 36;
   private static final int CAP_POSIX_LOCKS = 1 << 1;
+  private static final int CAP_EXPORT_SUPPORT = 1 << 4;
   private static final int CAP_FLOCK_LOCKS = 1 << 10;
   private static final int CAP_PARALLEL_DIROPS = 1 << 18;
 
@@ -44,8 +47,8 @@ final class Dispatcher {
   private static final int FALLOC_PUNCH_HOLE = 2;
   private static final int FALLOC_ZERO_RANGE = 16;
 
-  private static final ThreadLocal<MemorySegment> REPLY_BUFFER =
-      ThreadLocal.withInitial(() -> Arena.global().allocate(MAX_IO_BYTES, 4096));
+  /** Each thread that receives requests binds this to {@link #MAX_IO_BYTES} of its own. */
+  static final ScopedValue<Supplier<MemorySegment>> REPLY_BUFFER = ScopedValue.newInstance();
 
   private interface Handler {
     void handle(Request request);
@@ -53,20 +56,28 @@ final class Dispatcher {
 
   private final Libfuse fuse;
   private final Operations fs;
-  private final MemorySegment table = Arena.global().allocate(TABLE_BYTES, Long.BYTES);
-  private final KilledCallers killed = new KilledCallers();
+  private final MemorySegment table;
+  private final Arena arena;
+  private final RunningRequests running;
+  private final Executor lockThreads;
   private final Semaphore lockWaiters = new Semaphore(MAX_LOCK_WAITERS);
 
-  private Dispatcher(Libfuse fuse, Operations fs) {
+  private Dispatcher(
+      Libfuse fuse, Operations fs, Arena arena, RunningRequests running, Executor lockThreads) {
     this.fuse = fuse;
     this.fs = fs;
+    this.arena = arena;
+    this.running = running;
+    this.lockThreads = lockThreads;
+    this.table = arena.allocate(TABLE_BYTES, Long.BYTES);
   }
 
   /** Returns the address of a {@code struct fuse_lowlevel_ops} that serves this file system. */
-  static long tableOf(Libfuse fuse, Operations fs) {
-    Dispatcher dispatcher = new Dispatcher(fuse, fs);
+  static long tableOf(
+      Libfuse fuse, Operations fs, Arena arena, RunningRequests running, Executor lockThreads) {
+    Dispatcher dispatcher = new Dispatcher(fuse, fs, arena, running, lockThreads);
     dispatcher.table.setAtIndex(
-        JAVA_LONG, 0, NativeFunction.pointerTo(arguments -> negotiate(arguments[1]), 2));
+        JAVA_LONG, 0, NativeFunction.pointerTo(arguments -> negotiate(arguments[1]), 2, arena));
     dispatcher.addNames();
     dispatcher.addAttributes();
     dispatcher.addFiles();
@@ -82,7 +93,7 @@ final class Dispatcher {
     int capable = NativeMemory.getInt(connection + CONNECTION_CAPABLE);
     NativeMemory.putInt(
         connection + CONNECTION_WANT,
-        capable & (CAP_POSIX_LOCKS | CAP_FLOCK_LOCKS | CAP_PARALLEL_DIROPS));
+        capable & (CAP_POSIX_LOCKS | CAP_EXPORT_SUPPORT | CAP_FLOCK_LOCKS | CAP_PARALLEL_DIROPS));
     NativeMemory.putInt(connection + CONNECTION_MAX_WRITE, MAX_IO_BYTES);
     NativeMemory.putInt(connection + CONNECTION_TIME_GRANULARITY, 1);
   }
@@ -150,7 +161,7 @@ final class Dispatcher {
 
   private void add(Slot slot, Handler handler) {
     NativeFunction.Callback callback = arguments -> serve(new Request(fuse, arguments), handler);
-    table.setAtIndex(JAVA_LONG, slot.index, NativeFunction.pointerTo(callback, slot.arity));
+    table.setAtIndex(JAVA_LONG, slot.index, NativeFunction.pointerTo(callback, slot.arity, arena));
   }
 
   /** Adds a request whose reply is only success or an error. */
@@ -165,13 +176,15 @@ final class Dispatcher {
 
   /** A handler replies last, so one that throws has not replied. */
   private void serve(Request request, Handler handler) {
-    killed.begin(request);
     try {
+      if (!running.begin(request)) {
+        throw Errno.ENOTCONN.exception();
+      }
       handler.handle(request);
     } catch (Throwable failure) {
       request.fail(fs.errnoOf(failure));
     } finally {
-      killed.end(request);
+      running.end(request);
     }
   }
 
@@ -211,7 +224,7 @@ final class Dispatcher {
 
   private void readDirectory(Request request) {
     request.replyEntries(
-        REPLY_BUFFER.get().asSlice(0, Math.min(MAX_IO_BYTES, request.longAt(2))),
+        REPLY_BUFFER.get().get().asSlice(0, Math.min(MAX_IO_BYTES, request.longAt(2))),
         entries -> fs.readDirectory(request.handleAt(4), request.longAt(3), entries));
   }
 
@@ -265,7 +278,7 @@ final class Dispatcher {
   }
 
   private void read(Request request) {
-    MemorySegment buffer = REPLY_BUFFER.get().asSlice(0, request.longAt(2));
+    MemorySegment buffer = REPLY_BUFFER.get().get().asSlice(0, request.longAt(2));
     ByteBuffer target = buffer.asByteBuffer();
     fs.read(request.handleAt(4), request.longAt(3), target);
     request.replyBytes(buffer, target.position());
@@ -328,6 +341,6 @@ final class Dispatcher {
           }
           request.succeed();
         };
-    Thread.ofPlatform().daemon().name("fuse-lock").start(() -> serve(request, waiter));
+    lockThreads.execute(() -> serve(request, waiter));
   }
 }

@@ -26,6 +26,8 @@ public enum Errno {
   ENODATA(61),
   EILSEQ(84),
   EOPNOTSUPP(95),
+  ECONNABORTED(103),
+  ENOTCONN(107),
   ESTALE(116),
   EDQUOT(122);
 

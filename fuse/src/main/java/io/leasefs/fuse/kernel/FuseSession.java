@@ -3,6 +3,8 @@ package io.leasefs.fuse.kernel;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import com.google.common.base.Suppliers;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.lang.foreign.Arena;
@@ -11,16 +13,30 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * One mount and the threads that serve it. Its native memory is never freed, because a thread may
- * be blocked in libfuse until the process ends.
+ * One mount and the threads that serve it. Whatever calls libfuse holds a reference, and the last
+ * one frees the native memory and closes the connection to the kernel.
  */
-public final class FuseSession implements KernelCache {
-  private static final int MAX_THREADS = 64;
+public final class FuseSession implements KernelCache, AutoCloseable {
+  private static final long HEAP_BYTES_PER_THREAD = 12L << 20;
+  private static final Semaphore SHARED_THREADS =
+      new Semaphore((int) (Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_THREAD));
+  private static final long KILLED_CHECK_MILLIS = 500;
+  private static final long SURPLUS_CHECK_MILLIS = 5_000;
+  private static final long STOP_CHECK_MILLIS = 20;
+  private static final long STOP_WAIT_SECONDS = 5;
   private static final int BUFFER_STRUCT_BYTES = 64;
   private static final int BUFFER_MEMORY = 16;
   private static final int HEADER_OPCODE = 4;
@@ -35,12 +51,31 @@ public final class FuseSession implements KernelCache {
       "install the package fuse3, for example with 'apt-get install fuse3' or 'dnf install fuse3'";
 
   private final Libfuse fuse;
-  private final AtomicInteger threads = new AtomicInteger();
-  private final AtomicInteger idleThreads = new AtomicInteger();
+  private final ThreadPolicy policy = new ThreadPolicy(SHARED_THREADS);
+  private final RunningRequests running = new RunningRequests();
+  private final Arena memory = Arena.ofShared();
+  private final AtomicInteger references = new AtomicInteger(1);
+  private final AtomicInteger notifications = new AtomicInteger();
+  private final AtomicBoolean closed = new AtomicBoolean();
   private final CountDownLatch ended = new CountDownLatch(1);
+  private final CountDownLatch freed = new CountDownLatch(1);
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().daemon().name("fuse-timer").factory());
 
-  /** The address of the {@code fuse_session} while it is mounted; otherwise 0. */
+  /** Guarded by this. */
+  private final Set<Thread> threads = new HashSet<>();
+
+  /** Those that wait for a request. None of them can end while this is locked. */
+  private final Set<NativeThread> receiving = ConcurrentHashMap.newKeySet();
+
+  /** The address of the {@code fuse_session}; 0 until it is mounted. */
   private volatile long session;
+
+  private volatile boolean stopping;
+
+  /** Whether the kernel has ended the connection. */
+  private volatile boolean disconnected;
 
   private FuseSession(Libfuse fuse) {
     this.fuse = fuse;
@@ -69,24 +104,27 @@ public final class FuseSession implements KernelCache {
 
   /** Mounts the file system with these options of mount.fuse3, and starts to serve it. */
   public void mount(Path mountPoint, List<String> options, Operations fs) {
-    Arena arena = Arena.global();
     List<String> words = List.of("leasefs", "-o", String.join(",", options));
-    MemorySegment vector = arena.allocate(JAVA_LONG, words.size() + 1L);
+    MemorySegment vector = memory.allocate(JAVA_LONG, words.size() + 1L);
     for (int i = 0; i < words.size(); i++) {
-      vector.setAtIndex(JAVA_LONG, i, arena.allocateFrom(words.get(i)).address());
+      vector.setAtIndex(JAVA_LONG, i, memory.allocateFrom(words.get(i)).address());
     }
-    MemorySegment arguments = arena.allocateFrom(JAVA_LONG, words.size(), vector.address(), 0);
-    long created =
-        fuse.newSession.call(
-            arguments.address(), Dispatcher.tableOf(fuse, fs), Dispatcher.TABLE_BYTES, 0);
-    long path = arena.allocateFrom(mountPoint.toString()).address();
+    MemorySegment arguments = memory.allocateFrom(JAVA_LONG, words.size(), vector.address(), 0);
+    long table = Dispatcher.tableOf(fuse, fs, memory, running, wait -> start("fuse-lock", wait));
+    long created = fuse.newSession.call(arguments.address(), table, Dispatcher.TABLE_BYTES, 0);
+    long path = memory.allocateFrom(mountPoint.toString()).address();
     if (created == 0 || fuse.mount.callForInt(created, path) != 0) {
+      if (created != 0) {
+        fuse.destroy.call(created);
+      }
       throw invalid(
           mountPoint + ": libfuse could not mount it, for the reason above",
           "a user needs fusermount3 from the package fuse3, and write access to the mount point");
     }
     session = created;
-    addThread(created);
+    addThreadIfNeeded();
+    every(KILLED_CHECK_MILLIS, running::failKilled);
+    every(SURPLUS_CHECK_MILLIS, this::retireSurplus);
   }
 
   /** Waits until the file system has been unmounted. */
@@ -94,29 +132,50 @@ public final class FuseSession implements KernelCache {
     ended.await();
   }
 
-  /** Detaches the mount, even if it is in use. Does nothing if it is not mounted. */
-  public synchronized void unmount() {
-    long mounted = session;
-    if (mounted != 0) {
-      session = 0;
-      fuse.exit.call(mounted);
-      fuse.unmount.call(mounted);
+  public boolean hasEnded() {
+    return ended.getCount() == 0;
+  }
+
+  /** Fails the running requests and all later ones with ENOTCONN. */
+  public void refuseRequests() {
+    withReference(running::refuseAll);
+  }
+
+  /** Ends the threads and the connection. The caller detaches the mount first. */
+  @Override
+  public void close() {
+    if (!closed.getAndSet(true)) {
+      refuseRequests();
+      every(STOP_CHECK_MILLIS, this::stopThreads);
+      release();
+      ended.countDown();
+      // A thread that takes longer frees the session when it ends.
+      var _ = Uninterruptibles.awaitUninterruptibly(freed, STOP_WAIT_SECONDS, TimeUnit.SECONDS);
     }
   }
 
   @Override
   public void invalidateAttributes(long inode) {
-    invalidate(inode, -1);
+    notifyKernel(() -> fuse.invalidateInode.call(session, inode, -1, 0));
   }
 
   @Override
   public void invalidateContent(long inode) {
-    invalidate(inode, 0);
+    policy.notificationBegan();
+    try {
+      notifyKernel(
+          () -> {
+            addThreadIfNeeded();
+            fuse.invalidateInode.call(session, inode, 0, 0);
+          });
+    } finally {
+      policy.notificationEnded();
+    }
   }
 
   /** Writes {@code fuse_out_header} and {@code fuse_notify_prune_out}, which libfuse 3.14 lacks. */
   @Override
-  public synchronized boolean prune(List<Long> inodes) {
+  public boolean prune(List<Long> inodes) {
     try (Arena arena = Arena.ofConfined()) {
       int bytes = PRUNE_HEADER_BYTES + Long.BYTES * inodes.size();
       MemorySegment message = arena.allocate(bytes, Long.BYTES);
@@ -124,53 +183,141 @@ public final class FuseSession implements KernelCache {
       fields.putInt(bytes).putInt(NOTIFY_PRUNE).putLong(0).putInt(inodes.size());
       fields.position(PRUNE_HEADER_BYTES);
       inodes.forEach(fields::putLong);
-      return session == 0 || Libc.write(fuse.descriptor.callForInt(session), message);
+      AtomicBoolean supported = new AtomicBoolean(true);
+      notifyKernel(() -> supported.set(Libc.write(fuse.descriptor.callForInt(session), message)));
+      return supported.get();
     }
   }
 
   @Override
   public void invalidateEntry(long directory, String name) {
-    long mounted = session;
-    if (mounted != 0) {
-      try (Arena arena = Arena.ofConfined()) {
-        MemorySegment text = arena.allocateFrom(name);
-        fuse.invalidateEntry.call(mounted, directory, text.address(), text.byteSize() - 1);
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment text = arena.allocateFrom(name);
+      notifyKernel(
+          () -> fuse.invalidateEntry.call(session, directory, text.address(), text.byteSize() - 1));
+    }
+  }
+
+  private void notifyKernel(Runnable call) {
+    notifications.incrementAndGet();
+    try {
+      if (session != 0 && !closed.get()) {
+        withReference(call);
+      }
+    } finally {
+      notifications.decrementAndGet();
+    }
+  }
+
+  private void every(long millis, Runnable task) {
+    var _ =
+        timer.scheduleWithFixedDelay(() -> withReference(task), 0, millis, TimeUnit.MILLISECONDS);
+  }
+
+  /** Does nothing once the session has been freed. */
+  private void withReference(Runnable task) {
+    if (references.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0) {
+      try {
+        task.run();
+      } finally {
+        release();
       }
     }
   }
 
-  private void invalidate(long inode, long fromOffset) {
-    long mounted = session;
-    if (mounted != 0) {
-      fuse.invalidateInode.call(mounted, inode, fromOffset, 0);
+  private void release() {
+    if (references.decrementAndGet() == 0) {
+      timer.shutdown();
+      if (disconnected) {
+        // This only frees the path. With a connection, it would unmount whatever is there now.
+        fuse.unmount.call(session);
+      }
+      if (session != 0) {
+        fuse.destroy.call(session);
+      }
+      memory.close();
+      freed.countDown();
     }
   }
 
-  private void addThread(long mounted) {
-    int number = threads.updateAndGet(count -> Math.min(count + 1, MAX_THREADS + 1));
-    if (number <= MAX_THREADS) {
-      idleThreads.incrementAndGet();
-      Thread.ofPlatform().daemon().name("fuse-" + number).start(() -> serve(mounted));
+  private synchronized void retireSurplus() {
+    if (policy.hasHadSurplus()) {
+      receiving.forEach(NativeThread::wake);
     }
   }
 
-  private void serve(long mounted) {
-    long buffer = Arena.global().allocate(BUFFER_STRUCT_BYTES, Long.BYTES).address();
-    while (fuse.exited.callForInt(mounted) == 0) {
-      int received = fuse.receive.callForInt(mounted, buffer);
+  /** A notification may be waiting for a request, so the threads stay to refuse that. */
+  private synchronized void stopThreads() {
+    if (notifications.get() == 0) {
+      stopping = true;
+      threads.forEach(Thread::interrupt);
+      receiving.forEach(NativeThread::wake);
+    }
+  }
+
+  private void addThreadIfNeeded() {
+    if (policy.tryAdd()) {
+      start("fuse-request", this::serve);
+    }
+  }
+
+  /** The caller holds a reference. */
+  private void start(String name, Runnable task) {
+    references.incrementAndGet();
+    Thread.ofPlatform().daemon().name(name).start(() -> run(task));
+  }
+
+  private void run(Runnable task) {
+    synchronized (this) {
+      threads.add(Thread.currentThread());
+    }
+    try {
+      task.run();
+    } finally {
+      synchronized (this) {
+        threads.remove(Thread.currentThread());
+      }
+      release();
+    }
+  }
+
+  private void serve() {
+    try (Arena arena = Arena.ofConfined()) {
+      long buffer = arena.allocate(BUFFER_STRUCT_BYTES, Long.BYTES).address();
+      ScopedValue.where(Dispatcher.REPLY_BUFFER, Suppliers.memoize(() -> replyBuffer(arena)))
+          .run(() -> receive(buffer));
+      Libc.free(NativeMemory.getLong(buffer + BUFFER_MEMORY));
+    }
+  }
+
+  /** The client and its libraries need a buffer that is not tied to an arena. */
+  private static MemorySegment replyBuffer(Arena arena) {
+    MemorySegment owned = arena.allocate(Dispatcher.MAX_IO_BYTES, 4096);
+    return NativeMemory.slice(owned.address(), owned.byteSize());
+  }
+
+  private void receive(long buffer) {
+    NativeThread self = NativeThread.current();
+    while (!stopping) {
+      receiving.add(self);
+      int received = fuse.receive.callForInt(session, buffer);
+      receiving.remove(self);
       if (received > 0) {
-        if (idleThreads.decrementAndGet() == 0) {
-          addThread(mounted);
-        }
+        policy.requestBegan();
+        addThreadIfNeeded();
         long header = NativeMemory.getLong(buffer + BUFFER_MEMORY);
         refuseStatx(header);
         passTmpfileAsCreate(header);
-        fuse.process.call(mounted, buffer);
-        idleThreads.incrementAndGet();
+        fuse.process.call(session, buffer);
+        policy.requestEnded();
       } else if (received != -Errno.EINTR.number) {
+        disconnected = received == 0;
         break;
+      } else if (policy.tryRemove()) {
+        return;
       }
     }
+    policy.remove();
     ended.countDown();
   }
 

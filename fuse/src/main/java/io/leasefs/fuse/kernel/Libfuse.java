@@ -20,8 +20,7 @@ final class Libfuse {
   final NativeFunction newSession;
   final NativeFunction mount;
   final NativeFunction unmount;
-  final NativeFunction exit;
-  final NativeFunction exited;
+  final NativeFunction destroy;
   final NativeFunction receive;
   final NativeFunction process;
   final NativeFunction invalidateInode;
@@ -47,8 +46,7 @@ final class Libfuse {
     newSession = new NativeFunction(library, "fuse_session_new", 4);
     mount = new NativeFunction(library, "fuse_session_mount", 2);
     unmount = new NativeFunction(library, "fuse_session_unmount", 1);
-    exit = new NativeFunction(library, "fuse_session_exit", 1);
-    exited = new NativeFunction(library, "fuse_session_exited", 1);
+    destroy = new NativeFunction(library, "fuse_session_destroy", 1);
     receive = new NativeFunction(library, "fuse_session_receive_buf", 2);
     process = new NativeFunction(library, "fuse_session_process_buf", 2);
     invalidateInode = new NativeFunction(library, "fuse_lowlevel_notify_inval_inode", 4);

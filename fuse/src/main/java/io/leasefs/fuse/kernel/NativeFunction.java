@@ -45,8 +45,8 @@ final class NativeFunction {
     return (int) call(arguments);
   }
 
-  /** Returns the address of a C function that runs the callback. It is never freed. */
-  static long pointerTo(Callback callback, int arity) {
+  /** Returns the address of a C function that runs the callback. The arena owns it. */
+  static long pointerTo(Callback callback, int arity, Arena arena) {
     try {
       MethodHandle target =
           MethodHandles.lookup()
@@ -54,7 +54,7 @@ final class NativeFunction {
               .bindTo(callback)
               .asCollector(long[].class, arity);
       return Linker.nativeLinker()
-          .upcallStub(target, FunctionDescriptor.ofVoid(longs(arity)), Arena.global())
+          .upcallStub(target, FunctionDescriptor.ofVoid(longs(arity)), arena)
           .address();
     } catch (ReflectiveOperationException impossible) {
       throw new LinkageError("Callback.call is missing", impossible);

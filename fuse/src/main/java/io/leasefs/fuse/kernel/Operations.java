@@ -82,7 +82,11 @@ public interface Operations {
   /** Returns the error with which a failure is reported. */
   Errno errnoOf(Throwable failure);
 
-  /** Like every call that returns a new name's attributes, adds one reference to the inode. */
+  /**
+   * Like every call that returns a new name's attributes, adds one reference to the inode. To
+   * decode a file handle, the kernel asks for "." or ".." of any inode, even one that it does not
+   * know.
+   */
   Stat lookUp(long parent, String name);
 
   /** Drops references to an inode. */

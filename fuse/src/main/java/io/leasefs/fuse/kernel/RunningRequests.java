@@ -1,0 +1,48 @@
+package io.leasefs.fuse.kernel;
+
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * The requests that are being served. It answers those of processes that are being killed, which
+ * the kernel would otherwise keep until the cluster has answered. The request's handler runs to its
+ * end, so no state is left half changed. A signal that the process survives ends no wait, because
+ * it could not be told whether its change was applied.
+ */
+final class RunningRequests {
+
+  /** A request that moves to another thread is counted by both for a moment. */
+  private final Multiset<Request> running = ConcurrentHashMultiset.create();
+
+  /** The requests that were running at the last check. Used only by the timer. */
+  private Set<Request> earlier = Set.of();
+
+  private volatile boolean refusing;
+
+  /** Returns false if the request must be refused. */
+  boolean begin(Request request) {
+    running.add(request);
+    return !refusing;
+  }
+
+  /** Fails the running requests and all later ones. */
+  void refuseAll() {
+    refusing = true;
+    running.forEach(request -> request.fail(Errno.ENOTCONN));
+  }
+
+  void end(Request request) {
+    running.remove(request);
+  }
+
+  void failKilled() {
+    for (Request request : earlier) {
+      if (running.contains(request) && CallingThread.isBeingKilled(request.thread())) {
+        request.fail(Errno.EINTR);
+      }
+    }
+    earlier = new HashSet<>(running);
+  }
+}

@@ -1,0 +1,86 @@
+package io.leasefs.fuse.kernel;
+
+import java.util.concurrent.Semaphore;
+
+/**
+ * Decides how many threads serve a mount. Each has 2 MiB of native buffers, so the mounts of a
+ * process share a limit. Thread-safe.
+ */
+final class ThreadPolicy {
+  static final int MAX_THREADS = 64;
+
+  /** A mount may have this many, whatever the others use. */
+  static final int GUARANTEED_THREADS = 4;
+
+  private final Semaphore shared;
+
+  // Guarded by this.
+  private int threads;
+  private int idle;
+  private int notifying;
+  private int permits;
+  private boolean saturated;
+
+  ThreadPolicy(Semaphore shared) {
+    this.shared = shared;
+  }
+
+  /** Returns whether to start a thread, which then counts as idle. */
+  synchronized boolean tryAdd() {
+    saturated |= idle == 0;
+    if (idle > 0 || threads == MAX_THREADS) {
+      return false;
+    }
+    if (threads - notifying >= GUARANTEED_THREADS) {
+      if (!shared.tryAcquire()) {
+        return false;
+      }
+      permits++;
+    }
+    threads++;
+    idle++;
+    return true;
+  }
+
+  synchronized void requestBegan() {
+    idle--;
+  }
+
+  synchronized void requestEnded() {
+    idle++;
+  }
+
+  /** A notification may wait for other requests, so its thread can always be replaced. */
+  synchronized void notificationBegan() {
+    notifying++;
+  }
+
+  synchronized void notificationEnded() {
+    notifying--;
+  }
+
+  /** Whether some thread has been idle at all times since the last call. */
+  synchronized boolean hasHadSurplus() {
+    boolean surplus = !saturated && idle > 1;
+    saturated = false;
+    return surplus;
+  }
+
+  /** Removes an idle thread, unless it is the last. */
+  synchronized boolean tryRemove() {
+    boolean spare = idle > 1;
+    if (spare) {
+      remove();
+    }
+    return spare;
+  }
+
+  synchronized void remove() {
+    threads--;
+    idle--;
+    if (permits > 0) {
+      permits--;
+      shared.release();
+    }
+  }
+}

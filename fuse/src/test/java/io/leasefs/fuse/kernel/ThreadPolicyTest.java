@@ -1,0 +1,46 @@
+package io.leasefs.fuse.kernel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Test;
+
+class ThreadPolicyTest {
+  private final Semaphore shared = new Semaphore(3);
+  private final ThreadPolicy one = new ThreadPolicy(shared);
+  private final ThreadPolicy other = new ThreadPolicy(shared);
+
+  @Test
+  void idleMountGivesItsThreadsToABusyOne() {
+    int threads = saturate(one);
+    assertThat(threads).isEqualTo(ThreadPolicy.GUARANTEED_THREADS + 3);
+    assertThat(saturate(other)).isEqualTo(ThreadPolicy.GUARANTEED_THREADS);
+    for (int i = 0; i < threads; i++) {
+      one.requestEnded();
+    }
+    assertThat(one.hasHadSurplus()).isFalse();
+    assertThat(one.hasHadSurplus()).isTrue();
+    while (one.tryRemove()) {
+      threads--;
+    }
+    assertThat(threads).isOne();
+    assertThat(saturate(other)).isEqualTo(3);
+  }
+
+  @Test
+  void threadsThatWaitForOtherRequestsAreReplaced() {
+    for (int i = saturate(one); i > 0; i--) {
+      one.notificationBegan();
+    }
+    assertThat(saturate(one)).isEqualTo(ThreadPolicy.GUARANTEED_THREADS);
+  }
+
+  private static int saturate(ThreadPolicy policy) {
+    int added = 0;
+    while (policy.tryAdd()) {
+      policy.requestBegan();
+      added++;
+    }
+    return added;
+  }
+}
