@@ -41,7 +41,7 @@ public final class AccessKeys {
    *
    * @param secure whether the gateway has a certificate, which keys must then not use implicitly
    */
-  static List<AccessKey> fromFile(Path file, boolean secure) throws IOException {
+  static List<AccessKey> fromFile(Path file, boolean secure) {
     Map<String, AccessKey> keys = new LinkedHashMap<>();
     List<String> lines = read(file).lines().map(String::strip).toList();
     for (int i = 0; i < lines.size(); i++) {

@@ -5,15 +5,16 @@ import io.leasefs.server.admin.Health;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** Reports whether a master answers. At most one lookup is in progress. Thread-safe. */
 final class ClusterProbe {
   private static final long WAIT_MILLIS = 2000;
 
-  private final LeaseFs fs;
+  private final Supplier<LeaseFs> fs;
   private CompletableFuture<Boolean> lookup = CompletableFuture.completedFuture(false);
 
-  ClusterProbe(LeaseFs fs) {
+  ClusterProbe(Supplier<LeaseFs> fs) {
     this.fs = fs;
   }
 
@@ -28,7 +29,8 @@ final class ClusterProbe {
 
   private synchronized CompletableFuture<Boolean> current() {
     if (lookup.isDone()) {
-      lookup = CompletableFuture.supplyAsync(() -> fs.exists("/"), Thread::startVirtualThread);
+      lookup =
+          CompletableFuture.supplyAsync(() -> fs.get().exists("/"), Thread::startVirtualThread);
     }
     return lookup;
   }

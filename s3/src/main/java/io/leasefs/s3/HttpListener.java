@@ -10,6 +10,7 @@ import io.leasefs.s3.protocol.S3Response;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.io.ArrayByteBufferPool;
@@ -31,10 +32,14 @@ import org.slf4j.LoggerFactory;
 /** The Jetty server, with its limits. */
 final class HttpListener implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HttpListener.class);
-  private static final int MAX_THREADS = 256;
+  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+
+  /** A request holds up to half a MiB of buffers. */
+  private static final int MAX_THREADS = Math.clamp(HEAP_BYTES / (3 << 19), 32, 256);
+
   private static final int MAX_CONNECTIONS = 4096;
   private static final int MAX_HEADER_BYTES = 16 << 10;
-  private static final long MAX_POOLED_BYTES = 64 << 20;
+  private static final long MAX_POOLED_BYTES = Math.min(64 << 20, HEAP_BYTES / 6);
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
@@ -42,6 +47,7 @@ final class HttpListener implements AutoCloseable {
   private final ServerConnector connector;
   private final GracefulHandler requests;
   private final URI endpoint;
+  private final Optional<HttpsContext> https;
 
   HttpListener(GatewayConfig config, Handler handler) {
     QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS);
@@ -53,10 +59,10 @@ final class HttpListener implements AutoCloseable {
             new ArrayByteBufferPool.Quadratic(
                 0, HttpExchange.BUFFER_BYTES, MAX_THREADS, MAX_POOLED_BYTES, MAX_POOLED_BYTES));
     HttpConnectionFactory http = new HttpConnectionFactory(httpConfiguration(config));
+    https = config.https().map(HttpsContext::new);
     connector =
-        config
-            .https()
-            .map(certificate -> new ServerConnector(server, certificate.load(), http))
+        https
+            .map(context -> new ServerConnector(server, context.factory(), http))
             .orElseGet(() -> new ServerConnector(server, http));
     connector.setHost(config.listen().host());
     connector.setPort(config.listen().port());
@@ -132,6 +138,10 @@ final class HttpListener implements AutoCloseable {
     answer.headers().forEach(response.getHeaders()::put);
     response.write(true, document.flip(), callback);
     return true;
+  }
+
+  void reloadCertificate() {
+    https.ifPresent(HttpsContext::reload);
   }
 
   URI endpoint() {

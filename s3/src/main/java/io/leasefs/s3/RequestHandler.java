@@ -1,12 +1,10 @@
 package io.leasefs.s3;
 
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.s3.auth.Authenticator;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Response;
 import java.io.IOException;
-import java.util.stream.Collectors;
 import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -23,13 +21,12 @@ final class RequestHandler extends Handler.Abstract {
   private final GatewayMetrics metrics;
 
   RequestHandler(
-      GatewayConfig config, Accounts accounts, GatewayMetrics metrics, Runnable onLifecycleChange) {
-    Authenticator authenticator =
-        new Authenticator(
-            config.keys().stream().collect(Collectors.toMap(AccessKey::id, AccessKey::secret)));
+      GatewayConfig config,
+      AccountTable accounts,
+      GatewayMetrics metrics,
+      Runnable onLifecycleChange) {
     this.services =
         new RequestRouter.Services(
-            authenticator,
             accounts,
             new BucketHosts(config),
             config.proxies(),

@@ -27,14 +27,14 @@ import org.jspecify.annotations.Nullable;
 final class RequestRouter {
   /** What all requests share. */
   record Services(
-      Authenticator authenticator,
-      Accounts accounts,
+      AccountTable accounts,
       BucketHosts hosts,
       TrustedProxies proxies,
       boolean allowAnonymous,
       Runnable onLifecycleChange) {}
 
   private final Services services;
+  private final Accounts accounts;
   private final HttpExchange exchange;
   private String label = "Unknown";
   private @Nullable S3Request request;
@@ -42,6 +42,7 @@ final class RequestRouter {
 
   RequestRouter(Services services, HttpExchange exchange) {
     this.services = services;
+    this.accounts = services.accounts().current();
     this.exchange = exchange;
   }
 
@@ -73,14 +74,14 @@ final class RequestRouter {
     UploadForm form =
         exchange.readUnauthenticated(
             body -> UploadForm.read(post.header("content-type").orElse(""), body));
-    FormUpload upload = new FormUpload(post, form, services.authenticator(), Instant.now());
+    FormUpload upload = new FormUpload(post, form, accounts.authenticator(), Instant.now());
     Authorizer admitted = admit(post, upload.accessKey(), SignatureKind.ofForm(form.fields()));
     label = "PostObject";
     return upload.execute(admitted, exchange.origin() + post.rawPath());
   }
 
   private S3Response runOperation(S3Request signed) {
-    Authenticator.Result caller = services.authenticator().authenticate(signed, Instant.now());
+    Authenticator.Result caller = accounts.authenticator().authenticate(signed, Instant.now());
     Authorizer admitted = admit(signed, caller.accessKey(), SignatureKind.of(signed));
     S3Request merged = signed.withQueryHeaders();
     Operation operation = Operation.of(merged, admitted.isAnonymous());
@@ -99,7 +100,7 @@ final class RequestRouter {
           "The request is not signed. Configure an access key and a secret key."
               + " Public access needs a gateway with --allow-anonymous.");
     }
-    Authorizer admitted = authorizer(parsed, accessKey.map(services.accounts()::account));
+    Authorizer admitted = authorizer(parsed, accessKey.map(accounts::account));
     if (accessKey.isPresent()) {
       admitted.addFacts(
           Map.of(
@@ -124,7 +125,7 @@ final class RequestRouter {
     facts.put(ConditionKey.EPOCH_TIME, now);
     parsed.header("referer").ifPresent(value -> facts.put(ConditionKey.REFERER, value));
     parsed.header("user-agent").ifPresent(value -> facts.put(ConditionKey.USER_AGENT, value));
-    Authorizer authorizer = new Authorizer(services.accounts().settings(), caller, facts);
+    Authorizer authorizer = new Authorizer(accounts.settings(), caller, facts);
     services
         .hosts()
         .checkUnambiguous(

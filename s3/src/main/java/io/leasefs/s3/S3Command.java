@@ -2,18 +2,29 @@ package io.leasefs.s3;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import com.google.common.base.Suppliers;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.model.ServerAddress;
-import java.io.IOException;
+import io.leasefs.server.config.Config;
+import io.leasefs.server.config.ConfigKey;
+import io.leasefs.server.config.ConfigReader;
+import io.leasefs.server.start.DnsCache;
+import io.leasefs.server.start.LogSetup;
+import io.leasefs.server.start.Reachability;
+import io.leasefs.server.start.ServerKeys;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -33,18 +44,29 @@ import picocli.CommandLine.Option;
           leasefs s3 --listen 0.0.0.0:9000 --keys s3.keys --https-cert s3.crt --https-key s3.key
         """)
 public final class S3Command extends BaseCommand {
+  @Option(
+      names = "--config",
+      paramLabel = "FILE",
+      description = "Read settings from this file, as the other servers do.")
+  private @Nullable String file;
 
   @Option(
       names = "--listen",
       paramLabel = "HOST:PORT",
       description = "Address of the S3 endpoint. Default: 127.0.0.1:9000.")
-  private String listen = "127.0.0.1:9000";
+  private @Nullable String listen;
 
   @Option(
       names = "--admin",
       paramLabel = "HOST:PORT",
-      description = "Address of /health and /metrics. Default: a free loopback port.")
-  private String admin = "127.0.0.1:0";
+      description = "Address of /live, /health and /metrics. Default: a free loopback port.")
+  private @Nullable String admin;
+
+  @Option(
+      names = "--admin-hosts",
+      paramLabel = "NAME,...",
+      description = "More DNS names of the admin port.")
+  private @Nullable String adminHosts;
 
   @Option(
       names = "--keys",
@@ -68,38 +90,49 @@ public final class S3Command extends BaseCommand {
       names = "--domain",
       paramLabel = "NAME",
       description = "Also accept requests for the host BUCKET.NAME.")
-  private String domain = "";
+  private @Nullable String domain;
 
   @Option(
       names = "--upload-expiry",
       paramLabel = "DURATION",
       description = "Delete multipart uploads that are idle this long. Default: 24h.")
-  private String uploadExpiry = "24h";
+  private @Nullable String uploadExpiry;
 
   @Option(names = "--skip-trash", description = "Delete replaced and deleted objects permanently.")
-  private boolean skipTrash;
+  private @Nullable Boolean skipTrash;
 
   @Option(
       names = "--allow-anonymous",
       description = "Serve the unsigned requests that a bucket's policy allows.")
-  private boolean allowAnonymous;
+  private @Nullable Boolean allowAnonymous;
 
   @Option(
       names = "--private-buckets",
       description = "Give new buckets mode 700, as the ACL private does.")
-  private boolean privateBuckets;
+  private @Nullable Boolean privateBuckets;
 
   @Option(
       names = "--trusted-proxies",
       paramLabel = "CIDR,...",
       description = "Accept X-Forwarded-For and X-Forwarded-Proto from these addresses.")
-  private String trustedProxies = "";
+  private @Nullable String trustedProxies;
 
   @Option(
       names = "--lifecycle-day",
       paramLabel = "DURATION",
       description = "For tests: expire objects as if a day were this long. Default: 24h.")
-  private String lifecycleDay = "24h";
+  private @Nullable String lifecycleDay;
+
+  @Option(names = "--log-file", paramLabel = "FILE", description = "Log to this rotated file.")
+  private @Nullable String logFile;
+
+  @Option(
+      names = "--log-level",
+      paramLabel = "LEVEL",
+      description = "From error to trace. Default: info.")
+  private @Nullable String logLevel;
+
+  private final Supplier<Config> configured = Suppliers.memoize(this::read);
 
   @Override
   protected boolean handlesSignals() {
@@ -112,8 +145,22 @@ public final class S3Command extends BaseCommand {
   }
 
   @Override
-  protected int run() throws IOException {
-    try (S3Gateway gateway = S3Gateway.start(config())) {
+  protected int run() {
+    Config config = configured.get();
+    GatewayConfig gatewayConfig = gatewayConfig(config);
+    DnsCache.shorten();
+    LogSetup.forServer(config.get(ServerKeys.LOG_LEVEL), config.find(ServerKeys.LOG_FILE));
+    for (ConfigKey<ServerAddress> key : List.of(GatewayKeys.LISTEN, ServerKeys.ADMIN)) {
+      Reachability.check(key, config.get(key), Optional.empty(), List.of());
+    }
+    try (S3Gateway gateway = S3Gateway.start(gatewayConfig)) {
+      config.find(ServerKeys.ADMIN_HOSTS).ifPresent(gateway::allowAdminHosts);
+      // A pipe can be read only once.
+      config
+          .find(GatewayKeys.KEYS)
+          .map(this::localPath)
+          .filter(Files::isRegularFile)
+          .ifPresent(gateway::followKeys);
       out()
           .event(
               Json.object(
@@ -131,39 +178,72 @@ public final class S3Command extends BaseCommand {
     return ExitCode.DONE;
   }
 
-  private GatewayConfig config() throws IOException {
-    Duration expiry = atLeastASecond("--upload-expiry", uploadExpiry);
-    Duration day = atLeastASecond("--lifecycle-day", lifecycleDay);
+  /** The file's client settings rank below flags and variables, and above a context. */
+  @Override
+  protected Map<String, String> variables() {
+    Map<String, String> variables = new HashMap<>(super.variables());
+    for (ConfigKey<?> key : GatewayKeys.CLIENT) {
+      variables.put(key.variable(), configured.get().setting(key).text());
+    }
+    return variables;
+  }
+
+  private Config read() {
+    List<String> flags = new ArrayList<>();
+    if (file != null) {
+      flags.add(ConfigReader.FILE_FLAG + "=" + localPath(file));
+    }
+    add(flags, GatewayKeys.LISTEN, listen);
+    add(flags, GatewayKeys.KEYS, keys);
+    add(flags, GatewayKeys.HTTPS_CERT, certificate);
+    add(flags, GatewayKeys.HTTPS_KEY, privateKey);
+    add(flags, GatewayKeys.DOMAIN, domain);
+    add(flags, GatewayKeys.UPLOAD_EXPIRY, uploadExpiry);
+    add(flags, GatewayKeys.SKIP_TRASH, skipTrash);
+    add(flags, GatewayKeys.ALLOW_ANONYMOUS, allowAnonymous);
+    add(flags, GatewayKeys.PRIVATE_BUCKETS, privateBuckets);
+    add(flags, GatewayKeys.TRUSTED_PROXIES, trustedProxies);
+    add(flags, GatewayKeys.LIFECYCLE_DAY, lifecycleDay);
+    add(flags, ServerKeys.ADMIN, admin);
+    add(flags, ServerKeys.ADMIN_HOSTS, adminHosts);
+    add(flags, ServerKeys.LOG_FILE, logFile);
+    add(flags, ServerKeys.LOG_LEVEL, logLevel);
+    // As for every command, an empty variable is unset, and LEASEFS_CONFIG names the contexts.
+    Map<String, String> environment = new HashMap<>(streams().environment());
+    environment.values().removeIf(String::isEmpty);
+    environment.remove(ConfigReader.FILE_VARIABLE);
+    return new ConfigReader(GatewayKeys.all()).read(flags, environment);
+  }
+
+  private static void add(List<String> flags, ConfigKey<?> key, @Nullable Object value) {
+    if (value != null) {
+      flags.add(key.flag() + "=" + value);
+    }
+  }
+
+  private GatewayConfig gatewayConfig(Config config) {
     LeaseFsConfig cluster = settings().clientConfig();
     if (timeoutNanos() > 0) {
       cluster = cluster.withTimeout(Duration.ofNanos(timeoutNanos()));
     }
     return new GatewayConfig(
         cluster,
-        keys(cluster.credentials().isPresent()),
-        ServerAddress.parse(listen),
-        ServerAddress.parse(admin),
-        https(),
-        domain.toLowerCase(Locale.ROOT),
-        expiry,
-        skipTrash,
-        allowAnonymous,
-        day,
-        privateBuckets,
-        TrustedProxies.parse(trustedProxies));
+        keys(config, cluster.credentials().isPresent()),
+        config.get(GatewayKeys.LISTEN),
+        config.get(ServerKeys.ADMIN),
+        https(config),
+        config.get(GatewayKeys.DOMAIN),
+        config.get(GatewayKeys.UPLOAD_EXPIRY),
+        config.get(GatewayKeys.SKIP_TRASH),
+        config.get(GatewayKeys.ALLOW_ANONYMOUS),
+        config.get(GatewayKeys.LIFECYCLE_DAY),
+        config.get(GatewayKeys.PRIVATE_BUCKETS),
+        config.get(GatewayKeys.TRUSTED_PROXIES));
   }
 
-  private static Duration atLeastASecond(String option, String text) {
-    Duration duration = Duration.ofNanos(Quantities.parseDuration(text));
-    if (duration.toSeconds() < 1) {
-      throw invalid(option + " must be at least 1s, not " + text);
-    }
-    return duration;
-  }
-
-  private List<AccessKey> keys(boolean secure) throws IOException {
-    if (keys != null) {
-      return AccessKeys.fromFile(localPath(keys), secure);
+  private List<AccessKey> keys(Config config, boolean secure) {
+    if (config.find(GatewayKeys.KEYS).isPresent()) {
+      return AccessKeys.fromFile(localPath(config.get(GatewayKeys.KEYS)), secure);
     }
     return List.of(
         AccessKeys.fromEnvironment(streams().environment())
@@ -178,11 +258,13 @@ public final class S3Command extends BaseCommand {
                             + ", or pass --keys FILE")));
   }
 
-  private Optional<HttpsCertificate> https() {
-    if (certificate != null && privateKey != null) {
-      return Optional.of(new HttpsCertificate(localPath(certificate), localPath(privateKey)));
+  private Optional<HttpsCertificate> https(Config config) {
+    Optional<Path> chain = config.find(GatewayKeys.HTTPS_CERT).map(this::localPath);
+    Optional<Path> key = config.find(GatewayKeys.HTTPS_KEY).map(this::localPath);
+    if (chain.isPresent() && key.isPresent()) {
+      return Optional.of(new HttpsCertificate(chain.get(), key.get()));
     }
-    if (certificate != null || privateKey != null) {
+    if (chain.isPresent() || key.isPresent()) {
       throw invalid("HTTPS needs both --https-cert and --https-key");
     }
     return Optional.empty();

@@ -2,17 +2,24 @@ package io.leasefs.s3;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.Reloader;
 import io.leasefs.s3.lifecycle.LifecycleLoop;
 import io.leasefs.s3.store.UploadExpiry;
 import io.leasefs.server.admin.AdminServer;
+import io.leasefs.server.admin.Health;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,61 +28,86 @@ public final class S3Gateway implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(S3Gateway.class);
   private static final Duration MAX_EXPIRY_INTERVAL = Duration.ofHours(1);
 
-  private final Accounts accounts;
-  private final HttpListener listener;
+  private final boolean secure;
   private final AdminServer admin;
-  private final Thread expiry;
+  private final AccountTable accounts;
   private final LifecycleLoop lifecycle;
+  private final HttpListener listener;
+  private volatile Supplier<Health> health = () -> Health.STARTING;
+  private final List<Reloader> reloaders = new CopyOnWriteArrayList<>();
 
-  private S3Gateway(
-      Accounts accounts,
-      HttpListener listener,
-      AdminServer admin,
-      LifecycleLoop lifecycle,
-      Duration uploadExpiry) {
-    this.accounts = accounts;
-    this.listener = listener;
-    this.admin = admin;
-    this.lifecycle = lifecycle;
-    this.expiry =
-        Thread.ofPlatform()
-            .daemon()
-            .name("s3-upload-expiry")
-            .start(() -> expireUploads(accounts, uploadExpiry));
-  }
+  /** Stop the running parts, the newest first. */
+  private final Deque<Runnable> stops = new ConcurrentLinkedDeque<>();
 
-  /** Fails if the cluster does not answer, or a port or a certificate cannot be used. */
-  public static S3Gateway start(GatewayConfig config) {
+  private S3Gateway(GatewayConfig config) {
+    secure = config.cluster().credentials().isPresent();
     PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     new JvmMemoryMetrics().bindTo(metrics);
-    Accounts accounts = new Accounts(config);
-    LifecycleLoop lifecycle =
-        new LifecycleLoop(accounts.settings(), config.lifecycleDay(), metrics);
-    HttpListener listener = null;
+    admin = AdminServer.start(config.admin(), () -> health.get(), metrics);
+    stops.push(admin::close);
     try {
+      accounts = new AccountTable(config);
+      stops.push(accounts::close);
+      lifecycle =
+          new LifecycleLoop(() -> accounts.current().settings(), config.lifecycleDay(), metrics);
       listener =
           new HttpListener(
               config,
               new RequestHandler(config, accounts, new GatewayMetrics(metrics), lifecycle::wakeUp));
-      AdminServer admin =
-          AdminServer.start(
-              config.admin(), new ClusterProbe(accounts.clients().getFirst())::health, metrics);
-      lifecycle.start();
-      return new S3Gateway(accounts, listener, admin, lifecycle, config.uploadExpiry());
+      stops.push(listener::close);
     } catch (RuntimeException e) {
-      if (listener != null) {
-        listener.close();
-      }
-      accounts.close();
+      close();
       throw e;
     }
+    lifecycle.start();
+    stops.push(lifecycle::close);
+    Thread expiry =
+        Thread.ofPlatform()
+            .daemon()
+            .name("s3-upload-expiry")
+            .start(() -> expireUploads(accounts, config.uploadExpiry()));
+    stops.push(expiry::interrupt);
+    follow(new Reloader("HTTPS certificate", listener::reloadCertificate));
+    health = new ClusterProbe(() -> accounts.current().clients().getFirst())::health;
   }
 
-  private static void expireUploads(Accounts accounts, Duration age) {
+  /** Fails if a port or a certificate cannot be used. */
+  public static S3Gateway start(GatewayConfig config) {
+    return new S3Gateway(config);
+  }
+
+  /** From now on, the access keys are those of this file. */
+  void followKeys(Path file) {
+    follow(
+        new Reloader(
+            "access keys",
+            () -> {
+              if (accounts.replace(AccessKeys.fromFile(file, secure))) {
+                lifecycle.keysChanged();
+              }
+            }));
+  }
+
+  private void follow(Reloader reloader) {
+    reloaders.add(reloader);
+    stops.push(reloader::close);
+    reloader.start();
+  }
+
+  /** Reads the certificate and the keys now, without waiting for the next poll. */
+  void reload() {
+    reloaders.forEach(Reloader::reload);
+  }
+
+  void allowAdminHosts(List<String> names) {
+    admin.allowHosts(names);
+  }
+
+  private static void expireUploads(AccountTable accounts, Duration age) {
     Duration interval = Collections.min(List.of(age.dividedBy(2), MAX_EXPIRY_INTERVAL));
     try {
       while (true) {
-        for (LeaseFs fs : accounts.clients()) {
+        for (LeaseFs fs : accounts.current().clients()) {
           try {
             UploadExpiry.run(fs, Instant.now().minus(age));
           } catch (RuntimeException e) {
@@ -104,10 +136,9 @@ public final class S3Gateway implements AutoCloseable {
 
   @Override
   public void close() {
-    expiry.interrupt();
-    lifecycle.close();
-    listener.close();
-    admin.close();
-    accounts.close();
+    health = () -> Health.STOPPING;
+    for (Runnable stop = stops.poll(); stop != null; stop = stops.poll()) {
+      stop.run();
+    }
   }
 }

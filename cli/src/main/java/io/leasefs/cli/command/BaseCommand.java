@@ -22,6 +22,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -210,10 +211,14 @@ public abstract class BaseCommand implements Callable<Integer> {
   /** The settings of this run, with their sources. */
   protected Settings settings() {
     if (settings == null) {
-      settings =
-          new Settings(options(), streams().environment(), streams().directory(), this::warn);
+      settings = new Settings(options(), variables(), streams().directory(), this::warn);
     }
     return settings;
+  }
+
+  /** The variables that {@link #settings} reads. */
+  protected Map<String, String> variables() {
+    return streams().environment();
   }
 
   /** The longest wait without progress, nanoseconds; 0 = none. */

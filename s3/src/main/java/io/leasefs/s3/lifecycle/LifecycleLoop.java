@@ -24,6 +24,8 @@ import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,7 +46,7 @@ public final class LifecycleLoop implements AutoCloseable {
   /** A bucket's lock, and the current pass over one version of its settings. */
   private record Job(FencedLock lock, FileStatus directory, ExpiryPass pass, long startedNanos) {}
 
-  private final SettingsReader settings;
+  private final Supplier<SettingsReader> settings;
   private final Duration day;
   private final Duration pollInterval;
   private final Counter expiredObjects;
@@ -57,9 +59,10 @@ public final class LifecycleLoop implements AutoCloseable {
   private final Map<FileId, Job> jobs = new LinkedHashMap<>();
 
   private volatile boolean closed;
+  private final AtomicBoolean keysChanged = new AtomicBoolean();
 
   /** Takes the length of a rule's day. */
-  public LifecycleLoop(SettingsReader settings, Duration day, MeterRegistry metrics) {
+  public LifecycleLoop(Supplier<SettingsReader> settings, Duration day, MeterRegistry metrics) {
     this.settings = settings;
     this.day = day;
     this.pollInterval = Comparators.min(day.dividedBy(10), MAX_POLL_INTERVAL);
@@ -74,6 +77,12 @@ public final class LifecycleLoop implements AutoCloseable {
   /** Looks for new rules now instead of at the next poll. */
   public void wakeUp() {
     var _ = wakeUps.offer(true);
+  }
+
+  /** Ends the passes in progress, because their keys may have been removed or limited. */
+  public void keysChanged() {
+    keysChanged.set(true);
+    wakeUp();
   }
 
   private void run() {
@@ -96,8 +105,12 @@ public final class LifecycleLoop implements AutoCloseable {
    * Takes the free locks of buckets that have rules, releases the others, and begins due passes.
    */
   private void elect() {
+    if (keysChanged.getAndSet(false)) {
+      jobs.values().forEach(job -> logFailure(job.directory().path().name(), job.lock()::close));
+      jobs.clear();
+    }
     Set<FileId> wanted = new HashSet<>();
-    for (BucketView view : settings.withLifecycleRules()) {
+    for (BucketView view : settings.get().withLifecycleRules()) {
       FileStatus directory = view.directory().orElseThrow();
       wanted.add(directory.id());
       logFailure(directory.path().name(), () -> campaign(directory, view.settings()));
@@ -159,6 +172,7 @@ public final class LifecycleLoop implements AutoCloseable {
   private void step(Job job) {
     Bucket bucket = new Bucket(job.directory().path().name());
     if (settings
+        .get()
         .read(bucket, Optional.empty())
         .directory()
         .filter(now -> isSame(job.directory(), now))

@@ -24,7 +24,7 @@ public final class ConfigReader {
   /** Names the configuration file. It is not a setting, so it cannot appear in the file. */
   public static final String FILE_FLAG = "--config";
 
-  private static final String FILE_VARIABLE = "LEASEFS_CONFIG";
+  public static final String FILE_VARIABLE = "LEASEFS_CONFIG";
 
   private record Found(String text, String source) {}
 

@@ -38,7 +38,8 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
 
   /** Libraries whose INFO messages are of no use to an operator. */
   private static final List<String> VERBOSE_LOGGERS =
-      List.of("org.apache.ratis", "io.netty", "io.grpc", "com.sun.net.httpserver");
+      List.of(
+          "org.apache.ratis", "io.netty", "io.grpc", "com.sun.net.httpserver", "org.eclipse.jetty");
 
   /** Logs a stack trace for each failed DNS lookup. The master reports the peer once instead. */
   private static final String RAFT_CHANNEL_LOGGER =
@@ -62,7 +63,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
    *
    * @param level error, warn, info, debug or trace
    */
-  static void forServer(String level, Optional<Path> file) {
+  public static void forServer(String level, Optional<Path> file) {
     SLF4JBridgeHandler.removeHandlersForRootLogger();
     SLF4JBridgeHandler.install();
     if (isConfigured()) {

@@ -45,7 +45,7 @@ public final class Reachability {
           .ifPresent(
               problem ->
                   logger.warn(
-                      "other hosts cannot reach this server: {}; set {} to 0.0.0.0:{}, and advertise an address that they can reach",
+                      "other hosts cannot reach this server: {}; set {} to 0.0.0.0:{} and advertise no loopback address",
                       problem,
                       key.name(),
                       listen.port()));

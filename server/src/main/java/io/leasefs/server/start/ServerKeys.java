@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** The settings that the master and the chunkserver share. */
+/** The settings that several kinds of server share. */
 public final class ServerKeys {
   private static final long MAX_DRIFT_PPM = 500_000;
   private static final long MAX_WALL_SECONDS = 1_000_000_000;
@@ -46,7 +46,7 @@ public final class ServerKeys {
       ConfigKey.address("admin", "HTTP address of /health, /metrics and a master's web console")
           .withDefault("127.0.0.1:0");
 
-  static final ConfigKey<List<String>> ADMIN_HOSTS =
+  public static final ConfigKey<List<String>> ADMIN_HOSTS =
       ConfigKey.of(
               "admin.hosts",
               "more DNS names of the admin port, separated by commas; *.example.org and * match many",
@@ -100,11 +100,11 @@ public final class ServerKeys {
               1_000_000)
           .withDefault("4096");
 
-  static final ConfigKey<Path> LOG_FILE =
+  public static final ConfigKey<Path> LOG_FILE =
       ConfigKey.path("log.file", "log file instead of stderr; rotated at 10 MiB, 10 kept")
           .optional();
 
-  static final ConfigKey<String> LOG_LEVEL =
+  public static final ConfigKey<String> LOG_LEVEL =
       ConfigKey.of("log.level", "error, warn, info, debug or trace", ServerKeys::logLevel)
           .withDefault("info");
 

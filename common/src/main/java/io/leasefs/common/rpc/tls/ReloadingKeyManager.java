@@ -2,19 +2,14 @@ package io.leasefs.common.rpc.tls;
 
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.LeaseFsException;
-import io.netty.util.concurrent.DefaultThreadFactory;
-import java.lang.ref.WeakReference;
 import java.net.Socket;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,27 +19,16 @@ import org.slf4j.LoggerFactory;
  */
 final class ReloadingKeyManager extends X509ExtendedKeyManager {
   private static final Logger log = LoggerFactory.getLogger(ReloadingKeyManager.class);
-  private static final long POLL_SECONDS = 1;
-
-  /** Handshakes run on event loops, which must not wait for a disk. */
-  private static final ScheduledThreadPoolExecutor POLLER =
-      new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("leasefs-tls-reload", true));
-
-  static {
-    POLLER.setKeepAliveTime(2 * POLL_SECONDS, TimeUnit.SECONDS);
-    POLLER.allowCoreThreadTimeOut(true);
-  }
 
   private final Credentials files;
   private volatile KeyMaterial current;
   private volatile KeyMaterial previous;
-  private @Nullable String lastProblem;
-  private volatile boolean stopped;
+  private final Reloader reloader = new Reloader("TLS files", this::read);
   private List<String> hosts = List.of();
 
   ReloadingKeyManager(Credentials files) {
     this(files, new KeyMaterial(KeyMaterial.Source.read(files), 0));
-    poll(new WeakReference<>(this));
+    reloader.start();
   }
 
   /** Presents this version and does not poll. */
@@ -54,21 +38,8 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
     previous = material;
   }
 
-  /** Polls until the manager is stopped, or no TLS context refers to it. */
-  private static void poll(WeakReference<ReloadingKeyManager> reference) {
-    Runnable task =
-        () -> {
-          ReloadingKeyManager keys = reference.get();
-          if (keys != null && !keys.stopped) {
-            poll(reference);
-            keys.reload();
-          }
-        };
-    var unused = POLLER.schedule(task, POLL_SECONDS, TimeUnit.SECONDS);
-  }
-
   void stop() {
-    stopped = true;
+    reloader.close();
   }
 
   KeyMaterial current() {
@@ -90,37 +61,32 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
                     new Tls(files, new ReloadingKeyManager(files, candidate)), hosts));
   }
 
-  /** Keeps the present version if the files are unusable, as they are while being replaced. */
-  synchronized void reload() {
-    try {
-      KeyMaterial.Source source = KeyMaterial.Source.read(files);
-      if (source.equals(current.source)) {
-        lastProblem = null;
-        return;
-      }
-      KeyMaterial next = new KeyMaterial(source, current.version + 1);
-      if (next.identity.role() != current.identity.role()
-          || !next.identity.name().equals(current.identity.name())) {
-        warn(files.cert() + " is for " + next.identity + ", not for " + current.identity);
-      } else {
-        problem(next).ifPresentOrElse(this::warn, () -> use(next));
-      }
-    } catch (LeaseFsException e) {
-      warn(String.valueOf(e.getMessage()));
+  void reload() {
+    reloader.reload();
+  }
+
+  private synchronized void read() {
+    KeyMaterial.Source source = KeyMaterial.Source.read(files);
+    if (source.equals(current.source)) {
+      return;
     }
+    KeyMaterial next = new KeyMaterial(source, current.version + 1);
+    if (next.identity.role() != current.identity.role()
+        || !next.identity.name().equals(current.identity.name())) {
+      throw LeaseFsException.invalid(
+          files.cert() + " is for " + next.identity + ", not for " + current.identity);
+    }
+    Optional<String> problem = problem(next);
+    if (problem.isPresent()) {
+      throw LeaseFsException.invalid(problem.get());
+    }
+    use(next);
   }
 
   private void use(KeyMaterial next) {
     previous = current;
     current = next;
     log.info("TLS files reloaded cert={} expires={}", files.cert(), next.expiry());
-  }
-
-  private void warn(String problem) {
-    if (!problem.equals(lastProblem)) {
-      lastProblem = problem;
-      log.warn("TLS files not reloaded reason=\"{}\"", problem);
-    }
   }
 
   private String alias() {

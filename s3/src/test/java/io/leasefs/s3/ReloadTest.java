@@ -1,0 +1,95 @@
+package io.leasefs.s3;
+
+import static io.leasefs.s3.TestGateways.assertFails;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.config.Credentials;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.Role;
+import io.leasefs.server.certs.CertificateAuthority;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.services.s3.S3Client;
+
+@ExtendWith(TestGateways.class)
+class ReloadTest {
+  @TempDir Path directory;
+
+  @Test
+  void followsTheKeysFileUnlessItIsInvalid() throws IOException {
+    AccessKey first = AccessKey.random();
+    AccessKey second = AccessKey.random();
+    Path file = Files.writeString(directory.resolve("keys"), first.id() + " " + first.secret());
+    try (S3Gateway gateway = TestGateways.startWith(first);
+        S3Client removed = TestGateways.client(gateway, first).build();
+        S3Client added = TestGateways.client(gateway, second).build()) {
+      gateway.followKeys(file);
+      removed.createBucket(request -> request.bucket("reloaded"));
+      assertFails("InvalidAccessKeyId", added::listBuckets);
+
+      for (String content :
+          List.of(
+              second.id() + " " + second.secret(),
+              "no-secret",
+              first.id() + " " + first.secret() + " missing-identity")) {
+        Files.writeString(file, content);
+        gateway.reload();
+
+        assertFails("InvalidAccessKeyId", removed::listBuckets);
+        assertThat(added.listBuckets().buckets()).anyMatch(it -> it.name().equals("reloaded"));
+      }
+    }
+  }
+
+  @Test
+  void presentsARenewedCertificateOnceItsKeyHasArrived() throws IOException {
+    CertificateAuthority authority = CertificateAuthority.create(directory);
+    Credentials served = authority.issue(new Identity("old", Role.MASTER));
+    Credentials renewed = authority.issue(new Identity("new", Role.MASTER));
+    Tls client = Tls.load(authority.issue(new Identity("client", Role.USER)));
+    ServerAddress free = new ServerAddress("127.0.0.1", 0);
+    try (S3Gateway gateway =
+        S3Gateway.start(
+            new GatewayConfig(
+                TestGateways.cluster.clientConfig(),
+                List.of(TestGateways.KEY),
+                free,
+                free,
+                Optional.of(new HttpsCertificate(served.cert(), served.key())),
+                "",
+                Duration.ofDays(1),
+                false,
+                false,
+                Duration.ofDays(1)))) {
+      Files.write(served.cert(), Files.readAllBytes(renewed.cert()));
+      gateway.reload();
+      assertThat(subject(gateway, client)).contains("CN=old");
+
+      Files.write(served.key(), Files.readAllBytes(renewed.key()));
+      gateway.reload();
+      assertThat(subject(gateway, client)).contains("CN=new");
+    }
+  }
+
+  private static String subject(S3Gateway gateway, Tls client) throws IOException {
+    try (var socket =
+        (SSLSocket)
+            client
+                .jdkContext()
+                .getSocketFactory()
+                .createSocket("127.0.0.1", gateway.endpoint().getPort())) {
+      socket.startHandshake();
+      return socket.getSession().getPeerPrincipal().getName();
+    }
+  }
+}
