@@ -1,7 +1,9 @@
 package io.leasefs.s3;
 
-import io.leasefs.client.LeaseFs;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.buffer.SharedMemory;
+import io.leasefs.client.meta.Patience;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.rpc.tls.Pem;
@@ -27,6 +29,7 @@ final class AccountTable implements AutoCloseable {
       CompletableFuture.delayedExecutor(10, TimeUnit.SECONDS, Thread::startVirtualThread);
 
   private final GatewayConfig config;
+  private final SharedMemory memory = new SharedMemory(Runtime.getRuntime().maxMemory());
   private volatile Accounts current;
 
   // Guarded by this.
@@ -85,7 +88,12 @@ final class AccountTable implements AutoCloseable {
   private User connect(Optional<Credentials> identity) {
     LeaseFsConfig cluster =
         identity.map(config.cluster()::withCredentials).orElse(config.cluster());
-    return new User(cluster.credentials().map(AccountTable::identityOf), LeaseFs.connect(cluster));
+    User user =
+        new User(
+            cluster.credentials().map(AccountTable::identityOf),
+            InternalAccess.connect(cluster, Patience.UNTIL_THE_LIMIT, memory));
+    memory.addClient();
+    return user;
   }
 
   private static Identity identityOf(Credentials credentials) {
@@ -93,6 +101,7 @@ final class AccountTable implements AutoCloseable {
   }
 
   private void disconnect(User user) {
+    memory.removeClient();
     try {
       user.client().close();
     } catch (LeaseFsException e) {
