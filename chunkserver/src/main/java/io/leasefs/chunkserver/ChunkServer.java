@@ -129,14 +129,6 @@ public final class ChunkServer implements ChunkApi {
 
   // These limits fit in 256 MiB of heap and 256 MiB of direct memory.
 
-  /**
-   * Payload in flight above which streams apply backpressure; at twice this, frames are refused.
-   */
-  private static final long FLIGHT_BYTES = 40L << 20;
-
-  /** The maximum number of bytes queued for one peer. */
-  private static final long PEER_QUEUE_BYTES = 96L << 20;
-
   /** The maximum number of concurrent disk reads. */
   private static final int READ_THREADS = 32;
 
@@ -195,8 +187,8 @@ public final class ChunkServer implements ChunkApi {
     network = new FaultyNetwork(faults.orElseGet(Faults::new), edges.clock, edges.scheduler);
     inboundFaults = new FaultyPeers(edges.peers, network, edges.payloads);
     clientFaults = new FaultyClients(network, edges.payloads);
-    frames = new FlightBudget(FLIGHT_BYTES);
-    forwards = new FlightBudget(FLIGHT_BYTES);
+    frames = new FlightBudget(config.flightBytes());
+    forwards = new FlightBudget(config.flightBytes());
     payloads = new PayloadReferences(edges.payloads.andThen(_ -> clients.record()));
     ReplicaLoop.Context context =
         new ReplicaLoop.Context(
@@ -226,7 +218,7 @@ public final class ChunkServer implements ChunkApi {
             peerService,
             forwards,
             payloads,
-            PEER_QUEUE_BYTES);
+            config.peerQueueBytes());
     peerService.replyThrough(peers);
     PeerConnector toServers =
         PeerConnector.withDirectReads(

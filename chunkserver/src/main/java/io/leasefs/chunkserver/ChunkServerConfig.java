@@ -15,6 +15,8 @@ import java.util.Optional;
  * @param forgetNanos how long the results of an ended client session are kept
  * @param acceptsOldImage whether to start from a disk restored from an old image, without its open
  *     replicas
+ * @param flightBytes the payload from clients, and that from peers, above which streams apply
+ *     backpressure; at twice this, frames are refused
  */
 public record ChunkServerConfig(
     ServerId name,
@@ -23,12 +25,15 @@ public record ChunkServerConfig(
     List<ServerAddress> masters,
     DiskSettings disks,
     long forgetNanos,
-    boolean acceptsOldImage) {
+    boolean acceptsOldImage,
+    long flightBytes) {
   /**
    * How long the results of an ended client session's writes are kept. By then no client is still
    * retrying them.
    */
   private static final long FORGET_NANOS = 600_000_000_000L;
+
+  private static final long MAX_FLIGHT_BYTES = 40L << 20;
 
   public ChunkServerConfig {
     masters = List.copyOf(masters);
@@ -38,7 +43,7 @@ public record ChunkServerConfig(
   public static ChunkServerConfig of(
       ServerId name, String rack, String bootId, List<ServerAddress> masters) {
     return new ChunkServerConfig(
-        name, rack, bootId, masters, DiskSettings.DEFAULT, FORGET_NANOS, false);
+        name, rack, bootId, masters, DiskSettings.DEFAULT, FORGET_NANOS, false, MAX_FLIGHT_BYTES);
   }
 
   /** Returns a copy with different scrubber settings. */
@@ -53,16 +58,36 @@ public record ChunkServerConfig(
 
   public ChunkServerConfig withDisks(DiskSettings settings) {
     return new ChunkServerConfig(
-        name, rack, bootId, masters, settings, forgetNanos, acceptsOldImage);
+        name, rack, bootId, masters, settings, forgetNanos, acceptsOldImage, flightBytes);
   }
 
   /** Returns a copy that keeps the results of ended sessions for this long. */
   public ChunkServerConfig withResultRetention(long nanos) {
-    return new ChunkServerConfig(name, rack, bootId, masters, disks, nanos, acceptsOldImage);
+    return new ChunkServerConfig(
+        name, rack, bootId, masters, disks, nanos, acceptsOldImage, flightBytes);
   }
 
   /** Returns a copy that does or does not start from a disk that was restored from an old image. */
   public ChunkServerConfig acceptingOldImage(boolean accepts) {
-    return new ChunkServerConfig(name, rack, bootId, masters, disks, forgetNanos, accepts);
+    return new ChunkServerConfig(
+        name, rack, bootId, masters, disks, forgetNanos, accepts, flightBytes);
+  }
+
+  /** Returns a copy whose payload in flight fits into a heap of this size. */
+  ChunkServerConfig forHeap(long heapBytes) {
+    return new ChunkServerConfig(
+        name,
+        rack,
+        bootId,
+        masters,
+        disks,
+        forgetNanos,
+        acceptsOldImage,
+        Math.min(MAX_FLIGHT_BYTES, heapBytes / 6));
+  }
+
+  /** The most bytes queued for one peer. */
+  long peerQueueBytes() {
+    return 2 * flightBytes + (16 << 20);
   }
 }

@@ -31,6 +31,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.peer.LagAwareScheduler;
@@ -102,7 +103,8 @@ public final class ChunkServerMain {
   private static final ConfigKey<String> NAME =
       ConfigKey.text("name", "name of this server in the cluster, such as cs1");
   private static final ConfigKey<String> RACK =
-      ConfigKey.text("rack", "rack name; replicas are spread across racks").withDefault("r1");
+      ConfigKey.of("rack", "rack name; replicas are spread across racks", Locality::checkRack)
+          .withDefault("r1");
   private static final ConfigKey<List<ServerAddress>> MASTER =
       ConfigKey.addresses("master", "addresses of the masters, separated by commas");
   private static final ConfigKey<List<Path>> EXTRA_DATA =
@@ -285,7 +287,8 @@ public final class ChunkServerMain {
         new ChunkServer(
             ChunkServerConfig.of(name, config.get(RACK), host.bootId(), config.get(MASTER))
                 .acceptingOldImage(config.get(ACCEPT_OLD_IMAGE))
-                .withDisks(diskSettings(config)),
+                .withDisks(diskSettings(config))
+                .forHeap(Runtime.getRuntime().maxMemory()),
             edges(process, host, storage.record(), tokens),
             storage.volumes(),
             storage.record(),

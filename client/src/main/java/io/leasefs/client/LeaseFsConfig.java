@@ -5,6 +5,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.config.Credentials;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -172,8 +173,8 @@ public record LeaseFsConfig(
    * Returns a copy whose client prefers this rack, unless a chunkserver on its host has another.
    */
   public LeaseFsConfig withRack(String name) {
-    check(!name.isBlank(), "the rack's name is empty");
-    return with(copy -> copy.rack = Optional.of(name));
+    String checked = Locality.checkRack(name.strip());
+    return with(copy -> copy.rack = Optional.of(checked));
   }
 
   /** Returns a copy with this timeout. */

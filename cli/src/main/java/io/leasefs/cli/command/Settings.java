@@ -178,9 +178,8 @@ public final class Settings {
   /** The masters and credentials, with the library's defaults for the rest. */
   public LeaseFsConfig clientConfig() {
     LeaseFsConfig plain = LeaseFsConfig.of(masters());
-    String rack = value(RACK).text();
-    if (!rack.isBlank()) {
-      plain = plain.withRack(rack);
+    if (!value(RACK).text().isBlank()) {
+      plain = read(RACK, plain::withRack);
     }
     Optional<Credentials> files =
         Credentials.of(

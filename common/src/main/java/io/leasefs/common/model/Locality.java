@@ -1,5 +1,6 @@
 package io.leasefs.common.model;
 
+import io.leasefs.common.error.LeaseFsException;
 import java.util.List;
 import java.util.Locale;
 
@@ -21,6 +22,17 @@ public record Locality(List<String> hostNames, String rack) {
 
   public Locality {
     hostNames = List.copyOf(hostNames.subList(0, Math.min(MAX_NAMES, hostNames.size())));
+  }
+
+  /** Returns a rack's name, or fails with INVALID_ARGUMENT if no chunkserver can have it. */
+  public static String checkRack(String name) {
+    if (name.isBlank()) {
+      throw LeaseFsException.invalid("the rack's name is empty");
+    }
+    if (name.chars().anyMatch(c -> c < ' ')) {
+      throw LeaseFsException.invalid("the rack's name contains a control character");
+    }
+    return name;
   }
 
   public Locality withRack(String other) {

@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc.channel;
 
 import com.google.common.net.InetAddresses;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Locality;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -12,6 +13,7 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -28,8 +30,16 @@ public final class LocalHost {
     names.add(name.substring(0, Math.max(0, name.indexOf('.'))));
     names.remove("");
     names.addAll(addresses());
-    return new Locality(
-        List.copyOf(names), rack.orElse(System.getenv().getOrDefault("LEASEFS_RACK", "")).strip());
+    return new Locality(List.copyOf(names), rack.orElseGet(() -> rackIn(System.getenv())).strip());
+  }
+
+  static String rackIn(Map<String, String> environment) {
+    String name = environment.getOrDefault("LEASEFS_RACK", "").strip();
+    try {
+      return name.isEmpty() ? name : Locality.checkRack(name);
+    } catch (LeaseFsException e) {
+      throw e.saying("LEASEFS_RACK: " + e.getMessage());
+    }
   }
 
   private static String hostName() {
