@@ -48,6 +48,7 @@ import io.leasefs.server.admin.Health;
 import io.leasefs.server.clock.SystemClock;
 import io.leasefs.server.config.Config;
 import io.leasefs.server.config.ConfigKey;
+import io.leasefs.server.diagnostics.ChunkServerDiagnostics;
 import io.leasefs.server.disk.DescriptorBudget;
 import io.leasefs.server.disk.HugePages;
 import io.leasefs.server.disk.LocalDisk;
@@ -240,7 +241,8 @@ public final class ChunkServerMain {
       ServerId name, String bootId, Clock clock, SecureRandomSource random, Threads threads) {}
 
   /** The opened data directories. The first one also holds the events and the audit log. */
-  private record Storage(ServerRecord record, VolumeSet volumes, List<Directory> directories) {}
+  private record Storage(
+      ServerRecord record, VolumeSet volumes, List<Directory> directories, LocalVolumes machine) {}
 
   private static void start(ServerProcess process) throws IOException {
     Config config = process.config();
@@ -358,7 +360,7 @@ public final class ChunkServerMain {
             names(stores.keySet()),
             _ -> new VolumeSet(List.copyOf(stores.values()), known, machine, host.random()));
     writeKnownDisks(known, stores);
-    return new Storage(record, volumes, List.copyOf(stores.keySet()));
+    return new Storage(record, volumes, List.copyOf(stores.keySet()), machine);
   }
 
   /** Opens and closes data directories. */
@@ -381,6 +383,10 @@ public final class ChunkServerMain {
       process.onStop("stores", this::stopAll);
     }
 
+    List<Path> paths() {
+      return opened.values().stream().map(one -> one.directory.lock().path()).toList();
+    }
+
     ChunkStore openStore(Directory directory) throws IOException {
       List<ThreadPool> pools = host.threads().disks();
       ThreadPool threads =
@@ -398,8 +404,7 @@ public final class ChunkServerMain {
     @Override
     public ChunkStore open(String name) throws IOException {
       Path path = parseAbsolute(name);
-      requireNoOverlap(
-          path, opened.values().stream().map(one -> one.directory.lock().path()).toList());
+      requireNoOverlap(path, paths());
       Directory directory;
       try {
         directory = locker.open(path);
@@ -551,7 +556,11 @@ public final class ChunkServerMain {
         new StatisticsService(
             process.metrics(),
             storage.directories().stream().map(one -> one.lock().path()).toList()));
-    RpcService endpoint = endpoint(process, server, servers, host.threads().data(), tokens);
+    RpcService endpoint =
+        endpoint(process, server, servers, host.threads().data(), tokens)
+            .with(
+                new ChunkServerDiagnostics(
+                    process, host.clock(), storage.machine()::paths, config.get(MASTER)));
     ServerAddress bound = servers.listen(config.get(LISTEN), endpoint);
     Optional<ServerAddress> boundExternal =
         config.find(ServerKeys.LISTEN_EXTERNAL).map(external -> servers.listen(external, endpoint));

@@ -73,6 +73,7 @@ public final class CommandCatalogue {
         Group.CLUSTER,
         List.of(
             "admin.Status",
+            "doctor.Doctor",
             "admin.Console",
             "admin.Events",
             "admin.Node",

@@ -10,6 +10,7 @@ import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.common.security.Caller;
 import io.leasefs.master.cache.CacheMetrics;
 import io.leasefs.master.leader.HeapLimit;
@@ -23,6 +24,7 @@ import io.leasefs.master.log.ratis.RatisOperationLog;
 import io.leasefs.master.log.ratis.RatisSettings;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.service.IdentityService;
+import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.server.admin.AdminServer;
@@ -31,6 +33,7 @@ import io.leasefs.server.admin.Health;
 import io.leasefs.server.admin.MasterPlugin;
 import io.leasefs.server.clock.SystemClock;
 import io.leasefs.server.config.Config;
+import io.leasefs.server.diagnostics.MasterDiagnostics;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLines;
 import io.leasefs.server.events.EventLog;
@@ -39,6 +42,7 @@ import io.leasefs.server.metrics.ClusterMetrics;
 import io.leasefs.server.metrics.EventMetrics;
 import io.leasefs.server.rpc.MasterGroupServer;
 import io.leasefs.server.rpc.MasterServer;
+import io.leasefs.server.rpc.RpcService;
 import io.leasefs.server.rpc.Servers;
 import io.leasefs.server.security.TokenSigner;
 import io.leasefs.server.start.Advertised;
@@ -69,6 +73,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** {@code leasefs master}: builds a master from its settings and runs it. */
 public final class MasterMain {
@@ -129,7 +134,18 @@ public final class MasterMain {
     mine.backups()
         .map(settings -> new BackupSchedule(settings, group))
         .ifPresent(schedule -> startBackups(process, schedule, master, state, clock));
-    Endpoints endpoints = listen(process, master, group);
+    Endpoints endpoints =
+        listen(
+            process,
+            side ->
+                service(master, group, side)
+                    .with(
+                        new MasterDiagnostics(
+                            process,
+                            clock,
+                            () -> registered(state),
+                            group.api(Endpoints::internal),
+                            side)));
     registerMetrics(process, master, state, control);
     admin.beforeScrape(
         new ClusterMetrics(process.metrics(), master.operators(Endpoints::internal))::refresh);
@@ -256,20 +272,28 @@ public final class MasterMain {
     Caller.runAs(Optional.empty(), Optional.empty(), () -> control.executeHereIfIdle(task));
   }
 
-  private static Endpoints listen(ServerProcess process, Master master, MasterGroup group) {
+  private static Map<ServerId, Endpoints> registered(ReplicatedState state) {
+    return state.read(
+        view ->
+            view.servers().stream()
+                .collect(Collectors.toMap(ServerEntry::server, ServerEntry::endpoints)));
+  }
+
+  private static Endpoints listen(
+      ServerProcess process,
+      Function<Function<Endpoints, ServerAddress>, RpcService> serviceOfSide) {
     Config config = process.config();
     Servers servers = new Servers("master", NETWORK_THREADS);
     process.onStop("listeners", () -> servers.closeGracefully(STOP_NANOS));
     process.instrument(servers);
     ServerAddress bound =
-        servers.listen(
-            config.get(MasterConfig.LISTEN), service(master, group, Endpoints::internal));
+        servers.listen(config.get(MasterConfig.LISTEN), serviceOfSide.apply(Endpoints::internal));
     Optional<ServerAddress> external = config.find(ServerKeys.LISTEN_EXTERNAL);
     Optional<Integer> externalPort = Optional.empty();
     if (external.isPresent()) {
       externalPort =
           Optional.of(
-              servers.listen(external.get(), service(master, group, Endpoints::external)).port());
+              servers.listen(external.get(), serviceOfSide.apply(Endpoints::external)).port());
     }
     return Advertised.endpoints(config, MasterConfig.LISTEN, bound.port(), externalPort);
   }

@@ -558,6 +558,7 @@ class CommandLineTest {
     keys.of("disk ls", ok("disk", "ls", "--json"), 1);
     keys.of("disk scrub", ok("disk", "scrub", "--json", "cs1"), 1);
     keys.of("status", ok("status", "--json"), 1);
+    keys.of("doctor", ok("doctor", "--json", "--clock-interval", "100ms"), 1);
     keys.of("wait", ok("wait", "--json", "--for", "leader"), 1);
     keys.of("events", ok("events", "--json", "--kind", "LEASE_GRANTED"), -1);
     ok("rm", "/json/touched");

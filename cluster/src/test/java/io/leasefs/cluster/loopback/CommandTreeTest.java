@@ -122,6 +122,7 @@ class CommandTreeTest {
             "trash empty",
             "fsck",
             "status",
+            "doctor",
             "why",
             "events",
             "wait",

@@ -88,7 +88,7 @@ class OwnershipTest {
       AcceptMixedFiles ClientLeases SetErasurePolicy ErasurePolicies Reconstruction FindReservation
       DeleteQuarantined CacheHolders Rebalance MoveLease AddMaster RemoveMaster TransferLeader
       CreateBackup ReadBackup ListRevoked SetRevoked Register Heartbeat Peer Copy ServerEvents Fault
-      Scrub ChangeDisk
+      Scrub ChangeDisk DescribeHost ReadClock ListRegistered CheckLinks ProbeLinks
       GetStatistics GetCopyRate SetCopyRate FinalizeUpgrade SetMaintenance CheckStop
       """;
 

@@ -84,6 +84,8 @@ class RpcAccessTest {
       --c- ChunkService Peer Copy
       -a-m ChunkService ServerEvents Fault Scrub ChangeDisk
       -a-m StatisticsService GetStatistics
+      -a-m DiagnosticsService DescribeHost ReadClock ListRegistered CheckLinks
+      ---m DiagnosticsService ProbeLinks
       uacm DirectReadService Offer
       uacm DirectReadService OfferData
       ua-m BatchService Calls
@@ -130,7 +132,8 @@ class RpcAccessTest {
       List<ServerAddress> ports =
           switch (shortName(service.getName())) {
             case "ChunkService", "DirectReadService", "StatisticsService" -> List.of(chunkServer);
-            case "BatchService", "Health", "ServerReflection" -> List.of(master, chunkServer);
+            case "BatchService", "DiagnosticsService", "Health", "ServerReflection" ->
+                List.of(master, chunkServer);
             default -> List.of(master);
           };
       ports.forEach(

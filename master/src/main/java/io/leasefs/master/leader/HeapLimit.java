@@ -1,10 +1,6 @@
 package io.leasefs.master.leader;
 
-import java.lang.management.ManagementFactory;
-import java.lang.management.MemoryPoolMXBean;
-import java.lang.management.MemoryType;
-import java.lang.management.MemoryUsage;
-import java.util.List;
+import io.leasefs.server.metrics.LiveHeap;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -41,13 +37,7 @@ public final class HeapLimit {
    * @param objects the number of files, directories, chunks and trash entries in memory
    */
   public static HeapLimit ofThisJvm(LongSupplier objects) {
-    // Of the heap's pools, those for short-lived objects support no usage threshold.
-    List<MemoryPoolMXBean> pools =
-        ManagementFactory.getMemoryPoolMXBeans().stream()
-            .filter(pool -> pool.getType() == MemoryType.HEAP && pool.isUsageThresholdSupported())
-            .toList();
-    return new HeapLimit(
-        () -> pools.stream().mapToDouble(HeapLimit::liveFraction).max().orElse(0), objects);
+    return new HeapLimit(new LiveHeap()::fraction, objects);
   }
 
   public boolean isReached() {
@@ -62,14 +52,5 @@ public final class HeapLimit {
           limit);
     }
     return limit != Long.MAX_VALUE && objects.getAsLong() >= limit;
-  }
-
-  /** What survived the pool's last collection, or its current use if that is less. */
-  private static double liveFraction(MemoryPoolMXBean pool) {
-    MemoryUsage collected = pool.getCollectionUsage();
-    MemoryUsage current = pool.getUsage();
-    return collected == null || current.getMax() <= 0
-        ? 0
-        : (double) Math.min(collected.getUsed(), current.getUsed()) / current.getMax();
   }
 }

@@ -5,32 +5,36 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Compares the disks that a machine is configured to mount with those that are mounted. */
+/** The file systems that a machine has mounted, and those that it is configured to mount. */
 public final class MountTable {
   private static final Pattern OCTAL_ESCAPE = Pattern.compile("\\\\([0-7]{3})");
 
+  private static final Entry UNKNOWN = new Entry("", List.of());
+
   private final Set<String> configured;
-  private final Set<String> mounted;
+  private final Map<String, Entry> mounted;
+
+  /** How a file system is mounted. */
+  public record Entry(String type, List<String> options) {}
 
   /** Both arguments have the format of fstab(5). */
   MountTable(String fstab, String mounts) {
-    this.configured = mountPoints(fstab, true);
+    this.configured = mountPoints(fstab, true).keySet();
     this.mounted = mountPoints(mounts, false);
   }
 
-  /** The table of this machine; empty if either of its files cannot be read. */
+  /** The table of this machine; empty if its mounts cannot be read. */
   public static MountTable read() {
-    try {
-      return new MountTable(text("/etc/fstab"), text("/proc/self/mounts"));
-    } catch (IOException e) {
-      return new MountTable("", "");
-    }
+    String mounts = text("/proc/self/mounts");
+    return new MountTable(mounts.isEmpty() ? "" : text("/etc/fstab"), mounts);
   }
 
   /** The mount point of the disk that should hold this path, if that disk is not mounted. */
@@ -38,7 +42,7 @@ public final class MountTable {
     for (Path at = resolveLinks(path.toAbsolutePath());
         at.getParent() != null;
         at = at.getParent()) {
-      if (mounted.contains(at.toString())) {
+      if (mounted.containsKey(at.toString())) {
         return Optional.empty();
       }
       if (configured.contains(at.toString())) {
@@ -46,6 +50,24 @@ public final class MountTable {
       }
     }
     return Optional.empty();
+  }
+
+  /** The mount that holds this path. Its type is empty if it is not listed, as in a chroot. */
+  public Entry holding(Path path) throws IOException {
+    for (Path at = resolveLinks(path.toAbsolutePath()); at != null; at = at.getParent()) {
+      Entry entry = mounted.get(at.getParent() == null ? "" : at.toString());
+      if (entry != null) {
+        return entry;
+      }
+    }
+    return UNKNOWN;
+  }
+
+  /** Identifies a file system across machines. All containers of a machine have its boot id. */
+  public static String fileSystemId(Path path) throws IOException {
+    return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip()
+        + "/"
+        + Files.getAttribute(path, "unix:dev");
   }
 
   /** Resolves the part of the path that exists. */
@@ -56,18 +78,24 @@ public final class MountTable {
         : resolveLinks(parent).resolve(path.getFileName()).normalize();
   }
 
-  private static String text(String file) throws IOException {
-    return new String(Files.readAllBytes(Path.of(file)), UTF_8);
+  private static String text(String file) {
+    try {
+      return new String(Files.readAllBytes(Path.of(file)), UTF_8);
+    } catch (IOException e) {
+      return "";
+    }
   }
 
   /** A disk is named by a path or by a tag such as UUID=, unlike tmpfs or proc. */
-  private static Set<String> mountPoints(String table, boolean disksOnly) {
-    Set<String> points = new HashSet<>();
+  private static Map<String, Entry> mountPoints(String table, boolean disksOnly) {
+    Map<String, Entry> points = new HashMap<>();
     for (String line : table.lines().toList()) {
       String[] fields = line.strip().split("\\s+", -1);
       boolean disk = fields[0].startsWith("/") || fields[0].contains("=");
       if (fields.length > 1 && !fields[0].startsWith("#") && (disk || !disksOnly)) {
-        points.add(unescape(fields[1]).replaceFirst("/+$", ""));
+        points.put(
+            unescape(fields[1]).replaceFirst("/+$", ""),
+            fields.length > 3 ? new Entry(fields[2], List.of(fields[3].split(",", -1))) : UNKNOWN);
       }
     }
     return points;

@@ -4,11 +4,11 @@ import io.grpc.ServerBuilder;
 import io.grpc.ServerServiceDefinition;
 import io.leasefs.common.api.StatisticsApi;
 import io.leasefs.common.rpc.table.StatisticsRpcs;
+import io.leasefs.server.disk.MountTable;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
@@ -17,8 +17,6 @@ import java.util.concurrent.CompletableFuture;
 
 /** Serves a chunkserver's counters from its metrics, so that the console agrees with Prometheus. */
 public final class StatisticsService implements StatisticsApi, ListenerExtension {
-  /** The same in all containers of a machine. */
-  private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
   private final MeterRegistry metrics;
   private final Set<String> fileSystems;
@@ -52,10 +50,9 @@ public final class StatisticsService implements StatisticsApi, ListenerExtension
 
   private static Set<String> identify(List<Path> directories) {
     try {
-      String machine = Files.readString(BOOT_ID).strip();
       Set<String> ids = new HashSet<>();
       for (Path directory : directories) {
-        ids.add(machine + "/" + Files.getAttribute(directory, "unix:dev"));
+        ids.add(MountTable.fileSystemId(directory));
       }
       return ids;
     } catch (IOException | UnsupportedOperationException notLinux) {

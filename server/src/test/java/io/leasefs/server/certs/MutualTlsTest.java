@@ -203,9 +203,11 @@ class MutualTlsTest {
     master.reload();
     assertThat(master.version()).isZero();
     assertThat(call(client(tls(ETL)), listen(master))).contains(ADMITTED);
+    assertThat(master.reloadProblem().orElseThrow()).contains("127.0.0.1");
     renew(ca, MASTER, master);
     master.reload();
     assertThat(master.version()).isOne();
+    assertThat(master.reloadProblem()).isEmpty();
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,5 +48,15 @@ class MountTableTest {
     MountTable table = new MountTable("/dev/sdb1 " + disk + " xfs defaults", ROOT_ONLY);
 
     assertThat(table.missingMount(link.resolve("leasefs"))).contains(disk);
+  }
+
+  @Test
+  void innermostAndLatestMountHoldsAPath() throws IOException {
+    MountTable table =
+        new MountTable(
+            "", ROOT_ONLY + "none /disks/b tmpfs rw 0 0\n/dev/sdb /disks/b xfs ro,noatime 0 0");
+    assertThat(table.holding(Path.of("/disks/b/data")))
+        .isEqualTo(new MountTable.Entry("xfs", List.of("ro", "noatime")));
+    assertThat(table.holding(Path.of("/disks/bb")).type()).isEqualTo("ext4");
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.DiagnosticsApi;
 import io.leasefs.common.api.LockApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SnapshotApi;
@@ -14,6 +15,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
 import io.leasefs.common.rpc.channel.Channels;
+import io.leasefs.common.rpc.table.DiagnosticsRpcs;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
@@ -57,9 +59,10 @@ class EveryMethodTest {
         servers.listen(
             ANY,
             new MasterServer(
-                recording(MasterApi.class),
-                recording(AdminApi.class),
-                recording(ClusterApi.class)));
+                    recording(MasterApi.class),
+                    recording(AdminApi.class),
+                    recording(ClusterApi.class))
+                .with(recording(DiagnosticsApi.class)));
     ServerAddress chunksAt =
         servers.listen(ANY, new ChunkServerEndpoint(recording(ChunkApi.class), Optional.empty()));
     master = new RemoteMaster(channels, masterAt, TIMEOUT_NANOS);
@@ -91,6 +94,7 @@ class EveryMethodTest {
             LockApi.class,
             SnapshotApi.class,
             AdminApi.class,
+            DiagnosticsApi.class,
             ClusterApi.class,
             ChunkApi.class)
         .flatMap(api -> Arrays.stream(api.getDeclaredMethods()))
@@ -103,7 +107,12 @@ class EveryMethodTest {
   @ParameterizedTest
   @MethodSource("unaryMethods")
   void argumentsAndAnswerArriveUnchanged(Method method) throws Exception {
-    Object remote = method.getDeclaringClass() == ChunkApi.class ? chunkServer : master;
+    Object remote =
+        method.getDeclaringClass() == ChunkApi.class
+            ? chunkServer
+            : method.getDeclaringClass() == DiagnosticsApi.class
+                ? new DiagnosticsRpcs(master.calls())
+                : master;
     Type answerType =
         ((ParameterizedType) method.getGenericReturnType()).getActualTypeArguments()[0];
     for (long seed = 1; seed <= 5; seed++) {

@@ -19,6 +19,7 @@ import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.rpc.tls.TlsFailures;
 import io.leasefs.proto.v1.BatchServiceGrpc;
 import io.leasefs.proto.v1.ChunkServiceGrpc;
+import io.leasefs.proto.v1.DiagnosticsServiceGrpc;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -39,7 +40,10 @@ public final class Connection extends Channel {
 
   /** The right server may lack these, because it is older or has them disabled. */
   private static final Set<String> OPTIONAL_SERVICES =
-      Set.of(BatchServiceGrpc.SERVICE_NAME, DirectReadServiceGrpc.SERVICE_NAME);
+      Set.of(
+          BatchServiceGrpc.SERVICE_NAME,
+          DirectReadServiceGrpc.SERVICE_NAME,
+          DiagnosticsServiceGrpc.SERVICE_NAME);
 
   private static final Logger log = LoggerFactory.getLogger(Connection.class);
 

@@ -18,6 +18,7 @@ public record Access(Set<Role> roles, boolean audited) {
   public static final Access CLIENTS = of(Role.USER, Role.ADMIN, Role.MASTER);
 
   public static final Access ADMINS = of(Role.ADMIN, Role.MASTER);
+  public static final Access MASTERS = of(Role.MASTER);
   public static final Access CHUNKSERVERS = of(Role.CHUNKSERVER);
   public static final Access ADMINS_AND_SERVERS = of(Role.ADMIN, Role.MASTER, Role.CHUNKSERVER);
 

@@ -2,6 +2,7 @@ package io.leasefs.common.rpc.tls;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.lang.ref.WeakReference;
+import java.util.Optional;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,7 @@ public final class Reloader implements AutoCloseable {
 
   private final String what;
   private final Runnable read;
-  private @Nullable String lastProblem;
+  private volatile @Nullable String lastProblem;
   private volatile boolean closed;
 
   /**
@@ -69,6 +70,11 @@ public final class Reloader implements AutoCloseable {
         log.warn("{} not reloaded reason=\"{}\"", what, problem);
       }
     }
+  }
+
+  /** Why the files could not be used when they were last read. */
+  public Optional<String> problem() {
+    return Optional.ofNullable(lastProblem);
   }
 
   @Override

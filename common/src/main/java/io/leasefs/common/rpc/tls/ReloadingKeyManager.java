@@ -61,6 +61,10 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
                     new Tls(files, new ReloadingKeyManager(files, candidate)), hosts));
   }
 
+  Optional<String> reloadProblem() {
+    return reloader.problem();
+  }
+
   void reload() {
     reloader.reload();
   }

@@ -106,6 +106,11 @@ public final class Tls {
     keys.reload();
   }
 
+  /** Why the files are not in use, if they were replaced by unusable ones. */
+  public Optional<String> reloadProblem() {
+    return keys.reloadProblem();
+  }
+
   /** Stops watching the files. */
   public void stopReloading() {
     keys.stop();

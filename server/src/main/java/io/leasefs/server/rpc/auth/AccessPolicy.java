@@ -10,6 +10,7 @@ import io.leasefs.common.rpc.table.Access;
 import io.leasefs.common.rpc.table.AdminRpcs;
 import io.leasefs.common.rpc.table.ChunkRpcs;
 import io.leasefs.common.rpc.table.ClusterRpcs;
+import io.leasefs.common.rpc.table.DiagnosticsRpcs;
 import io.leasefs.common.rpc.table.IdentityRpcs;
 import io.leasefs.common.rpc.table.LockRpcs;
 import io.leasefs.common.rpc.table.MasterRpcs;
@@ -41,6 +42,7 @@ public final class AccessPolicy {
             IdentityRpcs.TABLE,
             ClusterRpcs.TABLE,
             StatisticsRpcs.TABLE,
+            DiagnosticsRpcs.TABLE,
             ChunkRpcs.TABLE)
         .forEach(table -> RULES.putAll(table.access()));
 

@@ -1,0 +1,215 @@
+package io.leasefs.cli.doctor;
+
+import io.leasefs.cli.doctor.Finding.Check;
+import io.leasefs.cli.doctor.Finding.Level;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.DiagnosticsApi.HostReport;
+import io.leasefs.common.api.DiagnosticsApi.Limits;
+import io.leasefs.common.api.DiagnosticsApi.Mount;
+import io.leasefs.common.api.DiagnosticsApi.Target;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/** Judges the certificates, file systems and limits that servers report. */
+final class HostRules {
+  private static final long RENEW_MILLIS = TimeUnit.DAYS.toMillis(14);
+  private static final Set<String> DURABLE_TYPES = Set.of("ext4", "xfs", "btrfs", "zfs");
+  private static final Set<String> UNSAFE_OPTIONS =
+      Set.of("nobarrier", "barrier=0", "volatile", "fsync=volatile");
+  private static final long FULL_BYTES = 64 << 20;
+  private static final long MIN_OPEN_FILES = 4096;
+
+  /** A master refuses new files at 80%. */
+  private static final int MAX_LIVE_HEAP_PERCENT = 70;
+
+  private HostRules() {}
+
+  static List<Finding> judge(Map<Target, HostReport> hosts, long wallMillis) {
+    List<Finding> findings = new ArrayList<>();
+    hosts.forEach(
+        (server, host) -> {
+          findings.addAll(certificate(server, host, wallMillis));
+          findings.addAll(limits(server.name(), host.limits()));
+          host.mounts().forEach(mount -> findings.addAll(mount(server.name(), mount)));
+        });
+    findings.addAll(sharing(hosts));
+    return findings;
+  }
+
+  private static List<Finding> certificate(Target server, HostReport host, long wallMillis) {
+    List<Finding> findings = new ArrayList<>();
+    if (host.certificateExpiryMillis() != 0) {
+      expiry(server.name(), host.certificateExpiryMillis(), wallMillis).ifPresent(findings::add);
+    } else if (!LinkRules.isLoopback(server.address())) {
+      findings.add(
+          Check.CERTIFICATES.warning(
+              server.name(),
+              "TLS is off, so anyone who can connect can read and delete all data",
+              "set tls.cert, tls.key and tls.ca; see 'leasefs certs --help'"));
+    }
+    if (!host.reloadProblem().isEmpty()) {
+      findings.add(
+          Check.CERTIFICATES.error(
+              server.name(),
+              "the TLS files on disk are unusable: " + host.reloadProblem(),
+              "replace them before the server restarts; until then it uses the previous ones"));
+    }
+    return findings;
+  }
+
+  static Optional<Finding> expiry(String name, long expiryMillis, long wallMillis) {
+    if (expiryMillis - wallMillis >= RENEW_MILLIS) {
+      return Optional.empty();
+    }
+    boolean expired = expiryMillis <= wallMillis;
+    return Optional.of(
+        new Finding(
+            expired ? Level.ERROR : Level.WARNING,
+            Check.CERTIFICATES,
+            name,
+            "the certificate or its CA "
+                + (expired ? "expired" : "expires")
+                + " at "
+                + Quantities.instant(expiryMillis),
+            "renew it with 'leasefs certs issue' and replace the files; no restart is needed"));
+  }
+
+  static List<Finding> limits(String name, Limits limits) {
+    List<Finding> findings = new ArrayList<>();
+    String raise = "raise 'ulimit -n', or LimitNOFILE in the systemd unit, and restart the server";
+    if (limits.openFiles() >= 0.9 * limits.maxOpenFiles()) {
+      findings.add(
+          Check.LIMITS.error(
+              name,
+              limits.openFiles() + " of at most " + limits.maxOpenFiles() + " files are open",
+              raise));
+    } else if (limits.maxOpenFiles() < MIN_OPEN_FILES) {
+      findings.add(
+          Check.LIMITS.warning(
+              name,
+              "only "
+                  + limits.maxOpenFiles()
+                  + " files may be open; use at least "
+                  + MIN_OPEN_FILES,
+              raise));
+    }
+    String heap = "the heap of " + Quantities.human(limits.maxHeapBytes());
+    if (limits.liveHeapPercent() >= MAX_LIVE_HEAP_PERCENT) {
+      findings.add(
+          Check.LIMITS.warning(
+              name,
+              heap + " is " + limits.liveHeapPercent() + "% full",
+              "raise -Xmx in LEASEFS_OPTS"));
+    }
+    if (limits.maxHeapBytes() > 0.85 * limits.memoryBytes()) {
+      findings.add(
+          Check.LIMITS.warning(
+              name,
+              heap
+                  + " leaves too little of "
+                  + Quantities.human(limits.memoryBytes())
+                  + " of memory",
+              "add memory or lower -Xmx in LEASEFS_OPTS, or the kernel may kill the server"));
+    }
+    return findings;
+  }
+
+  static List<Finding> mount(String name, Mount mount) {
+    String path = mount.path();
+    if (!mount.failure().isEmpty()) {
+      return List.of(
+          Check.FILE_SYSTEMS.error(
+              name,
+              path + " cannot be examined: " + mount.failure(),
+              "check the disk and the kernel's log"));
+    }
+    List<Finding> findings = new ArrayList<>();
+    type(name, mount).ifPresent(findings::add);
+    for (String option : mount.options()) {
+      if (option.equals("ro") || option.equals("emergency_ro")) {
+        findings.add(
+            Check.FILE_SYSTEMS.error(
+                name, path + " is mounted read-only", "look for disk errors in the kernel's log"));
+      } else if (UNSAFE_OPTIONS.contains(option)) {
+        findings.add(
+            Check.FILE_SYSTEMS.warning(
+                name,
+                path + " is mounted with " + option + ", so a power failure can lose synced data",
+                "mount it without that option"));
+      }
+    }
+    if (mount.freeBytes() < Math.max(FULL_BYTES, mount.totalBytes() / 10)) {
+      findings.add(
+          new Finding(
+              mount.freeBytes() < FULL_BYTES ? Level.ERROR : Level.WARNING,
+              Check.FILE_SYSTEMS,
+              name,
+              "%s has only %s of %s free"
+                  .formatted(
+                      path,
+                      Quantities.human(mount.freeBytes()),
+                      Quantities.human(mount.totalBytes())),
+              "free or add space; see 'leasefs df'"));
+    }
+    return findings;
+  }
+
+  private static Optional<Finding> type(String name, Mount mount) {
+    if (DURABLE_TYPES.contains(mount.type())) {
+      return Optional.empty();
+    }
+    String hint = "keep the data on ext4, XFS, Btrfs or ZFS";
+    return Optional.of(
+        switch (mount.type()) {
+          case "" ->
+              Check.FILE_SYSTEMS.notChecked(
+                  name, mount.path() + " is on an unknown file system", hint);
+          case "overlay" ->
+              Check.FILE_SYSTEMS.warning(
+                  name,
+                  mount.path() + " is on overlayfs, which is usually deleted with its container",
+                  "keep the data on a volume");
+          default ->
+              Check.FILE_SYSTEMS.warning(
+                  name,
+                  mount.path()
+                      + " is on "
+                      + mount.type()
+                      + ", where synced data may not be durable",
+                  hint);
+        });
+  }
+
+  private static List<Finding> sharing(Map<Target, HostReport> hosts) {
+    record Disk(String server, String path) {}
+    Map<String, List<Disk>> byFileSystem = new LinkedHashMap<>();
+    hosts.forEach(
+        (server, host) -> {
+          for (Mount mount : host.mounts()) {
+            if (!server.master() && mount.failure().isEmpty()) {
+              byFileSystem
+                  .computeIfAbsent(mount.id(), _ -> new ArrayList<>())
+                  .add(new Disk(server.name(), mount.path()));
+            }
+          }
+        });
+    List<Finding> findings = new ArrayList<>();
+    for (List<Disk> disks : byFileSystem.values()) {
+      List<String> others =
+          disks.stream().skip(1).map(disk -> disk.server + ":" + disk.path).toList();
+      if (!others.isEmpty()) {
+        findings.add(
+            Check.FILE_SYSTEMS.warning(
+                disks.getFirst().server,
+                disks.getFirst().path + " shares a file system with " + Finding.some(others),
+                "give each its own disk: they fail together, and their space is counted for each"));
+      }
+    }
+    return findings;
+  }
+}

@@ -1,0 +1,33 @@
+package io.leasefs.cli.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.cli.doctor.Finding.Check;
+import io.leasefs.cli.doctor.Finding.Level;
+import io.leasefs.common.api.DiagnosticsApi.Target;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.DiagnosticsClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class PassTest {
+  @Test
+  void thousandServersThatNeverAnswerEndAtTheLimit() throws InterruptedException {
+    List<Target> servers =
+        IntStream.range(0, 1000)
+            .mapToObj(i -> new Target("cs" + i, false, new ServerAddress("host", i)))
+            .toList();
+    assertThat(
+            Pass.run(
+                Check.PORTS,
+                servers,
+                8,
+                Duration.ofMillis(20),
+                _ -> DiagnosticsClient.await(new CompletableFuture<Void>())))
+        .hasSize(1000)
+        .allMatch(finding -> finding.level() == Level.ERROR);
+  }
+}

@@ -1,0 +1,31 @@
+package io.leasefs.cli.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.cli.doctor.Finding.Check;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ReportTest {
+  @Test
+  void textStaysShortAndBeginsWithTheErrors() {
+    List<Finding> findings = new ArrayList<>();
+    for (int i = 0; i < 1000; i++) {
+      findings.add(Check.LIMITS.warning("cs" + i, "different " + i, "wait"));
+      findings.add(Check.LIMITS.error("cs" + i, "same", "act"));
+    }
+    assertThat(new Report(1000, 1000, 0, findings).text())
+        .hasLineCount(20)
+        .containsSubsequence(
+            "and 995 more: same", "hint: act", "different", "hint: wait", "and 991 more");
+  }
+
+  @Test
+  void uncheckedServerFailsOnlyAStrictRun() {
+    Report report = new Report(2, 1, 2, List.of(Check.SERVERS.notChecked("cs1", "old", "upgrade")));
+    assertThat(report.passes(false)).isTrue();
+    assertThat(report.passes(true)).isFalse();
+    assertThat(report.text()).contains("ok on 1 of 2 servers");
+  }
+}

@@ -1,0 +1,41 @@
+package io.leasefs.server.diagnostics;
+
+import io.leasefs.common.api.DiagnosticsApi.Link;
+import io.leasefs.common.api.DiagnosticsApi.Target;
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.server.start.ServerProcess;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Gatherers;
+
+/** The diagnostics of a chunkserver, which tests its links to other servers. */
+public final class ChunkServerDiagnostics extends HostDiagnostics {
+  private final List<ServerAddress> configuredMasters;
+
+  public ChunkServerDiagnostics(
+      ServerProcess process,
+      Clock clock,
+      Supplier<List<Path>> directories,
+      List<ServerAddress> configuredMasters) {
+    super(process, clock, directories);
+    this.configuredMasters = configuredMasters;
+  }
+
+  @Override
+  public CompletableFuture<List<Link>> probeLinks(List<Target> targets) {
+    List<Target> all = new ArrayList<>(targets);
+    for (ServerAddress master : configuredMasters) {
+      if (targets.stream().noneMatch(target -> target.address().equals(master))) {
+        all.add(Target.masterAt(master));
+      }
+    }
+    return connecting(
+        targets.size(),
+        client ->
+            all.stream().gather(Gatherers.mapConcurrent(MAX_TARGETS, client::probe)).toList());
+  }
+}

@@ -1,0 +1,5 @@
+/** What a server tells {@code leasefs doctor}. */
+@NullMarked
+package io.leasefs.server.diagnostics;
+
+import org.jspecify.annotations.NullMarked;

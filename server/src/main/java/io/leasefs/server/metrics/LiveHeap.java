@@ -1,0 +1,30 @@
+package io.leasefs.server.metrics;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryType;
+import java.lang.management.MemoryUsage;
+import java.util.List;
+
+/** Measures how much of this JVM's heap survives garbage collection. */
+public final class LiveHeap {
+  // Of the heap's pools, those for short-lived objects support no usage threshold.
+  private final List<MemoryPoolMXBean> pools =
+      ManagementFactory.getMemoryPoolMXBeans().stream()
+          .filter(pool -> pool.getType() == MemoryType.HEAP && pool.isUsageThresholdSupported())
+          .toList();
+
+  /** Between 0 and 1. */
+  public double fraction() {
+    return pools.stream().mapToDouble(LiveHeap::liveFraction).max().orElse(0);
+  }
+
+  /** What survived the pool's last collection, or its current use if that is less. */
+  private static double liveFraction(MemoryPoolMXBean pool) {
+    MemoryUsage collected = pool.getCollectionUsage();
+    MemoryUsage current = pool.getUsage();
+    return collected == null || current.getMax() <= 0
+        ? 0
+        : (double) Math.min(collected.getUsed(), current.getUsed()) / current.getMax();
+  }
+}
