@@ -312,7 +312,8 @@ public final class LeaseFs implements AutoCloseable {
 
   /**
    * Makes a writable copy of a file or tree as of one instant, without copying data. The copy
-   * belongs to the caller. A chunk is copied when either side first overwrites it.
+   * belongs to the caller, except with {@link CloneMode#PRESERVE}. A chunk is copied when either
+   * side first overwrites it.
    */
   public FileStatus clone(String source, String target, CloneMode mode) {
     FilePath from = FilePath.parse(source);

@@ -26,7 +26,7 @@ public interface SnapshotApi {
   /** The maximum number of snapshots in a cluster. */
   int MAX_SNAPSHOTS = 16_384;
 
-  /** What a clone does with an existing target. */
+  /** How a clone treats its target. */
   enum CloneMode {
     /** The target must not exist. */
     CREATE,
@@ -36,7 +36,9 @@ public interface SnapshotApi {
      * The target is a file without chunks. It gets the source's content and keeps its id and
      * attributes. It needs the same durability as the source, and at least its chunk size.
      */
-    INTO_EMPTY
+    INTO_EMPTY,
+    /** Like {@link #CREATE}, but keeps owners, groups and times. Only for administrators. */
+    PRESERVE
   }
 
   /**

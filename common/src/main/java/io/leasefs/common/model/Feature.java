@@ -20,7 +20,8 @@ public enum Feature {
   PROVISIONAL_TIMES(2, "provisional modification times"),
   MAINTENANCE(2, "maintenance mode"),
   ALLOWANCES(2, "delegations under quotas"),
-  PARTIAL_COPIES(2, "copies that lack blocks");
+  PARTIAL_COPIES(2, "copies that lack blocks"),
+  PRESERVING_CLONES(2, "clones that keep owners and times");
 
   private final int level;
   private final String description;

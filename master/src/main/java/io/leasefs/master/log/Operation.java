@@ -611,7 +611,9 @@ public sealed interface Operation {
       CLONE_REPLACING,
       CLONE_INTO_EMPTY,
       /** A snapshot that is due by its directory's schedule, and will expire. */
-      SCHEDULED_SNAPSHOT;
+      SCHEDULED_SNAPSHOT,
+      /** A clone that keeps owners and times. */
+      CLONE_PRESERVING;
 
       public boolean isSnapshot() {
         return this == SNAPSHOT || this == SCHEDULED_SNAPSHOT;

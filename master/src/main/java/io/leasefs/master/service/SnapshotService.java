@@ -58,6 +58,7 @@ final class SnapshotService implements SnapshotApi {
           case CREATE -> CopyTree.Kind.CLONE;
           case REPLACE -> CopyTree.Kind.CLONE_REPLACING;
           case INTO_EMPTY -> CopyTree.Kind.CLONE_INTO_EMPTY;
+          case PRESERVE -> CopyTree.Kind.CLONE_PRESERVING;
         };
     return copy(id, kind, () -> source, () -> target);
   }

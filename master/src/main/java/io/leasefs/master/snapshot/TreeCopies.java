@@ -6,6 +6,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
@@ -299,7 +300,7 @@ public final class TreeCopies {
               }
             });
     try {
-      mutations.mutate(job.request.id, job.request.caller, call -> operation(job, call), logged);
+      mutations.mutate(job.request.id, job.request.caller, call -> admitted(job, call), logged);
     } catch (LeaseFsException e) {
       LeaderCheck.refuse(context, logged, e);
     }
@@ -374,6 +375,14 @@ public final class TreeCopies {
         true);
   }
 
+  /** Even a copy that will be refused is logged, so every master must know its kind. */
+  private CopyTree admitted(Job job, ClientCall call) {
+    if (job.request.kind == CopyTree.Kind.CLONE_PRESERVING) {
+      context.require(Feature.PRESERVING_CLONES, call);
+    }
+    return operation(job, call);
+  }
+
   private CopyTree operation(Job job, ClientCall call) {
     Request request = job.request;
     return new CopyTree(
@@ -406,7 +415,7 @@ public final class TreeCopies {
         switch (job.request.kind) {
           case SNAPSHOT, SCHEDULED_SNAPSHOT -> "snapshot";
           case RESTORE -> "restore";
-          case CLONE, CLONE_REPLACING, CLONE_INTO_EMPTY -> "clone";
+          case CLONE, CLONE_REPLACING, CLONE_INTO_EMPTY, CLONE_PRESERVING -> "clone";
         });
     context.event(kind, Optional.empty(), Optional.empty(), 0, fields);
   }

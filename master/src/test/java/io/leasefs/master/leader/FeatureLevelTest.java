@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Release;
+import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.UpgradePolicy;
 import io.leasefs.master.log.Operation;
@@ -22,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 class FeatureLevelTest {
@@ -131,6 +135,20 @@ class FeatureLevelTest {
     assertThatThrownBy(send::run).hasMessageContaining("'leasefs upgrade finalize'");
     world.get(world.operator.finalizeUpgrade());
     assertThatThrownBy(send::run).hasMessageContaining("'leasefs upgrade finalize'");
+  }
+
+  @Test
+  void clonesKeepOwnersOnlyAfterFinalizing() {
+    FilePath source = FilePath.parse("/source");
+    FilePath target = FilePath.parse("/target");
+    world.get(world.client.mkdir(world.request(), source, false, 0755));
+    Function<RequestId, FileStatus> clone =
+        id -> world.get(world.client.cloneTree(id, source, target, CloneMode.PRESERVE));
+    RequestId early = world.request();
+    assertThatThrownBy(() -> clone.apply(early)).hasMessageContaining("'leasefs upgrade finalize'");
+    world.get(world.operator.finalizeUpgrade());
+    assertThatThrownBy(() -> clone.apply(early)).hasMessageContaining("'leasefs upgrade finalize'");
+    assertThat(clone.apply(world.request()).path()).isEqualTo(target);
   }
 
   @Test

@@ -150,6 +150,14 @@ class SnapshotStateTest {
   }
 
   @Test
+  void onlyAnAdministratorsCloneKeepsOwners() {
+    admin.apply(_ -> new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST));
+    assertThat(copy(alice, Kind.CLONE_PRESERVING, "/a", "/b")).isEqualTo("PERMISSION");
+    ok(copy(admin, Kind.CLONE_PRESERVING, "/a", "/b"));
+    assertThat(admin.stat("/b/sub/g").owner()).isEqualTo("alice");
+  }
+
+  @Test
   void numberOfSnapshotsIsLimited() {
     ok(admin.mkdir("/empty", 0755));
     for (int i = 0; i < SnapshotApi.MAX_PER_DIRECTORY; i++) {

@@ -8,6 +8,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -56,6 +57,7 @@ final class CopyRules {
       case SCHEDULED_SNAPSHOT -> checkDue(checkSnapshot());
       case RESTORE -> checkRestore();
       case CLONE, CLONE_REPLACING -> checkClone();
+      case CLONE_PRESERVING -> checkPreservingClone();
       case CLONE_INTO_EMPTY -> checkCloneInto();
     };
   }
@@ -196,6 +198,14 @@ final class CopyRules {
     }
     checkQuota(parent, source, existing);
     return source;
+  }
+
+  private Inode checkPreservingClone() {
+    namespace.featureLevel().require(Feature.PRESERVING_CLONES);
+    if (!access.isUnrestricted()) {
+      throw access.denied(target, "must be an administrator to keep the owners of a clone");
+    }
+    return checkClone();
   }
 
   private Inode checkCloneInto() {

@@ -65,7 +65,7 @@ public final class SnapshotChanges {
       case SNAPSHOT, SCHEDULED_SNAPSHOT ->
           addSnapshot(operation, extend(operation, begun, slice, ordinal).root, ordinal);
       case RESTORE -> restore(operation, extend(operation, begun, slice, ordinal).root, ordinal);
-      case CLONE, CLONE_REPLACING ->
+      case CLONE, CLONE_REPLACING, CLONE_PRESERVING ->
           addClone(operation, extend(operation, begun, slice, ordinal).root, ordinal);
       case CLONE_INTO_EMPTY -> fill(operation, (Inode.File) slice.source(), ordinal);
     };
@@ -202,20 +202,21 @@ public final class SnapshotChanges {
   private Inode duplicate(
       CopyTree operation, Inode inode, boolean isRoot, String group, long ordinal) {
     boolean clone = CopyRules.isClone(operation);
+    boolean asNew = clone && operation.kind() != CopyTree.Kind.CLONE_PRESERVING;
     long now = operation.wallMillis();
     Inode copy =
         inode.duplicate(
-            namespace.reserveIds(1, ordinal), clone || isRoot ? now : inode.createdMillis);
-    if (clone) {
+            namespace.reserveIds(1, ordinal), asNew || isRoot ? now : inode.createdMillis);
+    if (asNew) {
       copy.setModified(now);
       if (copy.extras != null && !copy.extras.times().isEmpty()) {
         copy.extras = copy.extras.withTimes(ExactTimes.NONE);
       }
       copy.attributes =
           namespace.inodes.share(inode.attributes.withOwner(operation.call().user(), group));
-      if (copy instanceof Inode.Directory directory) {
-        directory.quota = Quota.NONE;
-      }
+    }
+    if (clone && copy instanceof Inode.Directory directory) {
+      directory.quota = Quota.NONE;
     }
     namespace.inodes.add(copy);
     if (copy instanceof Inode.File file) {
