@@ -13,8 +13,8 @@ COPY . /src
 WORKDIR /src
 RUN mkdir /skeleton \
   && cp -r --parents .mvn LICENSE NOTICE cluster/src/assembly hadoop/src/shaded $(find . -name pom.xml) /skeleton \
-  && for sources in */src/main/java proto/src/main/protobuf; do mkdir -p "/skeleton/$sources"; done \
-  && echo 'syntax = "proto3";' >/skeleton/proto/src/main/protobuf/empty.proto
+  && for sources in */src/main/java */src/main/protobuf; do mkdir -p "/skeleton/$sources"; done \
+  && for module in proto csi; do echo 'syntax = "proto3";' >"/skeleton/$module/src/main/protobuf/$module.proto"; done
 
 FROM ${BUILD_IMAGE} AS build
 RUN test -x /usr/bin/tini-static || (apt-get update && apt-get install -y --no-install-recommends tini)

@@ -20,6 +20,7 @@
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-tools</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-s3</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-fuse</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-csi</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-console</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-testkit</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>

@@ -23,7 +23,7 @@ public final class VersionCommand extends BaseCommand {
   @Option(names = "--check-cluster", description = "Ask the master for its version too.")
   private boolean checkCluster;
 
-  static String version() {
+  public static String version() {
     return property("version");
   }
 

@@ -47,6 +47,7 @@ class ArchitectureTest {
     "io.leasefs.tools..",
     "io.leasefs.s3..",
     "io.leasefs.fuse..",
+    "io.leasefs.csi..",
     "io.leasefs.client.nio..",
     "io.leasefs.simulator..",
     "io.leasefs.testkit..",

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** The real path of a local directory to mount on. */
-record MountPoint(Path path) {
+public record MountPoint(Path path) {
 
   /** Fails with what is wrong. A mount whose process has ended may be there. */
   static MountPoint check(String typed, Path path) throws IOException {
@@ -66,7 +66,7 @@ record MountPoint(Path path) {
   }
 
   /** The device of the topmost mount here, if that is one of LeaseFS. It is not accessed. */
-  Optional<String> device() {
+  public Optional<String> device() {
     // Unlike a channel, this stream also works after an interrupt.
     try (InputStream table = new FileInputStream("/proc/self/mountinfo")) {
       return deviceIn(new String(table.readAllBytes(), UTF_8));
@@ -104,7 +104,7 @@ record MountPoint(Path path) {
   }
 
   /** Unmounts lazily, which sends no request to the mount. */
-  void detach() {
+  public void detach() {
     if (!Libc.detach(path) && !detachAsUser() && device().isPresent()) {
       throw new LeaseFsException(
           ErrorCode.PERMISSION,

@@ -44,7 +44,7 @@ class HelpExamplesTest {
    */
   private static final Pattern PARSED_ONLY =
       Pattern.compile(
-          "(mini|master|chunkserver|mount|s3|demo|torture|bench|simulate)( .*)?|fault (kill|freeze) .*--yes"
+          "(mini|master|chunkserver|mount|s3|csi|demo|torture|bench|simulate)( .*)?|fault (kill|freeze) .*--yes"
               + "|masters (add|rm) .*|disk (add|drain|undrain|rm|purge) .*");
 
   private static final String PRELUDE =

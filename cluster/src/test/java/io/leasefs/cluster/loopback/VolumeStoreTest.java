@@ -1,0 +1,156 @@
+package io.leasefs.cluster.loopback;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasefs.client.FileWriter;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
+import io.leasefs.csi.volume.RefusedException;
+import io.leasefs.csi.volume.SizeRange;
+import io.leasefs.csi.volume.VolumeLayout;
+import io.leasefs.csi.volume.VolumeParameters;
+import io.leasefs.csi.volume.VolumeStore;
+import io.leasefs.csi.volume.VolumeStore.ContentSource;
+import io.leasefs.csi.volume.VolumeStore.StoredVolume;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The CSI controller's volumes and snapshots on a cluster. */
+@Timeout(120)
+class VolumeStoreTest {
+  private static final VolumeParameters DEFAULTS = VolumeParameters.parse(Map.of());
+  private static InProcessCluster cluster;
+  private static LeaseFs fs;
+
+  private final VolumeStore store = newStore();
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = InProcessCluster.start(1, "--replication", "1");
+    fs = cluster.client();
+  }
+
+  @AfterAll
+  static void stop() {
+    fs.close();
+    cluster.close();
+  }
+
+  @BeforeEach
+  void createVolume() {
+    create(store, "a", 100);
+    try (FileWriter writer = fs.create("/v/a/f")) {
+      writer.write(new byte[50]);
+    }
+  }
+
+  @AfterEach
+  void noDraftRemains() {
+    List<FileStatus> drafts = fs.list("/v/.drafts", "", 10);
+    fs.delete("/v", true, true);
+    assertThat(drafts).isEmpty();
+  }
+
+  @Test
+  void concurrentControllersCreateOneVolume() throws Exception {
+    Callable<StoredVolume> call = () -> create(newStore(), "b", 7);
+    try (ExecutorService threads = Executors.newFixedThreadPool(6)) {
+      for (Future<StoredVolume> result : threads.invokeAll(Collections.nCopies(6, call))) {
+        assertThat(result.get()).isEqualTo(new StoredVolume("b", 7));
+      }
+    }
+    assertThatThrownBy(() -> create(store, "b", 8)).hasMessageContaining("another quota");
+    assertThatThrownBy(() -> copy("b", 7, "a", false)).hasMessageContaining("another source");
+    assertThat(store.volumes("", 1)).extracting(StoredVolume::id).containsExactly("a");
+    assertThat(store.volumes("a", 9)).extracting(StoredVolume::id).containsExactly("b");
+  }
+
+  @Test
+  void retryCompletesTheDraftOfAFailedCall() {
+    fs.mkdir("/v/.snapshots");
+    fs.setQuota("/v/.snapshots", new Quota(0, 0));
+    assertThatThrownBy(() -> store.createSnapshot("s", "a")).hasMessageContaining("quota");
+    assertThat(store.findSnapshot("s")).isEmpty();
+    fs.setQuota("/v/.snapshots", Quota.NONE);
+    store.deleteVolume("a");
+    assertThat(newStore().createSnapshot("s", "a").sizeBytes()).isEqualTo(50);
+  }
+
+  @Test
+  void snapshotOutlivesItsVolumeWithOwnersAndTimes() {
+    FileStatus file = fs.setOwner("/v/a/f", "999", "998");
+    var snapshot = store.createSnapshot("s", "a");
+    store.deleteVolume("a");
+    fs.emptyTrash(0);
+    assertThat(store.createSnapshot("s", "a")).isEqualTo(snapshot);
+    assertThat(store.snapshots("a"::equals, "", 9)).containsExactly(snapshot);
+    assertThatThrownBy(() -> copy("b", 49, "s", true)).isInstanceOf(RefusedException.class);
+    copy("b", 50, "s", true);
+    store.deleteSnapshot("s");
+    assertThat(copy("b", 50, "s", true).capacityBytes()).isEqualTo(50);
+    assertThat(fs.stat("/v/b/f"))
+        .extracting(FileStatus::owner, FileStatus::group, FileStatus::modifiedTime)
+        .containsExactly("999", "998", file.modifiedTime());
+  }
+
+  @Test
+  void deletedVolumeIsRestoredWithItsQuota() {
+    List.of("a", "a", "..", ".drafts").forEach(store::deleteVolume);
+    assertThat(store.volumes("", 9)).isEmpty();
+    fs.restore("/v/a");
+    assertThat(store.volumes("", 9)).containsExactly(new StoredVolume("a", 100));
+    assertThat(fs.stat("/v/a/f").lengthBytes()).isEqualTo(50);
+  }
+
+  @Test
+  void onlyAnOperatorsSnapshotInsideAVolumePreventsItsDeletion() {
+    fs.snapshots().create("/v", "all");
+    fs.snapshots().create("/v/a", "one");
+    assertThatThrownBy(() -> store.deleteVolume("a")).hasMessageContaining("snapshot");
+    fs.snapshots().delete("/v/a", "one");
+    store.deleteVolume("a");
+    fs.snapshots().delete("/v", "all");
+    assertThat(fs.exists("/v/a")).isFalse();
+  }
+
+  @Test
+  void expansionNeverShrinksAndKeepsOtherLimits() {
+    fs.setQuota("/v/a", new Quota(100, 5, 1000));
+    assertThat(store.expandVolume("a", new SizeRange(300, 0))).isEqualTo(300);
+    assertThat(store.expandVolume("a", new SizeRange(200, 0))).isEqualTo(300);
+    assertThatThrownBy(() -> store.expandVolume("a", new SizeRange(200, 200)))
+        .isInstanceOf(RefusedException.class);
+    assertThat(fs.quota("/v/a").quota()).isEqualTo(new Quota(300, 5, 1000));
+  }
+
+  private static VolumeStore newStore() {
+    return new VolumeStore(fs, new VolumeLayout(FilePath.parse("/v")));
+  }
+
+  private static StoredVolume create(VolumeStore store, String name, long bytes) {
+    return store.createVolume(name, new SizeRange(bytes, 0), DEFAULTS, Optional.empty());
+  }
+
+  private StoredVolume copy(String name, long bytes, String source, boolean isSnapshot) {
+    return store.createVolume(
+        name,
+        new SizeRange(bytes, 0),
+        DEFAULTS,
+        Optional.of(new ContentSource(source, isSnapshot)));
+  }
+}

@@ -1,0 +1,32 @@
+package io.leasefs.csi.mount;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** The LeaseFS mounts of this machine. Thread-safe. Only sessions wait for the cluster. */
+public interface HostMounts {
+  /** A FUSE session that this process serves. */
+  interface FuseMount {
+    boolean isServed();
+
+    /** Sends the buffered changes, and fails if any were lost. */
+    void flush();
+
+    /** Unmounts and flushes. Its bind mounts stay, and fail every call. */
+    void close();
+  }
+
+  FuseMount open(String directory, Path mountPoint, MountFlags flags) throws IOException;
+
+  /** Identifies the session, live or dead, that is mounted at a path. */
+  Optional<String> deviceAt(Path path);
+
+  /**
+   * Mounts the source at the target in place of any dead mount. It has its flags from the start.
+   */
+  void bind(Path source, Path target, MountFlags flags) throws IOException;
+
+  /** Removes the LeaseFS mounts at a path, even if they are in use. */
+  void detach(Path path);
+}

@@ -1,0 +1,86 @@
+package io.leasefs.csi.mount;
+
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.fuse.Mount;
+import io.leasefs.fuse.MountOptions;
+import io.leasefs.fuse.MountPoint;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** The real mounts of this process's mount namespace. */
+public final class LinuxMounts implements HostMounts {
+  private final LeaseFsConfig config;
+  private final Path scratch;
+
+  /** Takes over the scratch directory, in which bind mounts are prepared. */
+  public LinuxMounts(LeaseFsConfig config, Path scratch) throws IOException {
+    this.config = config;
+    this.scratch = scratch;
+    detach(scratch);
+    Files.createDirectories(scratch);
+  }
+
+  @Override
+  public FuseMount open(String directory, Path mountPoint, MountFlags flags) throws IOException {
+    MountOptions options =
+        MountOptions.of(directory)
+            .withAllowOther(true)
+            .withReadOnly(flags.readOnly())
+            .withWriteBack(flags.writeBack());
+    Mount mount = Mount.open(config, mountPoint, options);
+    return new FuseMount() {
+      @Override
+      public boolean isServed() {
+        return mount.isMounted();
+      }
+
+      @Override
+      public void flush() {
+        mount.flush();
+      }
+
+      @Override
+      public void close() {
+        mount.close();
+      }
+    };
+  }
+
+  @Override
+  public Optional<String> deviceAt(Path path) {
+    return new MountPoint(path).device();
+  }
+
+  /**
+   * A bind mount gets flags only by a remount, which does not propagate from this container to the
+   * host. It does inherit them, so they are set on an intermediate mount.
+   */
+  @Override
+  public synchronized void bind(Path source, Path target, MountFlags flags) throws IOException {
+    long restrictions =
+        MountCall.MS_NOSUID
+            | MountCall.MS_NODEV
+            | (flags.readOnly() ? MountCall.MS_RDONLY : 0)
+            | (flags.noExec() ? MountCall.MS_NOEXEC : 0);
+    MountCall.mount(source, scratch, MountCall.MS_BIND);
+    try {
+      if (deviceAt(scratch).isEmpty()) {
+        throw new IOException(source + ": is no longer mounted");
+      }
+      MountCall.mount(source, scratch, MountCall.MS_BIND | MountCall.MS_REMOUNT | restrictions);
+      detach(target);
+      MountCall.mount(scratch, target, MountCall.MS_BIND);
+    } finally {
+      new MountPoint(scratch).detach();
+    }
+  }
+
+  @Override
+  public void detach(Path path) {
+    while (deviceAt(path).isPresent()) {
+      new MountPoint(path).detach();
+    }
+  }
+}

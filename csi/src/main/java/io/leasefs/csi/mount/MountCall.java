@@ -1,0 +1,54 @@
+package io.leasefs.csi.mount;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import java.nio.file.Path;
+
+/** The system call mount. Unlike the program, it never accesses the mounted file system. */
+@SuppressWarnings("restricted")
+final class MountCall {
+  static final long MS_RDONLY = 1;
+  static final long MS_NOSUID = 2;
+  static final long MS_NODEV = 4;
+  static final long MS_NOEXEC = 8;
+  static final long MS_REMOUNT = 32;
+  static final long MS_BIND = 4096;
+
+  private static final Linker LINKER = Linker.nativeLinker();
+  private static final MemoryLayout STATE = Linker.Option.captureStateLayout();
+  private static final long ERRNO =
+      STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
+  private static final MethodHandle MOUNT =
+      LINKER.downcallHandle(
+          LINKER.defaultLookup().findOrThrow("mount"),
+          FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG, ADDRESS),
+          Linker.Option.captureCallState("errno"));
+
+  private MountCall() {}
+
+  static void mount(Path source, Path target, long flags) throws IOException {
+    int errno;
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment state = arena.allocate(STATE);
+      MemorySegment from = arena.allocateFrom(source.toString());
+      MemorySegment to = arena.allocateFrom(target.toString());
+      int result =
+          (int) MOUNT.invokeExact(state, from, to, MemorySegment.NULL, flags, MemorySegment.NULL);
+      errno = result == 0 ? 0 : state.get(JAVA_INT, ERRNO);
+    } catch (Throwable failure) {
+      throw new IllegalStateException("native call failed", failure);
+    }
+    if (errno != 0) {
+      throw new IOException(target + ": mount failed with errno " + errno);
+    }
+  }
+}

@@ -1,0 +1,26 @@
+package io.leasefs.csi.mount;
+
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
+import com.google.common.base.Splitter;
+import java.util.List;
+import java.util.Set;
+
+/** The options with which a volume is mounted. */
+public record MountFlags(boolean readOnly, boolean noExec, boolean writeBack) {
+  /** Includes those that describe every mount. */
+  private static final Set<String> KNOWN =
+      Set.of("ro", "noexec", "write-back", "rw", "nosuid", "nodev", "noatime");
+
+  /** Parses the mountOptions of a StorageClass or PersistentVolume. */
+  public static MountFlags parse(List<String> options, boolean readOnly) {
+    List<String> words = Splitter.on(',').omitEmptyStrings().splitToList(String.join(",", options));
+    for (String word : words) {
+      if (!KNOWN.contains(word)) {
+        throw invalid("unknown mount option '" + word + "'", "use ro, noexec or write-back");
+      }
+    }
+    return new MountFlags(
+        readOnly || words.contains("ro"), words.contains("noexec"), words.contains("write-back"));
+  }
+}

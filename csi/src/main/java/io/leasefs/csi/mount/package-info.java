@@ -1,0 +1,5 @@
+/** The mounts of the volumes on one node. */
+@NullMarked
+package io.leasefs.csi.mount;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,151 @@
+package io.leasefs.csi.rpc;
+
+import static io.leasefs.csi.rpc.RequestCodec.localPath;
+import static io.leasefs.csi.rpc.RequestCodec.required;
+
+import io.grpc.stub.StreamObserver;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.csi.mount.MountFlags;
+import io.leasefs.csi.mount.Mounter;
+import io.leasefs.csi.rpc.spec.NodeGetCapabilitiesRequest;
+import io.leasefs.csi.rpc.spec.NodeGetCapabilitiesResponse;
+import io.leasefs.csi.rpc.spec.NodeGetVolumeStatsRequest;
+import io.leasefs.csi.rpc.spec.NodeGetVolumeStatsResponse;
+import io.leasefs.csi.rpc.spec.NodeGrpc;
+import io.leasefs.csi.rpc.spec.NodePublishVolumeRequest;
+import io.leasefs.csi.rpc.spec.NodePublishVolumeResponse;
+import io.leasefs.csi.rpc.spec.NodeServiceCapability;
+import io.leasefs.csi.rpc.spec.NodeStageVolumeRequest;
+import io.leasefs.csi.rpc.spec.NodeStageVolumeResponse;
+import io.leasefs.csi.rpc.spec.NodeUnpublishVolumeRequest;
+import io.leasefs.csi.rpc.spec.NodeUnpublishVolumeResponse;
+import io.leasefs.csi.rpc.spec.NodeUnstageVolumeRequest;
+import io.leasefs.csi.rpc.spec.NodeUnstageVolumeResponse;
+import io.leasefs.csi.rpc.spec.VolumeUsage;
+import io.leasefs.csi.volume.VolumeLayout;
+import io.leasefs.csi.volume.VolumeRoots;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** Serves the calls that {@link NodeService} forwards. */
+final class MounterService extends NodeGrpc.NodeImplBase {
+  private final Mounter mounter;
+  private final VolumeLayout layout;
+  private final VolumeRoots roots;
+
+  MounterService(Mounter mounter, VolumeLayout layout, VolumeRoots roots) {
+    this.mounter = mounter;
+    this.layout = layout;
+    this.roots = roots;
+  }
+
+  @Override
+  public void nodeGetCapabilities(
+      NodeGetCapabilitiesRequest request, StreamObserver<NodeGetCapabilitiesResponse> reply) {
+    Replies.send(
+        reply,
+        () -> {
+          var response = NodeGetCapabilitiesResponse.newBuilder();
+          for (var type : NodeServiceCapability.RPC.Type.getDescriptor().getValues()) {
+            if (type.getNumber() != NodeServiceCapability.RPC.Type.UNKNOWN_VALUE) {
+              response.addCapabilitiesBuilder().getRpcBuilder().setTypeValue(type.getNumber());
+            }
+          }
+          return response.build();
+        });
+  }
+
+  @Override
+  public void nodeStageVolume(
+      NodeStageVolumeRequest request, StreamObserver<NodeStageVolumeResponse> reply) {
+    Replies.send(
+        reply,
+        () -> {
+          String id = required("volume_id", request.getVolumeId());
+          Path staging = localPath("staging_target_path", request.getStagingTargetPath());
+          MountFlags flags = RequestCodec.flags(request.getVolumeCapability(), false);
+          mounter.stage(id, layout.directory(id, request.getVolumeContextMap()), staging, flags);
+          return NodeStageVolumeResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void nodeUnstageVolume(
+      NodeUnstageVolumeRequest request, StreamObserver<NodeUnstageVolumeResponse> reply) {
+    Replies.send(
+        reply,
+        () -> {
+          mounter.unstage(
+              required("volume_id", request.getVolumeId()),
+              localPath("staging_target_path", request.getStagingTargetPath()));
+          return NodeUnstageVolumeResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void nodePublishVolume(
+      NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> reply) {
+    Replies.send(
+        reply,
+        () -> {
+          String id = required("volume_id", request.getVolumeId());
+          Path target = localPath("target_path", request.getTargetPath());
+          MountFlags flags =
+              RequestCodec.flags(request.getVolumeCapability(), request.getReadonly());
+          Path staging = localPath("staging_target_path", request.getStagingTargetPath());
+          String group = request.getVolumeCapability().getMount().getVolumeMountGroup();
+          if (!group.isEmpty() && !flags.readOnly()) {
+            mounter.directoryAt(id, staging).ifPresent(root -> roots.shareWith(root, group));
+          }
+          mounter.publish(id, staging, target, flags);
+          return NodePublishVolumeResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void nodeUnpublishVolume(
+      NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> reply) {
+    Replies.send(
+        reply,
+        () -> {
+          mounter.unpublish(
+              required("volume_id", request.getVolumeId()),
+              localPath("target_path", request.getTargetPath()));
+          return NodeUnpublishVolumeResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void nodeGetVolumeStats(
+      NodeGetVolumeStatsRequest request, StreamObserver<NodeGetVolumeStatsResponse> reply) {
+    Replies.send(
+        reply,
+        () -> {
+          VolumeRoots.Statistics statistics = roots.statistics(directory(request));
+          return NodeGetVolumeStatsResponse.newBuilder()
+              .addUsage(toProto(statistics.bytes()).setUnit(VolumeUsage.Unit.BYTES))
+              .addUsage(toProto(statistics.files()).setUnit(VolumeUsage.Unit.INODES))
+              .build();
+        });
+  }
+
+  private String directory(NodeGetVolumeStatsRequest request) throws IOException {
+    String id = required("volume_id", request.getVolumeId());
+    String path = required("volume_path", request.getVolumePath());
+    Optional<String> directory =
+        path.startsWith("/")
+            ? mounter.directoryAt(id, localPath("volume_path", path))
+            : Optional.empty();
+    return directory.orElseThrow(
+        () -> LeaseFsException.at(path, ErrorCode.NOT_FOUND, id + " is not mounted there"));
+  }
+
+  private static VolumeUsage.Builder toProto(VolumeRoots.Amount amount) {
+    return VolumeUsage.newBuilder()
+        .setUsed(amount.used())
+        .setAvailable(amount.available())
+        .setTotal(amount.total());
+  }
+}

@@ -1,0 +1,57 @@
+package io.leasefs.csi.volume;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.QuotaUsage;
+
+/** What a node does with the root directory of a volume, without going through its mount. */
+public final class VolumeRoots {
+  private static final int SETGID_AND_GROUP_ACCESS = 02070;
+
+  private final LeaseFs fs;
+
+  /** A number of bytes or files. */
+  public record Amount(long used, long available, long total) {
+    static Amount of(long used, long limit, long free) {
+      long total = limit == Quota.UNLIMITED ? used + free : limit;
+      return new Amount(used, Math.clamp(total - used, 0, free), total);
+    }
+  }
+
+  /** The use of a volume, before replication. */
+  public record Statistics(Amount bytes, Amount files) {}
+
+  public VolumeRoots(LeaseFs fs) {
+    this.fs = fs;
+  }
+
+  /** Applies a pod's fsGroup to the directory alone. New entries inherit the group. */
+  public void shareWith(String directory, String group) {
+    FileStatus root = fs.stat(directory);
+    if (!root.group().equals(group)) {
+      fs.setOwner(directory, null, group);
+    }
+    int mode = root.mode() | SETGID_AND_GROUP_ACCESS;
+    if (mode != root.mode()) {
+      fs.setMode(directory, mode);
+    }
+  }
+
+  /** Counts the lengths of files, without the room that writers have reserved in the quota. */
+  public Statistics statistics(String directory) {
+    long freeBytes =
+        LeaseFs.join(fs.admin().nodes()).stream()
+            .filter(node -> node.state() == AdminApi.NodeState.LIVE)
+            .mapToLong(AdminApi.NodeStatus::freeBytes)
+            .sum();
+    QuotaUsage usage = fs.quota(directory);
+    return new Statistics(
+        Amount.of(
+            fs.usage(directory).lengthBytes(),
+            usage.quota().maxBytes(),
+            freeBytes / fs.greeting().replication()),
+        Amount.of(usage.usedFiles(), usage.quota().maxFiles(), Integer.MAX_VALUE));
+  }
+}

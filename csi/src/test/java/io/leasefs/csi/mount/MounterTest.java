@@ -1,0 +1,201 @@
+package io.leasefs.csi.mount;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.csi.volume.RefusedException;
+import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MounterTest {
+  private static final FilePath DIRECTORY = FilePath.parse("/volumes/v");
+  private static final MountFlags PLAIN = MountFlags.parse(List.of(), false);
+  private static final MountFlags READ_ONLY = MountFlags.parse(List.of("noatime,ro"), false);
+
+  private final FakeHost host = new FakeHost();
+  @TempDir Path home;
+  private Path staging;
+  private Path target;
+  private StagedTable table;
+  private Mounter mounter;
+
+  @BeforeEach
+  void publishOneVolume() throws IOException {
+    staging = Files.createDirectory(home.resolve("staging"));
+    target = home.resolve("target");
+    start();
+    mounter.stage("v", DIRECTORY, staging, PLAIN);
+    mounter.publish("v", staging, target, READ_ONLY);
+  }
+
+  @AfterEach
+  void closeTable() throws IOException {
+    table.close();
+  }
+
+  @Test
+  void repeatedCallsTakeEffectOnce() throws IOException {
+    mounter.stage("v", DIRECTORY, staging, PLAIN);
+    mounter.publish("v", staging, target, READ_ONLY);
+    mounter.remount();
+    for (int i = 0; i < 2; i++) {
+      mounter.unpublish("v", target);
+      mounter.unstage("v", staging);
+    }
+    restart();
+    assertThat(host.events).containsExactly("open", "bind ro", "flush", "detach", "close");
+    assertThat(target).doesNotExist();
+  }
+
+  @Test
+  void targetStaysUntilTheFlushSucceeds() {
+    host.outage = true;
+    assertThatThrownBy(() -> mounter.unpublish("v", target)).hasMessage("outage");
+    assertThatThrownBy(() -> mounter.unstage("v", staging)).isInstanceOf(RefusedException.class);
+    assertThat(host.devices).containsOnlyKeys(staging, target);
+  }
+
+  @Test
+  void deadTargetStaysUntilItCanBeReplaced() throws IOException {
+    String dead = host.devices.get(target);
+    host.outage = true;
+    restart();
+    assertThat(host.devices).containsEntry(target, dead);
+    host.outage = false;
+    mounter.remount();
+    assertThat(host.devices.get(target)).isNotEqualTo(dead).isEqualTo(host.devices.get(staging));
+    assertThat(host.events).endsWith("open", "bind ro");
+  }
+
+  @Test
+  void deadVolumeIsRemovedWithoutTheCluster() throws IOException {
+    host.outage = true;
+    restart();
+    mounter.unpublish("v", target);
+    mounter.unstage("v", staging);
+    assertThat(host.devices).isEmpty();
+  }
+
+  @Test
+  void restartSkipsDamagedStateAndVanishedVolumes() throws IOException {
+    Files.writeString(home.resolve("state/empty.json"), "");
+    Files.writeString(home.resolve("state/partial.json"), "{}");
+    host.devices.clear();
+    Files.delete(staging);
+    restart();
+    assertThat(table.all()).isEmpty();
+  }
+
+  @Test
+  void conflictingCallsChangeNothing() throws IOException {
+    assertThatThrownBy(() -> mounter.stage("v", DIRECTORY, staging, READ_ONLY))
+        .hasMessageContaining("other options");
+    assertThatThrownBy(() -> mounter.publish("v", staging, target, PLAIN))
+        .hasMessageContaining("other options");
+    assertThatThrownBy(() -> mounter.stage("w", DIRECTORY, staging, PLAIN))
+        .hasMessageContaining("another mount");
+    assertThatThrownBy(() -> mounter.publish("w", staging, target, PLAIN))
+        .hasMessageContaining("not staged");
+    mounter.unpublish("w", target);
+    mounter.unstage("w", staging);
+    assertThat(host.events).containsExactly("open", "bind ro");
+  }
+
+  @Test
+  void onlyMountedVolumesCountTowardsTheLimit() throws IOException {
+    host.outage = true;
+    assertThatThrownBy(() -> mounter.stage("w", DIRECTORY, home.resolve("w"), PLAIN))
+        .hasMessage("outage");
+    host.outage = false;
+    mounter.stage("x", DIRECTORY, home.resolve("x"), PLAIN);
+    assertThatThrownBy(() -> mounter.stage("y", DIRECTORY, home.resolve("y"), PLAIN))
+        .hasMessageContaining("maximum of 2");
+  }
+
+  @Test
+  void localFilesBelowATargetAreNeverDeleted() throws IOException {
+    Path local = Files.writeString(target.resolve("file"), "local");
+    assertThatThrownBy(() -> mounter.unpublish("v", target))
+        .isInstanceOf(DirectoryNotEmptyException.class);
+    assertThat(local).hasContent("local");
+  }
+
+  private void start() throws IOException {
+    table = StagedTable.open(home.resolve("state"));
+    mounter = new Mounter(table, host, 2);
+  }
+
+  private void restart() throws IOException {
+    table.close();
+    start();
+    mounter.remount();
+  }
+
+  private static final class FakeHost implements HostMounts {
+    final Map<Path, String> devices = new HashMap<>();
+    final List<String> events = new ArrayList<>();
+    boolean outage;
+
+    @Override
+    public FuseMount open(String directory, Path mountPoint, MountFlags flags) {
+      callCluster("open");
+      devices.put(mountPoint, "0:" + events.size());
+      return new FuseMount() {
+        @Override
+        public boolean isServed() {
+          return devices.containsKey(mountPoint);
+        }
+
+        @Override
+        public void flush() {
+          callCluster("flush");
+        }
+
+        @Override
+        public void close() {
+          devices.remove(mountPoint);
+          callCluster("close");
+        }
+      };
+    }
+
+    @Override
+    public Optional<String> deviceAt(Path path) {
+      return Optional.ofNullable(devices.get(path));
+    }
+
+    @Override
+    public void bind(Path source, Path target, MountFlags flags) {
+      devices.put(target, devices.get(source));
+      events.add(flags.readOnly() ? "bind ro" : "bind");
+    }
+
+    @Override
+    public void detach(Path path) {
+      if (devices.remove(path) != null) {
+        events.add("detach");
+      }
+    }
+
+    private void callCluster(String event) {
+      if (outage) {
+        throw new LeaseFsException(ErrorCode.UNREACHABLE, "outage");
+      }
+      events.add(event);
+    }
+  }
+}
