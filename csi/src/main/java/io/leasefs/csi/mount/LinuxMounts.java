@@ -8,9 +8,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /** The real mounts of this process's mount namespace. */
 public final class LinuxMounts implements HostMounts {
+  /** A read of the mount table may miss entries during an unmount, which must not end a session. */
+  private static final int TABLE_READS = 3;
+
   private final LeaseFsConfig config;
   private final Path scratch;
 
@@ -33,7 +37,7 @@ public final class LinuxMounts implements HostMounts {
     return new FuseMount() {
       @Override
       public boolean isServed() {
-        return mount.isMounted();
+        return IntStream.range(0, TABLE_READS).anyMatch(_ -> mount.isMounted());
       }
 
       @Override
