@@ -10,6 +10,7 @@
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-fuse</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-server</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
+    <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>compile</scope></dependency>
   </dependencies>
 
   <build>
