@@ -4,6 +4,7 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.FilePath;
@@ -62,7 +63,11 @@ final class ScheduleCommands {
               Quantities.parseDuration(every) / 1_000_000,
               Quantities.parseDuration(keep) / 1_000_000);
       client().snapshots().setSchedule(directory, schedule);
-      out().jsonAnswer("scheduled", FilePath.parse(directory).text());
+      String path = FilePath.parse(directory).text();
+      out()
+          .answer(
+              Json.object("scheduled", path),
+              Printable.of(path + " gets a snapshot every " + every + ", kept for " + keep));
       return ExitCode.DONE;
     }
   }
@@ -84,7 +89,11 @@ final class ScheduleCommands {
     @Override
     protected int run() {
       client().snapshots().clearSchedule(directory);
-      out().jsonAnswer("unscheduled", FilePath.parse(directory).text());
+      String path = FilePath.parse(directory).text();
+      out()
+          .answer(
+              Json.object("unscheduled", path),
+              Printable.of(path) + " has no schedule now; its snapshots stay");
       return ExitCode.DONE;
     }
   }

@@ -101,11 +101,12 @@ class SnapshotCommandsTest {
   @Test
   void scheduleIsListedUntilItIsRemoved() {
     ok("mkdir /hourly");
-    ok("snapshot schedule /hourly --every 1h --keep 1d");
+    assertThat(ok("snapshot schedule /hourly --every 1h --keep 1d").out())
+        .contains("every 1h, kept for 1d");
     assertThat(object("snapshot schedules").toString())
         .startsWith(
             "{\"directory\":\"/hourly\",\"intervalMillis\":3600000,\"expiryMillis\":86400000,");
-    ok("snapshot unschedule /hourly");
+    assertThat(ok("snapshot unschedule /hourly").out()).contains("/hourly has no schedule");
     assertThat(ok("snapshot schedules --json").out()).isEqualTo("[]\n");
     ok("snapshot ls /hourly -o name")
         .outLines()
