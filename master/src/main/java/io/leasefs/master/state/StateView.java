@@ -1,5 +1,7 @@
 package io.leasefs.master.state;
 
+import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.TrashPage;
@@ -236,8 +238,10 @@ public abstract sealed class StateView permits MetadataState {
     return chunks.unsealed().contains(chunk);
   }
 
-  public List<ChunkHandle> unsealedChunks() {
-    return List.copyOf(chunks.unsealed());
+  /** Up to {@code limit} open chunks above {@code after}, ascending. */
+  public List<ChunkHandle> unsealedChunks(ChunkHandle after, int limit) {
+    // A stream would first count the whole tail.
+    return ImmutableList.copyOf(Iterables.limit(chunks.unsealed().tailSet(after, false), limit));
   }
 
   /** All chunks with a lease. */

@@ -4,7 +4,6 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
-import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.LeaderContext;
 import java.util.ArrayDeque;
@@ -27,8 +26,10 @@ final class StopCheck {
   private final CompletableFuture<Optional<String>> reply;
   private final ArrayDeque<ServerId> unvisited;
 
-  /** Begins with the open chunks, which their servers may not have reported. */
-  private final ArrayDeque<ChunkHandle> due;
+  private final ArrayDeque<ChunkHandle> due = new ArrayDeque<>();
+
+  /** The open chunks come first, because their servers may not have reported them. */
+  private boolean openVisited;
 
   private ChunkHandle cursor = START;
 
@@ -42,7 +43,6 @@ final class StopCheck {
     this.stopping = stopping;
     this.reply = reply;
     unvisited = new ArrayDeque<>(stopping);
-    due = new ArrayDeque<>(context.read(StateView::unsealedChunks));
   }
 
   void run() {
@@ -81,13 +81,19 @@ final class StopCheck {
   }
 
   private void addPage() {
-    due.addAll(context.replicas.at(unvisited.getFirst(), cursor, SLICE));
-    if (due.size() < SLICE) {
-      unvisited.removeFirst();
-      cursor = START;
-    } else {
+    due.addAll(
+        openVisited
+            ? context.replicas.at(unvisited.getFirst(), cursor, SLICE)
+            : context.read(view -> view.unsealedChunks(cursor, SLICE)));
+    if (due.size() == SLICE) {
       cursor = due.getLast();
+      return;
     }
+    if (openVisited) {
+      unvisited.removeFirst();
+    }
+    openVisited = true;
+    cursor = START;
   }
 
   /** A corrupt replica counts, because it may have the only intact copy of a block. */

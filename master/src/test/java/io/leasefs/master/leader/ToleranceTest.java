@@ -81,6 +81,23 @@ class ToleranceTest {
     assertThat(obstacle("a1", "a2", "b1")).isPresent();
   }
 
+  @Test
+  void openChunksAreVisitedInPages() {
+    for (int i = 0; i < 510; i++) {
+      world.create("/open" + i, 3);
+    }
+    ChunkHandle weak = world.create("/weak", 1).last().orElseThrow().handle();
+    String holder = world.chunk(weak).active().members().getFirst().server().name();
+    assertThat(obstacle(holder).orElseThrow()).contains("/weak");
+    assertThat(obstacle(holder.equals("cs1") ? "cs2" : "cs1")).isEmpty();
+    List<ChunkHandle> page =
+        world.get(
+            world.loop.ask(
+                leader ->
+                    leader.context().read(view -> view.unsealedChunks(new ChunkHandle(0), 7))));
+    assertThat(page).hasSize(7);
+  }
+
   private Tolerance tolerance() {
     return world.get(world.operator.status()).tolerance().orElseThrow();
   }
