@@ -11,12 +11,15 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.api.DiagnosticsApi.Mount;
+import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.rpc.DiagnosticsClient;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -261,7 +264,42 @@ final class DiskCommand extends CommandGroup {
     @Override
     protected int run() {
       send(DiskChange.ADD);
+      try {
+        warnIfShared();
+      } catch (LeaseFsException e) {
+        warn("cannot tell whether it shares a file system with another disk: " + e.getMessage());
+      }
       return done("added");
+    }
+
+    private void warnIfShared() {
+      NodeStatus node = NodeCommand.find(this, name);
+      List<Mount> mounts;
+      try (var servers = DiagnosticsClient.open(settings().clientConfig().credentials())) {
+        mounts =
+            await(
+                    servers
+                        .diagnostics(Target.chunkserver(node.server(), node.address()))
+                        .describeHost())
+                .mounts();
+      }
+      List<String> ids =
+          mounts.stream()
+              .filter(mount -> mount.path().equals(disk()) && mount.failure().isEmpty())
+              .map(Mount::id)
+              .toList();
+      List<String> others =
+          mounts.stream()
+              .filter(mount -> !mount.path().equals(disk()) && ids.contains(mount.id()))
+              .map(Mount::path)
+              .toList();
+      if (!others.isEmpty()) {
+        warn(
+            disk()
+                + " shares a file system with "
+                + String.join(", ", others)
+                + ", so it adds no space and they fail together");
+      }
     }
   }
 

@@ -557,6 +557,15 @@ class CommandLineTest {
     keys.of("node get", ok("node", "get", "--json", "cs1"), 1);
     keys.of("disk ls", ok("disk", "ls", "--json"), 1);
     keys.of("disk scrub", ok("disk", "scrub", "--json", "cs1"), 1);
+    String disk = cluster.folder("cs1").resolveSibling("added").toString();
+    CommandLineRun added = shell.run("disk", "add", "--json", "cs1", disk);
+    keys.of("disk add", added, 1);
+    assertThat(added.err()).contains(disk + " shares a file system with " + cluster.folder("cs1"));
+    keys.of("disk undrain", ok("disk", "undrain", "--json", "cs1", disk), 1);
+    keys.of("disk drain", ok("disk", "drain", "--json", "--wait", "cs1", disk), 1);
+    ok("wait", "--for", "healthy");
+    keys.of("disk purge", ok("disk", "purge", "--json", "--yes", "cs1", disk), 1);
+    keys.of("disk rm", ok("disk", "rm", "--json", "--yes", "cs1", disk), 1);
     keys.of("status", ok("status", "--json"), 1);
     keys.of("doctor", ok("doctor", "--json", "--clock-interval", "100ms"), 1);
     keys.of("wait", ok("wait", "--json", "--for", "leader"), 1);
