@@ -17,16 +17,19 @@ class ConnectionLogTest {
 
   private final LeaseFsException refused = new LeaseFsException(ErrorCode.UNREACHABLE, "refused");
   private final List<String> lines = new ArrayList<>();
+  private long now;
   private final ConnectionLog log =
-      new ConnectionLog(Path.of("/mnt"), (_, failure, _, _) -> Optional.of(failure), lines::add);
+      new ConnectionLog(
+          Path.of("/mnt"), (_, failure, _, _) -> Optional.of(failure), lines::add, () -> now);
 
   @Test
   void eachOutageIsLoggedAtItsStartAndEnd() {
     log.answered(MASTER);
     for (int outage = 0; outage < 2; outage++) {
       lines.clear();
-      log.after(MASTER, refused, SECOND, SECOND);
-      log.after(MASTER, refused, 2 * SECOND, SECOND);
+      now += 5 * SECOND;
+      log.after(MASTER, refused, 4 * SECOND, SECOND);
+      log.after(MASTER, refused, 5 * SECOND, SECOND);
       log.answered(MASTER);
       log.answered(MASTER);
       assertThat(lines)
@@ -40,6 +43,14 @@ class ConnectionLogTest {
     assertThat(log.after(MASTER, refused, 0, SECOND)).contains(refused);
     log.answered(MASTER);
     assertThat(log.after(MASTER, refused, 0, SECOND)).isEmpty();
+    assertThat(lines).isEmpty();
+  }
+
+  @Test
+  void slowRequestIsNoOutageWhileOthersAreAnswered() {
+    log.answered(MASTER);
+    now += SECOND;
+    log.after(MASTER, refused, 10 * SECOND, SECOND);
     assertThat(lines).isEmpty();
   }
 }
