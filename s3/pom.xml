@@ -17,6 +17,7 @@
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-client</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-cli</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-server</artifactId></dependency>
+    <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>compile</scope></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>org.eclipse.jetty</groupId><artifactId>jetty-server</artifactId><version>${jetty.version}</version></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-testkit</artifactId><scope>test</scope></dependency>

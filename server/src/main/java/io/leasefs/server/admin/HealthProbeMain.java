@@ -4,7 +4,6 @@ import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.tls.Tls;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -13,9 +12,13 @@ import java.net.Proxy;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.util.Optional;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509TrustManager;
 
 /**
  * The HTTPS half of {@code bin/leasefs-health}. Arguments: HOST:PORT, the route, and optionally a
@@ -72,7 +75,24 @@ public final class HealthProbeMain {
 
   private static SSLContext unverified() throws GeneralSecurityException {
     SSLContext context = SSLContext.getInstance(Tls.PROTOCOL);
-    context.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
+    context.init(null, new TrustManager[] {new AnyServer()}, null);
     return context;
+  }
+
+  /** Suits only a probe of this host that sends no credentials. */
+  private static final class AnyServer implements X509TrustManager {
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type) {}
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type)
+        throws CertificateException {
+      throw new CertificateException("a probe has no clients");
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+      return new X509Certificate[0];
+    }
   }
 }
