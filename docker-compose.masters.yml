@@ -19,13 +19,14 @@ x-master: &master
     LEASEFS_LEASE_TTL: ${LEASEFS_LEASE_TTL:-10s}
     LEASEFS_ALLOW_FAULTS: ${LEASEFS_ALLOW_FAULTS:-false}
     # Netty unpacks its native transport; /tmp is mounted noexec.
-    LEASEFS_OPTS: ${LEASEFS_OPTS:--Xmx512m} -Dio.netty.native.workdir=/run/leasefs
+    LEASEFS_OPTS: ${LEASEFS_OPTS:--XX:ErgoHeapSizeLimit=512m} -Dio.netty.native.workdir=/run/leasefs
   read_only: true
   tmpfs:
     - /tmp:size=64m,mode=1777
     - /run/leasefs:exec,size=16m,mode=1777
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+  restart: unless-stopped
   stop_grace_period: 20s
   healthcheck:
     test: ["CMD", "/opt/leasefs/bin/leasefs-health", "9801"]
@@ -38,7 +39,7 @@ services:
   master:
     environment:
       <<: *environment
-      LEASEFS_ADVERTISE_ADMIN: 127.0.0.1:9801
+      LEASEFS_ADVERTISE_ADMIN: ${LEASEFS_HOST:-127.0.0.1}:9801
 
   master2:
     <<: *master
@@ -49,10 +50,10 @@ services:
       - --listen=0.0.0.0:9800
       - --advertise=master2:9800
       - --listen-external=0.0.0.0:9802
-      - --advertise-external=127.0.0.1:9804
+      - --advertise-external=${LEASEFS_HOST:-127.0.0.1}:9804
       - --admin=0.0.0.0:9801
-      - --advertise-admin=127.0.0.1:9805
-    ports: ["127.0.0.1:9804:9802", "127.0.0.1:9805:9801"]
+      - --advertise-admin=${LEASEFS_HOST:-127.0.0.1}:9805
+    ports: ["${LEASEFS_HOST:-127.0.0.1}:9804:9802", "${LEASEFS_HOST:-127.0.0.1}:9805:9801"]
     volumes: ["master2:/data"]
 
   master3:
@@ -64,10 +65,10 @@ services:
       - --listen=0.0.0.0:9800
       - --advertise=master3:9800
       - --listen-external=0.0.0.0:9802
-      - --advertise-external=127.0.0.1:9806
+      - --advertise-external=${LEASEFS_HOST:-127.0.0.1}:9806
       - --admin=0.0.0.0:9801
-      - --advertise-admin=127.0.0.1:9807
-    ports: ["127.0.0.1:9806:9802", "127.0.0.1:9807:9801"]
+      - --advertise-admin=${LEASEFS_HOST:-127.0.0.1}:9807
+    ports: ["${LEASEFS_HOST:-127.0.0.1}:9806:9802", "${LEASEFS_HOST:-127.0.0.1}:9807:9801"]
     volumes: ["master3:/data"]
 
   cs1: &client

@@ -16,7 +16,7 @@ x-tls: &tls
   LEASEFS_TLS_CA: /tls/ca.crt
   # Both copies of Netty unpack BoringSSL; /tmp is mounted noexec.
   LEASEFS_OPTS: >-
-    ${LEASEFS_OPTS:--Xmx512m} -Dio.netty.native.workdir=/run/leasefs
+    ${LEASEFS_OPTS:--XX:ErgoHeapSizeLimit=512m} -Dio.netty.native.workdir=/run/leasefs
     -Dorg.apache.ratis.thirdparty.io.netty.native.workdir=/run/leasefs
 
 services:

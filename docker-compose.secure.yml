@@ -18,7 +18,7 @@ x-tls: &tls
   LEASEFS_TLS_CA: /tls/ca.crt
   # Both copies of Netty unpack BoringSSL; /tmp is mounted noexec.
   LEASEFS_OPTS: >-
-    ${LEASEFS_OPTS:--Xmx512m} -Dio.netty.native.workdir=/run/leasefs
+    ${LEASEFS_OPTS:--XX:ErgoHeapSizeLimit=512m} -Dio.netty.native.workdir=/run/leasefs
     -Dorg.apache.ratis.thirdparty.io.netty.native.workdir=/run/leasefs
 
 services:
@@ -40,8 +40,8 @@ services:
           name=$${out##*/}
           case $$name in
             admin) flags=(--role admin) ;;
-            master*) flags=(--role master --host "$${name%1},localhost,127.0.0.1") ;;
-            *) flags=(--role chunkserver --host "$$name,localhost,127.0.0.1") ;;
+            master*) flags=(--role master --host "$${name%1},localhost,${LEASEFS_HOST:-127.0.0.1}") ;;
+            *) flags=(--role chunkserver --host "$$name,localhost,${LEASEFS_HOST:-127.0.0.1}") ;;
           esac
           leasefs certs issue "$$name" -f --dir /ca --out "$$out" "$${flags[@]}"
           chown 10001:10001 "$$out/$$name.key"

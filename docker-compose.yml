@@ -15,13 +15,14 @@ x-server: &server
     LEASEFS_LEASE_TTL: ${LEASEFS_LEASE_TTL:-10s}
     LEASEFS_ALLOW_FAULTS: ${LEASEFS_ALLOW_FAULTS:-false}
     # Netty unpacks its native transport; /tmp is mounted noexec.
-    LEASEFS_OPTS: ${LEASEFS_OPTS:--Xmx512m} -Dio.netty.native.workdir=/run/leasefs
+    LEASEFS_OPTS: ${LEASEFS_OPTS:--XX:ErgoHeapSizeLimit=512m} -Dio.netty.native.workdir=/run/leasefs
   read_only: true
   tmpfs:
     - /tmp:size=64m,mode=1777
     - /run/leasefs:exec,size=16m,mode=1777
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+  restart: unless-stopped
   stop_grace_period: 20s
   healthcheck: &healthcheck
     test: ["CMD", "/opt/leasefs/bin/leasefs-health", "9801"]
@@ -49,9 +50,9 @@ services:
       - --listen=0.0.0.0:9800
       - --advertise=master:9800
       - --listen-external=0.0.0.0:9802
-      - --advertise-external=127.0.0.1:9800
+      - --advertise-external=${LEASEFS_HOST:-127.0.0.1}:9800
       - --admin=0.0.0.0:9801
-    ports: ["127.0.0.1:9800:9802", "127.0.0.1:9801:9801"]
+    ports: ["${LEASEFS_HOST:-127.0.0.1}:9800:9802", "${LEASEFS_HOST:-127.0.0.1}:9801:9801"]
     volumes: ["master:/data"]
 
   cs1: &chunkserver
@@ -64,9 +65,9 @@ services:
       - --listen=0.0.0.0:9800
       - --advertise=cs1:9800
       - --listen-external=0.0.0.0:9802
-      - --advertise-external=127.0.0.1:9811
+      - --advertise-external=${LEASEFS_HOST:-127.0.0.1}:9811
       - --admin=0.0.0.0:9801
-    ports: ["127.0.0.1:9811:9802", "127.0.0.1:9821:9801"]
+    ports: ["${LEASEFS_HOST:-127.0.0.1}:9811:9802", "${LEASEFS_HOST:-127.0.0.1}:9821:9801"]
     volumes: ["cs1:/data"]
 
   cs2:
@@ -78,9 +79,9 @@ services:
       - --listen=0.0.0.0:9800
       - --advertise=cs2:9800
       - --listen-external=0.0.0.0:9802
-      - --advertise-external=127.0.0.1:9812
+      - --advertise-external=${LEASEFS_HOST:-127.0.0.1}:9812
       - --admin=0.0.0.0:9801
-    ports: ["127.0.0.1:9812:9802", "127.0.0.1:9822:9801"]
+    ports: ["${LEASEFS_HOST:-127.0.0.1}:9812:9802", "${LEASEFS_HOST:-127.0.0.1}:9822:9801"]
     volumes: ["cs2:/data"]
 
   cs3:
@@ -92,9 +93,9 @@ services:
       - --listen=0.0.0.0:9800
       - --advertise=cs3:9800
       - --listen-external=0.0.0.0:9802
-      - --advertise-external=127.0.0.1:9813
+      - --advertise-external=${LEASEFS_HOST:-127.0.0.1}:9813
       - --admin=0.0.0.0:9801
-    ports: ["127.0.0.1:9813:9802", "127.0.0.1:9823:9801"]
+    ports: ["${LEASEFS_HOST:-127.0.0.1}:9813:9802", "${LEASEFS_HOST:-127.0.0.1}:9823:9801"]
     volumes: ["cs3:/data"]
 
   cs4:
@@ -106,9 +107,9 @@ services:
       - --listen=0.0.0.0:9800
       - --advertise=cs4:9800
       - --listen-external=0.0.0.0:9802
-      - --advertise-external=127.0.0.1:9814
+      - --advertise-external=${LEASEFS_HOST:-127.0.0.1}:9814
       - --admin=0.0.0.0:9801
-    ports: ["127.0.0.1:9814:9802", "127.0.0.1:9824:9801"]
+    ports: ["${LEASEFS_HOST:-127.0.0.1}:9814:9802", "${LEASEFS_HOST:-127.0.0.1}:9824:9801"]
     volumes: ["cs4:/data"]
 
   # "docker compose up -d s3" starts it, once the two keys are set in the environment.
@@ -121,12 +122,13 @@ services:
       LEASEFS_S3_ACCESS_KEY: ${LEASEFS_S3_ACCESS_KEY:-}
       LEASEFS_S3_SECRET_KEY: ${LEASEFS_S3_SECRET_KEY:-}
     command: [s3, "--listen=0.0.0.0:9000", "--admin=0.0.0.0:9801"]
-    ports: ["127.0.0.1:9000:9000", "127.0.0.1:9001:9801"]
+    ports: ["${LEASEFS_HOST:-127.0.0.1}:9000:9000", "${LEASEFS_HOST:-127.0.0.1}:9001:9801"]
 
   # For "docker compose run --rm cli COMMAND"; "up" does not start it.
   cli:
     <<: *server
     profiles: [cli]
+    restart: "no"
     healthcheck: {disable: true}
 
 volumes:

@@ -158,7 +158,7 @@ final class RunningDemoCluster implements DemoCluster {
     for (String server : killed) {
       lines.accept(
           String.format(
-              "%s is still down. Start it with 'leasefs mini restart %<s' or 'docker compose start %<s'.",
+              "%s was killed. If it is still down, run 'leasefs mini restart %<s' or 'docker compose start %<s'.",
               server));
     }
     client.close();
