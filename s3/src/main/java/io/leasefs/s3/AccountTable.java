@@ -9,6 +9,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.rpc.tls.Pem;
 import io.leasefs.common.security.Identity;
 import io.leasefs.s3.access.User;
+import io.leasefs.s3.store.ObjectStore;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,6 +35,7 @@ final class AccountTable implements AutoCloseable {
 
   // Guarded by this.
   private final Map<Optional<Credentials>, User> users = new HashMap<>();
+  private final Map<User, ObjectStore> stores = new HashMap<>();
   private List<AccessKey> keys;
   private boolean closed;
 
@@ -74,15 +76,23 @@ final class AccountTable implements AutoCloseable {
     }
     // The gateway's own identity reads the settings of buckets that no key's identity may read.
     needed.put(Optional.empty(), users.computeIfAbsent(Optional.empty(), this::connect));
-    Accounts accounts = new Accounts(config, next, needed);
+    Accounts accounts = new Accounts(config, next, needed, this::storeOf);
     users.forEach(
         (identity, user) -> {
           if (!needed.containsKey(identity)) {
+            stores.remove(user);
             AFTER_REQUESTS.execute(() -> disconnect(user));
           }
         });
     users.keySet().retainAll(needed.keySet());
     return accounts;
+  }
+
+  /** A client holds the writer of each store until it closes, so a reload must add none. */
+  private ObjectStore storeOf(User user) {
+    String name = user.identity().map(Identity::name).orElse("");
+    return stores.computeIfAbsent(
+        user, _ -> new ObjectStore(user.client(), name, config.skipTrash()));
   }
 
   private User connect(Optional<Credentials> identity) {

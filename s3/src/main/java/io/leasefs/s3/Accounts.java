@@ -2,7 +2,6 @@ package io.leasefs.s3;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.config.Credentials;
-import io.leasefs.common.security.Identity;
 import io.leasefs.s3.access.Account;
 import io.leasefs.s3.access.SettingsReader;
 import io.leasefs.s3.access.User;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The account of each access key, for one version of the keys. Immutable. */
@@ -21,17 +21,20 @@ final class Accounts {
   private final Authenticator authenticator;
   private final SettingsReader settings;
 
-  Accounts(GatewayConfig config, List<AccessKey> keys, Map<Optional<Credentials>, User> users) {
+  Accounts(
+      GatewayConfig config,
+      List<AccessKey> keys,
+      Map<Optional<Credentials>, User> users,
+      Function<User, ObjectStore> stores) {
     for (AccessKey key : keys) {
       User user = Objects.requireNonNull(users.get(key.identity()));
-      String name = user.identity().map(Identity::name).orElse("");
       accounts.put(
           key.id(),
           new Account(
               key.id(),
               key.secret(),
               user,
-              new ObjectStore(user.client(), name, config.skipTrash()),
+              stores.apply(user),
               key.limits(),
               config.privateBuckets()));
     }

@@ -71,7 +71,7 @@ public final class S3Gateway implements AutoCloseable {
     health = new ClusterProbe(() -> accounts.current().clients().getFirst())::health;
   }
 
-  /** Fails if a port or a certificate cannot be used. */
+  /** Fails if the cluster does not answer, or a port or a certificate cannot be used. */
   public static S3Gateway start(GatewayConfig config) {
     return new S3Gateway(config);
   }
