@@ -10,6 +10,9 @@
     <forkCount>2</forkCount>
     <!-- This starts UpgradeTest, the longest, among the first. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
+    <deb.architecture>${os.arch}</deb.architecture>
+    <jlink>jlink</jlink>
+    <maven.build.timestamp.format>yyyyMMddHHmmss</maven.build.timestamp.format>
   </properties>
 
   <dependencies>
@@ -95,7 +98,8 @@
   </build>
 
   <profiles>
-    <!-- target/leasefs-VERSION-with-runtime.tar.gz: the distribution with a Java runtime for this machine's platform. -->
+    <!-- target/leasefs-VERSION-with-runtime.tar.gz and target/leasefs-VERSION.deb: the distribution with a Java runtime
+         for this machine's platform. -->
     <profile>
       <id>runtime</id>
       <build>
@@ -120,7 +124,7 @@
               <execution>
                 <id>jlink</id><phase>prepare-package</phase><goals><goal>exec</goal></goals>
                 <configuration>
-                  <executable>jlink</executable>
+                  <executable>${jlink}</executable>
                   <arguments>
                     <argument>@src/assembly/jlink.args</argument>
                     <argument>--output</argument><argument>${project.build.directory}/runtime</argument>
@@ -142,8 +146,90 @@
               </execution>
             </executions>
           </plugin>
+          <plugin>
+            <groupId>org.vafer</groupId><artifactId>jdeb</artifactId><version>1.15</version>
+            <executions>
+              <execution>
+                <id>deb</id><phase>package</phase><goals><goal>jdeb</goal></goals>
+                <configuration>
+                  <deb>${project.build.directory}/leasefs-${project.version}.deb</deb>
+                  <controlDir>${project.basedir}/../deploy/debian/control</controlDir>
+                  <attach>false</attach>
+                  <!-- The time of the build replaces SNAPSHOT, so that apt takes a later build for an upgrade. -->
+                  <snapshotExpand>true</snapshotExpand>
+                  <snapshotTemplate>${maven.build.timestamp}</snapshotTemplate>
+                  <dataSet>
+                    <data>
+                      <type>directory</type><src>${project.build.directory}/dist</src>
+                      <excludes>bin/*,lib/aot*/**,lib/.aot.lock</excludes>
+                      <mapper><type>perm</type><prefix>/opt/leasefs</prefix><filemode>644</filemode></mapper>
+                    </data>
+                    <data>
+                      <type>directory</type><src>${project.build.directory}/dist</src>
+                      <includes>bin/*</includes>
+                      <mapper><type>perm</type><prefix>/opt/leasefs</prefix><filemode>755</filemode></mapper>
+                    </data>
+                    <data>
+                      <type>directory</type><src>${project.build.directory}/runtime</src>
+                      <excludes>bin/*,lib/jspawnhelper</excludes>
+                      <mapper><type>perm</type><prefix>/opt/leasefs/runtime</prefix><filemode>644</filemode></mapper>
+                    </data>
+                    <data>
+                      <type>directory</type><src>${project.build.directory}/runtime</src>
+                      <includes>bin/*,lib/jspawnhelper</includes>
+                      <mapper><type>perm</type><prefix>/opt/leasefs/runtime</prefix><filemode>755</filemode></mapper>
+                    </data>
+                    <data>
+                      <type>file</type><src>${project.basedir}/../conf/leasefs@.service</src>
+                      <dst>/usr/lib/systemd/system/leasefs@.service</dst>
+                    </data>
+                    <data>
+                      <type>file</type><src>${project.basedir}/../completions/leasefs.bash</src>
+                      <dst>/usr/share/bash-completion/completions/leasefs</dst>
+                    </data>
+                    <data>
+                      <type>file</type><src>${project.basedir}/../NOTICE</src>
+                      <dst>/usr/share/doc/leasefs/copyright</dst>
+                    </data>
+                    <data>
+                      <type>file</type><src>${project.basedir}/../deploy/debian/leasefs-setup</src>
+                      <dst>/usr/sbin/leasefs-setup</dst>
+                      <mapper><type>perm</type><filemode>755</filemode></mapper>
+                    </data>
+                    <data>
+                      <type>link</type><linkName>/usr/bin/leasefs</linkName>
+                      <linkTarget>/opt/leasefs/bin/leasefs</linkTarget>
+                    </data>
+                    <data>
+                      <type>link</type><linkName>/usr/bin/leasefs-health</linkName>
+                      <linkTarget>/opt/leasefs/bin/leasefs-health</linkTarget>
+                    </data>
+                    <data>
+                      <type>link</type><linkName>/usr/sbin/mount.fuse.leasefs</linkName>
+                      <linkTarget>/opt/leasefs/bin/mount.fuse.leasefs</linkTarget>
+                    </data>
+                    <data>
+                      <type>link</type><linkName>/usr/sbin/umount.fuse.leasefs</linkName>
+                      <linkTarget>/opt/leasefs/bin/umount.fuse.leasefs</linkTarget>
+                    </data>
+                  </dataSet>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- Maven on JDK 25 selects no toolchain, and the jlink on PATH may be another JDK's. -->
+    <profile>
+      <id>own-jlink</id>
+      <activation><jdk>[25,26)</jdk></activation>
+      <properties><jlink>${java.home}/bin/jlink</jlink></properties>
+    </profile>
+    <profile>
+      <id>arm64</id>
+      <activation><os><arch>aarch64</arch></os></activation>
+      <properties><deb.architecture>arm64</deb.architecture></properties>
     </profile>
   </profiles>
 </project>

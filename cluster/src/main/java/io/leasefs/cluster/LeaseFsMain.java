@@ -41,6 +41,7 @@ public final class LeaseFsMain {
     catalogue.add(Group.SERVICES, "mount", "io.leasefs.fuse.MountCommand");
     catalogue.add(Group.SERVICES, "s3", "io.leasefs.s3.S3Command");
     catalogue.add(Group.SERVICES, "csi", "io.leasefs.csi.CsiCommand");
+    catalogue.add(Group.TOOLS, "init", "io.leasefs.cluster.init.InitCommand");
     catalogue.add(Group.TOOLS, "certs", "io.leasefs.cluster.cli.CertsCommand");
     catalogue.add(Group.TOOLS, "demo", "io.leasefs.tools.cli.DemoCommand");
     catalogue.add(Group.TOOLS, "simulate", "io.leasefs.tools.cli.SimulateCommand");

@@ -1,14 +1,11 @@
 package io.leasefs.cli.config;
 
-import static io.leasefs.common.error.LeaseFsException.invalid;
-
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.context.ContextFile;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
@@ -113,9 +110,7 @@ final class ContextCommand extends CommandGroup {
 
     @Override
     protected int run() throws IOException {
-      if (name.isBlank() || !Printable.of(name).equals(name)) {
-        throw invalid("not a context name: '" + name + "'", "use a name such as prod");
-      }
+      ContextFile.checkName(name);
       List<String> addresses =
           LeaseFsConfig.of(String.join(",", masters)).masters().stream()
               .map(ServerAddress::toString)

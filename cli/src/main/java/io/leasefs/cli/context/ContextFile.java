@@ -2,6 +2,7 @@ package io.leasefs.cli.context;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.cli.output.Printable;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -66,6 +67,14 @@ public record ContextFile(
             ? Path.of(base)
             : Path.of(environment.getOrDefault("HOME", "."), ".config");
     return directory.resolve("leasefs").resolve("config.yaml");
+  }
+
+  /** Returns the name, or fails if a context cannot have it. */
+  public static String checkName(String name) {
+    if (name.isBlank() || !Printable.of(name).equals(name)) {
+      throw invalid("not a context name: '" + name + "'", "use a name such as prod");
+    }
+    return name;
   }
 
   /** Reads the file. A missing file counts as empty, and an unreadable one is an error. */

@@ -12,9 +12,6 @@ import java.io.UncheckedIOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -27,7 +24,6 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
 import java.util.List;
-import java.util.Objects;
 import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.x509.BasicConstraints;
@@ -187,7 +183,7 @@ public final class CertificateAuthority {
         for (X509Certificate authority : bundle.certificates()) {
           trusted.append(pem("CERTIFICATE", authority.getEncoded()));
         }
-        replace(files.ca(), trusted.toString(), "rw-r--r--");
+        AtomicFiles.replace(files.ca(), trusted.toString(), "rw-r--r--");
       }
       return files;
     } catch (IOException e) {
@@ -242,30 +238,13 @@ public final class CertificateAuthority {
         draft
             .build(new JcaContentSignerBuilder(Pem.signatureAlgorithm(signer)).build(signer))
             .getEncoded();
-    replace(files.key(), pem("PRIVATE KEY", pair.getPrivate().getEncoded()), "rw-------");
-    replace(files.cert(), pem("CERTIFICATE", signed), "rw-r--r--");
+    AtomicFiles.replace(
+        files.key(), pem("PRIVATE KEY", pair.getPrivate().getEncoded()), "rw-------");
+    AtomicFiles.replace(files.cert(), pem("CERTIFICATE", signed), "rw-r--r--");
   }
 
   private static String pem(String label, byte[] der) {
     String body = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
     return "-----BEGIN " + label + "-----\n" + body + "\n-----END " + label + "-----\n";
-  }
-
-  /** Atomically replaces a file, setting its permissions before any content is written. */
-  private static void replace(Path file, String text, String mode) throws IOException {
-    Path parent =
-        Files.createDirectories(Objects.requireNonNull(file.toAbsolutePath().getParent()));
-    Path temporary =
-        Files.createTempFile(
-            parent,
-            ".",
-            ".new",
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode)));
-    try {
-      Files.writeString(temporary, text, StandardOpenOption.SYNC);
-      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-    } finally {
-      Files.deleteIfExists(temporary);
-    }
   }
 }

@@ -1,0 +1,94 @@
+package io.leasefs.cluster.init;
+
+import com.google.common.net.InetAddresses;
+import io.leasefs.cluster.init.Inventory.Host;
+import io.leasefs.common.config.Credentials;
+import io.leasefs.common.model.ServerAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** The configuration files of one host, with the paths of the Debian package. */
+record HostSettings(Inventory inventory, Host host) {
+  static final int S3_PORT = 9000;
+
+  /** All gateways have this identity, so that each can continue the uploads of another. */
+  static final String GATEWAY = "s3";
+
+  private static final int MASTER_PORT = 9800;
+  private static final int MASTER_ADMIN_PORT = 9801;
+  private static final int RAFT_PORT = 9803;
+  private static final int CHUNKSERVER_PORT = 9810;
+  private static final int CHUNKSERVER_ADMIN_PORT = 9811;
+  private static final int DIRECT_PORT = 9812;
+  private static final int S3_ADMIN_PORT = 9001;
+  private static final Path CERTIFICATES = Path.of("/etc/leasefs/tls");
+
+  String master() {
+    String peers =
+        inventory.masters().stream()
+            .map(peer -> peer.number() + "=" + peer.address(RAFT_PORT))
+            .collect(Collectors.joining(","));
+    return line("id", host.number())
+        + line("data", "/var/lib/leasefs/master")
+        + line("peers", peers)
+        + line("listen", everywhere(MASTER_PORT))
+        + line("advertise", host.address(MASTER_PORT))
+        + line("listen.raft", everywhere(RAFT_PORT))
+        + line("admin", everywhere(MASTER_ADMIN_PORT))
+        + line("advertise.admin", host.address(MASTER_ADMIN_PORT))
+        + line("election.timeout", "1s")
+        + line("backup.dir", "/var/backups/leasefs")
+        + (inventory.hosts().size() == 1 ? line("replication", 1) : "")
+        + tls(host.master());
+  }
+
+  String chunkServer() {
+    return line("name", host.chunkServer())
+        + line("data", "/var/lib/leasefs/chunkserver")
+        + masters()
+        + line("listen", everywhere(CHUNKSERVER_PORT))
+        + line("advertise", host.address(CHUNKSERVER_PORT))
+        + line("admin", everywhere(CHUNKSERVER_ADMIN_PORT))
+        + line("direct-read.port", DIRECT_PORT)
+        + tls(host.chunkServer());
+  }
+
+  /** The admin port is on loopback, because a gateway's has no authentication. */
+  String gateway() {
+    Credentials https = Credentials.in(CERTIFICATES, GATEWAY);
+    return masters()
+        + line("listen", everywhere(S3_PORT))
+        + (InetAddresses.isInetAddress(host.name()) ? "" : line("domain", host.name()))
+        + line("admin", "127.0.0.1:" + S3_ADMIN_PORT)
+        + line("keys", "/etc/leasefs/s3.keys")
+        + line("private-buckets", true)
+        + line("https.cert", https.cert())
+        + line("https.key", https.key())
+        + tls(GATEWAY);
+  }
+
+  static List<String> masterAddresses(Inventory inventory) {
+    return inventory.masters().stream().map(master -> master.address(MASTER_PORT)).toList();
+  }
+
+  private String masters() {
+    return line("master", String.join(",", masterAddresses(inventory)));
+  }
+
+  private ServerAddress everywhere(int port) {
+    return new ServerAddress(host.name().contains(":") ? "::" : "0.0.0.0", port);
+  }
+
+  private static String tls(String name) {
+    Credentials files = Credentials.in(CERTIFICATES, name);
+    return line("tls.cert", files.cert())
+        + line("tls.key", files.key())
+        + line("tls.ca", files.ca());
+  }
+
+  /** Quotes an IPv6 address, which would look like a list. */
+  private static String line(String key, Object value) {
+    return key + ": " + (value.toString().startsWith("[") ? "'" + value + "'" : value) + "\n";
+  }
+}

@@ -1,0 +1,5 @@
+/** {@code leasefs init}: the certificates and settings of a new cluster's hosts. */
+@NullMarked
+package io.leasefs.cluster.init;
+
+import org.jspecify.annotations.NullMarked;
