@@ -17,7 +17,7 @@ final class MiniCertificates {
   private MiniCertificates() {}
 
   /** Renews the certificates of the servers and the administrator. An existing CA is kept. */
-  static void issueAll(MiniConfig config) {
+  static void issueAll(MiniConfig config, Hosts hosts) {
     List<Identity> all = new ArrayList<>(List.of(new Identity(ADMIN, Role.ADMIN)));
     for (int i = 1; i <= config.masters(); i++) {
       all.add(new Identity("master" + i, Role.MASTER));
@@ -30,7 +30,7 @@ final class MiniCertificates {
     for (Identity identity : all) {
       authority.issue(
           identity,
-          identity.role() == Role.ADMIN ? List.of() : CertificateAuthority.LOOPBACK,
+          identity.role() == Role.ADMIN ? List.of() : hosts.certificateNames(identity.name()),
           from,
           from.plus(CertificateAuthority.VALIDITY),
           directory(config));

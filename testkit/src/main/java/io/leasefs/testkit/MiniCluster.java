@@ -50,9 +50,9 @@ public final class MiniCluster implements AutoCloseable {
   private static final String MASTER_MAIN = "io.leasefs.master.MasterMain";
   private static final String CHUNKSERVER_MAIN = "io.leasefs.chunkserver.ChunkServerMain";
   private static final String ADMIN_SUFFIX = "-admin";
-  private static final String ANY_PORT = "127.0.0.1:0";
 
   private final MiniConfig config;
+  private final Hosts hosts;
   private final List<ServerChild> masters;
   private final List<ServerChild> chunkServers;
   private final Thread hook;
@@ -65,8 +65,9 @@ public final class MiniCluster implements AutoCloseable {
   private boolean stopped;
 
   private MiniCluster(
-      MiniConfig config, List<ServerChild> masters, List<ServerChild> chunkServers) {
+      MiniConfig config, Hosts hosts, List<ServerChild> masters, List<ServerChild> chunkServers) {
     this.config = config;
+    this.hosts = hosts;
     this.masters = masters;
     this.chunkServers = Collections.unmodifiableList(chunkServers);
 
@@ -81,18 +82,25 @@ public final class MiniCluster implements AutoCloseable {
    *     start; the others are then stopped
    */
   public static MiniCluster start(MiniConfig config) throws IOException {
-    return startWith(config, config.chunkServers());
+    return start(config, Hosts.LOOPBACK);
+  }
+
+  /** Like {@link #start(MiniConfig)}, on the given hosts. */
+  public static MiniCluster start(MiniConfig config, Hosts hosts) throws IOException {
+    hosts.require(config.masters(), config.chunkServers());
+    return startWith(config, hosts, config.chunkServers());
   }
 
   /** Starts only the master, for callers that bring their own chunkservers. */
   public static MiniCluster startMasterOnly(MiniConfig config) throws IOException {
-    return startWith(config, 0);
+    return startWith(config, Hosts.LOOPBACK, 0);
   }
 
-  private static MiniCluster startWith(MiniConfig config, int count) throws IOException {
+  private static MiniCluster startWith(MiniConfig config, Hosts hosts, int count)
+      throws IOException {
     Files.createDirectories(config.folder().resolve("log"));
     if (config.secure()) {
-      MiniCertificates.issueAll(config);
+      MiniCertificates.issueAll(config, hosts);
     }
     List<ServerChild> chunkServers = new ArrayList<>();
     for (int i = 1; i <= count; i++) {
@@ -100,16 +108,17 @@ public final class MiniCluster implements AutoCloseable {
       List<String> flags = new ArrayList<>();
       flags.addAll(List.of("--name", name));
       flags.addAll(List.of("--data", config.folder().resolve(name).toString()));
-      flags.addAll(List.of("--admin", ANY_PORT));
+      flags.addAll(List.of("--admin", hosts.hostOf(name) + ":0"));
       flags.addAll(MiniCertificates.flags(config, name));
       flags.addAll(config.chunkServerFlags());
       flags.addAll(config.ownFlags().getOrDefault(name, List.of()));
       if (!flags.contains("--rack")) {
         flags.addAll(List.of("--rack", "r" + (i + 1) / 2));
       }
-      chunkServers.add(child(config, name, CHUNKSERVER_MAIN, flags));
+      chunkServers.add(child(config, hosts, name, CHUNKSERVER_MAIN, flags));
     }
-    MiniCluster cluster = new MiniCluster(config, masterChildren(config), chunkServers);
+    MiniCluster cluster =
+        new MiniCluster(config, hosts, masterChildren(config, hosts), chunkServers);
     Runtime.getRuntime().addShutdownHook(cluster.hook);
     try {
       cluster.startMaster();
@@ -129,18 +138,18 @@ public final class MiniCluster implements AutoCloseable {
     return cluster;
   }
 
-  private static List<ServerChild> masterChildren(MiniConfig config) throws IOException {
+  private static List<ServerChild> masterChildren(MiniConfig config, Hosts hosts)
+      throws IOException {
     StringJoiner peers = new StringJoiner(",");
     for (int i = 1; i <= config.masters(); i++) {
-      peers.add(i + "=" + FreePorts.next());
+      peers.add(i + "=" + hosts.address(MASTER + i, FreePorts.next().port()));
     }
     List<ServerChild> masters = new ArrayList<>();
     for (int i = 1; i <= config.masters(); i++) {
       String name = config.masterNames().get(i - 1);
       List<String> flags = new ArrayList<>(List.of("--id", Integer.toString(i)));
-      flags.addAll(
-          List.of(
-              "--admin", new SavedPorts(config.folder()).choose(name + ADMIN_SUFFIX).toString()));
+      int adminPort = new SavedPorts(config.folder()).choose(name + ADMIN_SUFFIX).port();
+      flags.addAll(List.of("--admin", hosts.address(name, adminPort).toString()));
       flags.addAll(List.of("--data", config.folder().resolve(name).toString()));
       flags.addAll(MiniCertificates.flags(config, MASTER + i));
       flags.addAll(config.masterFlags());
@@ -148,7 +157,7 @@ public final class MiniCluster implements AutoCloseable {
       if (config.masters() > 1 && !flags.contains("--peers")) {
         flags.addAll(List.of("--peers", peers.toString()));
       }
-      masters.add(child(config, name, MASTER_MAIN, flags));
+      masters.add(child(config, hosts, name, MASTER_MAIN, flags));
     }
     return List.copyOf(masters);
   }
@@ -191,8 +200,9 @@ public final class MiniCluster implements AutoCloseable {
   }
 
   private static ServerChild child(
-      MiniConfig config, String name, String mainClass, List<String> flags) {
-    List<String> command = new ArrayList<>(javaCommand(config));
+      MiniConfig config, Hosts hosts, String name, String mainClass, List<String> flags) {
+    List<String> command = new ArrayList<>(hosts.commandPrefix(name));
+    command.addAll(javaCommand(config));
     command.add(mainClass);
     command.add("--end-with-input"); // The child exits when this JVM does, even on kill -9.
     command.addAll(flags);
@@ -369,7 +379,9 @@ public final class MiniCluster implements AutoCloseable {
   /** Avoids ephemeral ports, which another server could be assigned while the master is down. */
   private ServerAddress listenAddress(ServerChild master) {
     ServerAddress previous = masterAddresses.get(master);
-    return previous == null ? new SavedPorts(config.folder()).choose(master.name()) : previous;
+    return previous == null
+        ? hosts.address(master.name(), new SavedPorts(config.folder()).choose(master.name()).port())
+        : previous;
   }
 
   /**
@@ -394,7 +406,11 @@ public final class MiniCluster implements AutoCloseable {
 
   private void launch(ServerChild chunkServer) {
     chunkServer.start(
-        List.of("--master", Joiner.on(',').join(masterAddresses()), "--listen", ANY_PORT));
+        List.of(
+            "--master",
+            Joiner.on(',').join(masterAddresses()),
+            "--listen",
+            hosts.hostOf(chunkServer.name()) + ":0"));
   }
 
   /** Starts a server that was stopped or killed and waits until it serves. */

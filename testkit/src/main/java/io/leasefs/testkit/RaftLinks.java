@@ -27,6 +27,17 @@ public final class RaftLinks implements AutoCloseable {
 
   private final Set<String> isolated = ConcurrentHashMap.newKeySet();
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final Hosts hosts;
+
+  /** Creates a relay for masters on the loopback interface. */
+  public RaftLinks() {
+    this(Hosts.LOOPBACK);
+  }
+
+  /** Creates a relay for masters on these hosts. */
+  public RaftLinks(Hosts hosts) {
+    this.hosts = hosts;
+  }
 
   /** Returns the configuration with its masters connected through this relay. */
   public MiniConfig connect(MiniConfig config) throws IOException {
@@ -34,10 +45,10 @@ public final class RaftLinks implements AutoCloseable {
       return config;
     }
     List<ServerAddress> ports = new ArrayList<>();
-    for (int i = 0; i < config.masters(); i++) {
-      ports.add(FreePorts.next());
-    }
     List<String> names = config.masterNames();
+    for (String name : names) {
+      ports.add(hosts.address(name, FreePorts.next().port()));
+    }
     Map<String, List<String>> flags = new HashMap<>(config.ownFlags());
     for (String name : names) {
       StringJoiner peers = new StringJoiner(",");
@@ -65,7 +76,7 @@ public final class RaftLinks implements AutoCloseable {
   }
 
   private ServerAddress relay(Set<String> ends, ServerAddress target) throws IOException {
-    ServerSocket listener = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
+    ServerSocket listener = new ServerSocket(0, 0, InetAddress.getAllByName(hosts.ownHost())[0]);
     threads.execute(
         () -> {
           try (listener) {
@@ -77,12 +88,12 @@ public final class RaftLinks implements AutoCloseable {
             // The relay was closed.
           }
         });
-    return new ServerAddress(target.host(), listener.getLocalPort());
+    return new ServerAddress(hosts.ownHost(), listener.getLocalPort());
   }
 
   private void serve(Set<String> ends, Socket caller, ServerAddress target) {
     try (caller;
-        Socket callee = new Socket(InetAddress.getLoopbackAddress(), target.port())) {
+        Socket callee = new Socket(InetAddress.getAllByName(target.host())[0], target.port())) {
       threads.execute(() -> copy(ends, callee, caller));
       copy(ends, caller, callee);
     } catch (IOException | RejectedExecutionException e) {

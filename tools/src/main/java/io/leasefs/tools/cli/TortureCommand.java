@@ -7,6 +7,7 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.testkit.Hosts;
 import io.leasefs.tools.torture.MixReport;
 import io.leasefs.tools.torture.ResourceLevels;
 import io.leasefs.tools.torture.run.HistoryCheck;
@@ -96,6 +97,11 @@ public final class TortureCommand extends BaseCommand {
   @Option(names = "--no-mounts", description = "Run without mounts, for a machine without FUSE.")
   private boolean noMounts;
 
+  @Option(
+      names = "--net",
+      description = "Run each server on its own host, within 'leasefs-net run --no-cluster'.")
+  private boolean net;
+
   @Override
   protected int run() throws Exception {
     List<String> chosen =
@@ -138,7 +144,8 @@ public final class TortureCommand extends BaseCommand {
                 streams().err().println(line);
               }
             });
-    TortureVerdict verdict = torture.run(keep, secure, !grpc);
+    TortureVerdict verdict =
+        torture.run(keep, secure, !grpc, net ? Hosts.LEASEFS_NET : Hosts.LOOPBACK);
     out().event(json(verdict), text(verdict));
     return verdict.passed() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.testkit.Hosts;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.tools.torture.MixReport;
@@ -38,7 +39,7 @@ class TortureTest {
             List.of(),
             (seconds, line) ->
                 System.out.println(String.format(Locale.ROOT, "[%7.1fs] %s", seconds, line)));
-    TortureVerdict verdict = torture.run(false, false, true);
+    TortureVerdict verdict = torture.run(false, false, true, Hosts.LOOPBACK);
     System.out.println(verdict);
     assertThat(verdict.failures()).isEmpty();
     assertThat(verdict.passed()).isTrue();

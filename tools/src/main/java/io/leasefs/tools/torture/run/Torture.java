@@ -8,6 +8,7 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.testkit.Hosts;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.testkit.RaftLinks;
@@ -143,8 +144,9 @@ public final class Torture {
    * @param secure whether it uses mutual TLS
    * @param directPort whether data may bypass gRPC
    */
-  public TortureVerdict run(boolean keep, boolean secure, boolean directPort)
+  public TortureVerdict run(boolean keep, boolean secure, boolean directPort, Hosts hosts)
       throws IOException, InterruptedException {
+    hosts.require(masterCount, NODES);
     if (mounts) {
       Frontends.checkMountSupport();
     } else {
@@ -179,8 +181,8 @@ public final class Torture {
     if (!clocks.driftPpm().isEmpty()) {
       tell("wrong clocks: " + clocks + "; wall clocks are off by up to a day");
     }
-    try (RaftLinks links = new RaftLinks();
-        MiniCluster cluster = MiniCluster.start(links.connect(withRacksAndDisks(config)))) {
+    try (RaftLinks links = new RaftLinks(hosts);
+        MiniCluster cluster = MiniCluster.start(links.connect(withRacksAndDisks(config)), hosts)) {
       return keepUnlessPassed(cluster, () -> runOn(cluster, links, directPort));
     }
   }
