@@ -1,5 +1,6 @@
 package io.leasefs.simulator.workload;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 final class Copies {
   private final ClientStack client;
   private final SnapshotRules rules;
+  private int clones;
 
   Copies(ClientStack client, SnapshotRules rules) {
     this.client = client;
@@ -42,16 +44,28 @@ final class Copies {
     return !view.snapshots().schedules().directories().isEmpty();
   }
 
-  /** Makes a clone that will not be written. */
+  /** Makes a clone that will not be written. Every other one keeps its times. */
   CompletableFuture<SnapshotRules.Copy> clone(FilePath source, FilePath target) {
     SnapshotRules.Copy copy = rules.expect(source, target);
-    return writableClone(source, target).thenApply(_ -> copy);
+    return (clones++ % 2 == 0 ? preservingClone(source, target) : writableClone(source, target))
+        .thenApply(_ -> copy);
+  }
+
+  /** Makes an ordinary clone until the upgrade is finalized. */
+  private CompletableFuture<FileStatus> preservingClone(FilePath source, FilePath target) {
+    return Futures.ifUnsupported(
+        request(source, target, SnapshotApi.CloneMode.PRESERVE),
+        () -> writableClone(source, target));
   }
 
   CompletableFuture<FileStatus> writableClone(FilePath source, FilePath target) {
+    return request(source, target, SnapshotApi.CloneMode.CREATE);
+  }
+
+  private CompletableFuture<FileStatus> request(
+      FilePath source, FilePath target, SnapshotApi.CloneMode mode) {
     return client.router.change(
-        "clone " + source,
-        (master, id) -> master.cloneTree(id, source, target, SnapshotApi.CloneMode.CREATE));
+        "clone " + source, (master, id) -> master.cloneTree(id, source, target, mode));
   }
 
   CompletableFuture<?> delete(SnapshotRules.Copy copy) {

@@ -146,11 +146,25 @@ public final class SnapshotRules implements Checks.LogObserver {
     }
     List<Entry> now = entries(view, copy.target);
     if (copy.entries == null) {
-      appeared(copy, now, entries(view, copy.source));
+      List<Entry> sources = entries(view, copy.source);
+      appeared(copy, now, sources);
+      if (operation instanceof Operation.CopyTree tree
+          && tree.kind() == Operation.CopyTree.Kind.CLONE_PRESERVING
+          && !modificationTimes(now).equals(modificationTimes(sources))) {
+        violated(copy.target + " does not have the times of " + copy.source);
+      }
     } else if (!now.equals(copy.entries)) {
       violated(operation + " changes " + copy.target + ": " + difference(copy.entries, now));
     }
     return true;
+  }
+
+  private static List<Long> modificationTimes(List<Entry> entries) {
+    return entries.stream()
+        .map(Entry::status)
+        .filter(Trees::isFile)
+        .map(FileStatus::modifiedMillis)
+        .toList();
   }
 
   private void appeared(Copy copy, List<Entry> entries, List<Entry> sources) {

@@ -7,10 +7,12 @@ import com.google.common.collect.MapDifference;
 import com.google.common.collect.Maps;
 import com.google.common.collect.SetMultimap;
 import io.leasefs.client.FileWriter;
+import io.leasefs.client.LeaseFs;
 import io.leasefs.client.Snapshots;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.Difference;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.tools.torture.Workload.Step;
 import java.io.IOException;
 import java.util.List;
@@ -22,13 +24,22 @@ final class SnapshotWorkload implements Workload {
   private static final int FILE_BYTES = 2 * MIB;
   private static final int SMALL_FILE_BYTES = 16 << 10;
 
+  private final LeaseFs admin;
+  private final Upgrade upgrade;
+
+  SnapshotWorkload(Clients clients, Upgrade upgrade) {
+    this.admin = clients.admin();
+    this.upgrade = upgrade;
+  }
+
   @Override
   public List<Step> steps() {
     return List.of(
         new Step("snapshot-append", this::whileAppending),
         new Step("snapshot-overwrite", this::overwriteAndDiff),
         new Step("snapshot-restore", this::deleteAndRestore),
-        new Step("clone", this::cloneAndChange));
+        new Step("clone", this::cloneAndChange),
+        new Step("clone-preserving", this::cloneAsAdministrator));
   }
 
   private void whileAppending(CheckedDirectory directory) {
@@ -102,5 +113,24 @@ final class SnapshotWorkload implements Workload {
     directory.truncate(target);
     directory.verify();
     directory.delete(directory.random().nextBoolean() ? source : target, true);
+  }
+
+  /** The CSI driver copies volumes like this. The owner must still be able to write to the copy. */
+  private void cloneAsAdministrator(CheckedDirectory directory)
+      throws IOException, InterruptedException {
+    upgrade.finish();
+    String source = directory.newFile(SMALL_FILE_BYTES);
+    String target = directory.newName();
+    directory.change(
+        new Change.Clone(source, target),
+        () ->
+            admin.clone(
+                directory.path(source), directory.path(target), SnapshotApi.CloneMode.PRESERVE));
+    FileStatus original = admin.stat(directory.path(source));
+    FileStatus copy = admin.stat(directory.path(target));
+    Violation.unless(
+        copy.owner().equals(original.owner()) && copy.modifiedMillis() == original.modifiedMillis(),
+        copy + " does not have the owner and time of " + original);
+    directory.overwrite(target, SMALL_FILE_BYTES);
   }
 }

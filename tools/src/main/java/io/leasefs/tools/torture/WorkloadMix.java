@@ -79,7 +79,7 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(ConcatRaceWorkload.NAME, new ConcatRaceWorkload(clients));
     workloads.put(RenameWorkload.NAME, new RenameWorkload(clients));
     workloads.put(TrashWorkload.NAME, new TrashWorkload());
-    workloads.put(SnapshotWorkload.NAME, new SnapshotWorkload());
+    workloads.put(SnapshotWorkload.NAME, new SnapshotWorkload(clients, upgrade));
     workloads.put(SnapshotAllWorkload.NAME, new SnapshotAllWorkload(clients, root));
     workloads.put(ScheduleWorkload.NAME, new ScheduleWorkload(clients, upgrade));
     workloads.put(AttributeWorkload.NAME, new AttributeWorkload());
