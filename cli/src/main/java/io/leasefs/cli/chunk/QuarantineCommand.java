@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
         """
 
         Such replicas appear after a master is restored from an old backup. They are set aside
-        so that their data can be recovered.
+        instead of being deleted. No command turns them into a file.
 
         Examples:
           leasefs quarantine ls

@@ -20,9 +20,9 @@ import picocli.CommandLine.Option;
         configuration file: $LEASEFS_CONFIG, or leasefs/config.yaml in $XDG_CONFIG_HOME or
         ~/.config.
 
-        The file's keys are current, previous, timeout, deadline, output and contexts. Each
-        context has masters, and optionally cluster (the expected id) and folder (the data of
-        a mini-cluster).
+        The file's keys are current, previous, timeout, deadline, output, rack and contexts. Each
+        context has masters, and optionally cluster (the expected id), tls-cert, tls-key, tls-ca
+        and folder (the data of a mini-cluster).
 
         Examples:
           leasefs config view

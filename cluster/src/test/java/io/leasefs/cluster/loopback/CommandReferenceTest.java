@@ -75,7 +75,7 @@ class CommandReferenceTest {
     page.append(String.join(" ", spec.usageMessage().description())).append('\n');
     page.append("\n```text\n").append(synopsis.replace("Usage: ", "")).append("\n```\n");
     if (!footer[0].isBlank()) {
-      page.append('\n').append(footer[0].strip()).append('\n');
+      page.append('\n').append(footer[0].strip().replace("%%", "%")).append('\n');
     }
     arguments(spec);
     page.append("\n```bash\n").append(footer[1].stripIndent()).append("\n```\n");
