@@ -16,7 +16,6 @@ import io.leasefs.proto.v1.ProbeLinksRequest;
 import io.leasefs.proto.v1.ReadClockRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.commonmark.node.Link;
 
 /** Both ends of {@link DiagnosticsApi}; see {@link MethodTable}. */
 public record DiagnosticsRpcs(RemoteCalls calls) implements DiagnosticsApi {
