@@ -23,7 +23,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.commonmark.node.Link;
 
 /** The diagnostics that masters and chunkservers have in common, on one listener. Thread-safe. */
 public abstract class HostDiagnostics implements DiagnosticsApi {
