@@ -1,0 +1,62 @@
+{{- if .Values.s3.enabled }}
+{{- with dict "root" . "name" "s3" "values" .Values.s3 "identity" "s3" }}
+apiVersion: v1
+kind: Service
+metadata: {{- include "leasefs.metadata" . | nindent 2 }}
+spec:
+  type: {{ .values.serviceType }}
+  selector: {{- include "leasefs.labels" . | nindent 4 }}
+  ports:
+    - {name: s3, port: 9000}
+---
+{{ include "leasefs.disruptionBudget" . }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {{- include "leasefs.metadata" . | nindent 2 }}
+spec:
+  replicas: {{ .values.replicas }}
+  strategy:
+    rollingUpdate: {maxUnavailable: 0}
+  {{- include "leasefs.pod" . | nindent 2 }}
+      {{- include "leasefs.spread" . | nindent 6 }}
+      containers:
+        - name: s3
+          {{- include "leasefs.container" . | nindent 10 }}
+          securityContext: {{- include "leasefs.unprivileged" . | nindent 12 }}
+          args: {{- include "leasefs.args" . | nindent 12 }}
+          env:
+            {{- include "leasefs.env" . | nindent 12 }}
+            - {name: LEASEFS_LISTEN, value: "0.0.0.0:9000"}
+            - {name: LEASEFS_ADMIN, value: "0.0.0.0:9801"}
+            - {name: LEASEFS_DOMAIN, value: {{ include "leasefs.name" $ }}-s3.{{ include "leasefs.domain" $ }}}
+            - {name: LEASEFS_KEYS, value: /keys/keys}
+            - {name: LEASEFS_PRIVATE_BUCKETS, value: "true"}
+            {{- if .values.httpsSecret }}
+            - {name: LEASEFS_HTTPS_CERT, value: /https/tls.crt}
+            - {name: LEASEFS_HTTPS_KEY, value: /https/tls.key}
+            {{- end }}
+          ports:
+            - {name: s3, containerPort: 9000}
+            - {name: admin, containerPort: 9801}
+          {{- include "leasefs.probes" . | nindent 10 }}
+          lifecycle:
+            # Requests keep arriving until every node has removed the pod from the Service.
+            preStop:
+              exec: {command: [sleep, "5"]}
+          volumeMounts:
+            {{- include "leasefs.mounts" . | nindent 12 }}
+            - {name: keys, mountPath: /keys, readOnly: true}
+            {{- if .values.httpsSecret }}
+            - {name: https, mountPath: /https, readOnly: true}
+            {{- end }}
+      volumes:
+        {{- include "leasefs.volumes" . | nindent 8 }}
+        - name: keys
+          secret: {secretName: {{ quote .values.keysSecret }}, defaultMode: 0440}
+        {{- with .values.httpsSecret }}
+        - name: https
+          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+        {{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,82 @@
+{{- $master := dict "root" . "name" "master" "values" .Values.master "identity" "master$(NUMBER)" "server" true }}
+{{- $chunkserver := dict "root" . "name" "chunkserver" "values" .Values.chunkserver "identity" "cs$(NUMBER)" "server" true }}
+{{- range list $master $chunkserver }}
+{{- $isMaster := eq .name "master" }}
+{{- $host := include "leasefs.host" (list $ .name "$(NUMBER)") }}
+---
+apiVersion: v1
+kind: Service
+metadata: {{- include "leasefs.metadata" . | nindent 2 }}
+spec:
+  clusterIP: None
+  # Servers must find each other to become ready.
+  publishNotReadyAddresses: true
+  selector: {{- include "leasefs.labels" . | nindent 4 }}
+  ports:
+    - {name: rpc, port: 9800}
+    - {name: admin, port: 9801}
+---
+{{ include "leasefs.disruptionBudget" . }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {{- include "leasefs.metadata" . | nindent 2 }}
+spec:
+  serviceName: {{ include "leasefs.name" $ }}-{{ .name }}
+  replicas: {{ $isMaster | ternary 3 .values.replicas }}
+  ordinals: {start: 1}
+  # No master is ready alone. Upgrades still replace one pod at a time.
+  podManagementPolicy: Parallel
+  {{- include "leasefs.pod" . | nindent 2 }}
+      {{- include "leasefs.spread" . | nindent 6 }}
+      containers:
+        - name: {{ .name }}
+          {{- include "leasefs.container" . | nindent 10 }}
+          securityContext: {{- include "leasefs.unprivileged" . | nindent 12 }}
+          {{- if not $isMaster }}
+          command: [tini, --, bash, -c, 'LEASEFS_RACK=${ZONE:-$NODE} exec leasefs "$@"', bash]
+          {{- end }}
+          args: {{- include "leasefs.args" . | nindent 12 }}
+          env:
+            {{- include "leasefs.env" . | nindent 12 }}
+            - {name: LEASEFS_DATA, value: /data/{{ .name }}}
+            - {name: LEASEFS_LISTEN, value: "0.0.0.0:9800"}
+            - {name: LEASEFS_ADVERTISE, value: "{{ $host }}:9800"}
+            - {name: LEASEFS_ADMIN, value: "0.0.0.0:9801"}
+            {{- if $isMaster }}
+            - {name: LEASEFS_ID, value: $(NUMBER)}
+            - {name: LEASEFS_PEERS, value: {{ include "leasefs.peers" $ | quote }}}
+            - {name: LEASEFS_LISTEN_RAFT, value: "0.0.0.0:9803"}
+            - {name: LEASEFS_ELECTION_TIMEOUT, value: 1s}
+            # Replacing a pod can take minutes, and a clean stop counts as a crash if the leader stops at the same time.
+            - {name: LEASEFS_REPAIR_DELAY_CRASH, value: 5m}
+            - {name: LEASEFS_BACKUP_DIR, value: /data/backups}
+            {{- else }}
+            - {name: LEASEFS_NAME, value: {{ .identity }}}
+            - {name: LEASEFS_DIRECT_READ_PORT, value: "9803"}
+            # Kubernetes 1.35 and later copy this label from the node.
+            - name: ZONE
+              valueFrom:
+                fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
+            {{- end }}
+          ports:
+            - {name: rpc, containerPort: 9800}
+            - {name: admin, containerPort: 9801}
+            - {name: {{ $isMaster | ternary "raft" "direct" }}, containerPort: 9803}
+          {{- include "leasefs.probes" . | nindent 10 }}
+          volumeMounts:
+            {{- include "leasefs.mounts" . | nindent 12 }}
+            - {name: data, mountPath: /data}
+      volumes: {{- include "leasefs.volumes" . | nindent 8 }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .values.storage.size }}}
+{{- end }}

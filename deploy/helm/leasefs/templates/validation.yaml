@@ -1,0 +1,21 @@
+{{/* Checks that the schema cannot make, or cannot explain. */}}
+{{- if not .Values.image }}
+{{- fail "image is not set: build the project's Dockerfile, push it, and pass --set image=NAME:TAG" }}
+{{- end }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,39}$" (include "leasefs.name" .)) }}
+{{- fail "the release name does not fit into host names: use a letter, then up to 31 letters, digits or hyphens" }}
+{{- end }}
+{{- if and .Values.tls.caSecret .Values.tls.secrets }}
+{{- fail "tls.caSecret and tls.secrets are both set: choose one" }}
+{{- end }}
+{{- if and .Values.s3.enabled (not .Values.s3.keysSecret) }}
+{{- fail "s3.keysSecret is not set: the gateway has no default key, so create the Secret that values.yaml describes" }}
+{{- end }}
+{{- if and .Values.csi.enabled .Values.csi.controller.enabled }}
+{{- if not .Values.csi.sidecars.registry }}
+{{- fail "csi.sidecars.registry is not set: give the registry of the Kubernetes CSI sidecars as HOST/sig-storage, or set csi.controller.enabled=false for static volumes only" }}
+{{- end }}
+{{- if has .Values.csi.storageClass.name (list .Values.master.storage.className .Values.chunkserver.storage.className) }}
+{{- fail "storage.className is the chart's own StorageClass: give the servers a class of local or block disks" }}
+{{- end }}
+{{- end }}
