@@ -123,6 +123,13 @@ public final class InitCommand extends BaseCommand {
       warn(
           "files have one replica until you remove 'replication' from master.conf and run 'setrep'");
     }
+    if (inventory.hosts().size() == 2) {
+      warn("with two hosts, writes to replicated files stop while either is down");
+    }
+    if (!before.hosts().isEmpty() && !before.equals(inventory)) {
+      note("added hosts get only a chunkserver, and replace no other host");
+      note("to correct a name before any host is set up, move " + directory + " away first");
+    }
     if (inventory.masters().size() == 1) {
       note("there is one master; see 'Three masters' in docs/operating/operations.md");
     }

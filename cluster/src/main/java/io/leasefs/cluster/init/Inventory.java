@@ -34,8 +34,14 @@ record Inventory(List<Host> hosts) {
       if (!valid) {
         throw invalid(
             "not the name or IP address of a host: '" + name + "'",
-            "write it without a port or underscores, such as fs1.example.org");
+            "separate hosts with spaces, and write no user, port, brackets or underscores");
       }
+    }
+
+    boolean isLoopback() {
+      return InetAddresses.isInetAddress(name)
+          ? InetAddresses.forString(name).isLoopbackAddress()
+          : name.equals("localhost");
     }
 
     String master() {
@@ -85,6 +91,12 @@ record Inventory(List<Host> hosts) {
         number++;
         all.add(new Host(number, name, hosts.isEmpty() && number <= masters));
       }
+    }
+    List<Host> loopback = all.stream().filter(Host::isLoopback).toList();
+    if (!loopback.isEmpty() && loopback.size() < all.size()) {
+      throw invalid(
+          "the other hosts cannot reach " + loopback.getFirst().name(),
+          "a cluster of several machines needs each one's name or address on the network");
     }
     return new Inventory(all);
   }

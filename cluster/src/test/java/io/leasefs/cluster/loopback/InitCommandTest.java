@@ -110,6 +110,33 @@ class InitCommandTest {
     assertThat(home).isEmptyDirectory();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"localhost", "127.0.0.1", "::1"})
+  void aLoopbackHostCannotJoinOtherMachines(String host) {
+    init(host, "b").mustFail(2, "cannot reach " + host);
+    assertThat(home).isEmptyDirectory();
+    init(host, "127.0.0.2").mustBe(0);
+  }
+
+  @Test
+  void twoHostsGetAWarning() {
+    assertThat(init("a", "b").mustBe(0).err()).contains("while either is down");
+  }
+
+  @Test
+  void theAdviceOnAMistypedMasterCorrectsIt() throws IOException {
+    assertThat(init("a", "b", "cc").mustBe(0).err()).doesNotContain("away");
+    assertThat(init("a", "b", "c").mustBe(0).err()).contains("move leasefs-cluster away");
+
+    Files.move(file(""), home.resolve("elsewhere"));
+    init("a", "b", "c").mustBe(0);
+
+    assertThat(home.resolve(".config/leasefs/config.yaml"))
+        .content()
+        .contains("c:9800")
+        .doesNotContain("cc:9800");
+  }
+
   @Test
   void aNewClusterNeedsAHost() {
     init().mustFail(2, "no host is given");
