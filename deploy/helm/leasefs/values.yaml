@@ -27,9 +27,10 @@ tls:
 
 # Each section with "resources" also takes nodeSelector, tolerations, priorityClassName and podAnnotations.
 master:
-  # Any settings of docs/operating/configuration.md, such as "trash.expiry: 24h".
+  # Settings of docs/operating/configuration.md, such as "trash.expiry: 24h". With --set, write trash-expiry=24h.
   settings: {}
   # Cannot be changed by an upgrade. An empty className selects the default StorageClass.
+  # It also holds the backups: 24 copies of the metadata, unless you set backup.keep.
   storage: {className: "", size: 10Gi}
   resources:
     requests: {cpu: 250m}

@@ -8,6 +8,13 @@
 {{- if and .Values.tls.caSecret .Values.tls.secrets }}
 {{- fail "tls.caSecret and tls.secrets are both set: choose one" }}
 {{- end }}
+{{- range $server := list "master" "chunkserver" }}
+{{- range $key, $_ := (get $.Values $server).settings }}
+{{- if has $key (list "data" "extra-data") }}
+{{- fail (printf "%s.settings.%s cannot be set: a server has one persistent disk, which %s.storage describes" $server $key $server) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- if and .Values.s3.enabled (not .Values.s3.keysSecret) }}
 {{- fail "s3.keysSecret is not set: the gateway has no default key, so create the Secret that values.yaml describes" }}
 {{- end }}
