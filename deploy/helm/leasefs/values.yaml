@@ -30,7 +30,7 @@ master:
   # Settings of docs/operating/configuration.md, such as "trash.expiry: 24h". With --set, write trash-expiry=24h.
   settings: {}
   # Cannot be changed by an upgrade. An empty className selects the default StorageClass.
-  # It also holds the backups: 24 copies of the metadata, unless you set backup.keep.
+  # It also holds the backups: four copies of the metadata, unless you set backup.keep.
   storage: {className: "", size: 10Gi}
   resources:
     requests: {cpu: 250m}

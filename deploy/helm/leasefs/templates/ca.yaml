@@ -11,6 +11,9 @@ data:
   {{- with lookup "v1" "Secret" .Release.Namespace (include "leasefs.caSecret" .) }}
   {{- toYaml .data | nindent 2 }}
   {{- else }}
+  {{- if lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-master" (include "leasefs.name" .)) }}
+  {{- fail (printf "the Secret %s is missing, and the running pods would not trust a new CA; restore it, or uninstall and install again" (include "leasefs.caSecret" .)) }}
+  {{- end }}
   {{- $ca := genCAWithKey (printf "LeaseFS CA %s" (randAlphaNum 8)) 3650 (genPrivateKey "ecdsa") }}
   tls.crt: {{ b64enc $ca.Cert }}
   tls.key: {{ b64enc $ca.Key }}

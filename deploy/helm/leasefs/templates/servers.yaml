@@ -51,6 +51,8 @@ spec:
             # Replacing a pod can take minutes, and a clean stop counts as a crash if the leader stops at the same time.
             - {name: LEASEFS_REPAIR_DELAY_CRASH, value: 5m}
             - {name: LEASEFS_BACKUP_DIR, value: /data/backups}
+            # They share the disk with the log.
+            - {name: LEASEFS_BACKUP_KEEP, value: "4"}
             {{- else }}
             - {name: LEASEFS_NAME, value: {{ .identity }}}
             - {name: LEASEFS_DIRECT_READ_PORT, value: "9803"}
