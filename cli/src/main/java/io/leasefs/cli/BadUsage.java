@@ -114,7 +114,9 @@ record BadUsage(String message, String hint, boolean similar) {
       return text.startsWith("Missing required option")
           ? arguments.stream()
               .map(each -> name(each) + " " + each.paramLabel())
-              .collect(Collectors.joining(", ", "", " is required"))
+              .collect(
+                  Collectors.joining(
+                      ", ", "", arguments.size() == 1 ? " is required" : " are required"))
           : name(first) + ": its " + first.paramLabel() + " is missing";
     }
     if (first.arity().min() > 1) {

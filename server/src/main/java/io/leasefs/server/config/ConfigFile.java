@@ -5,7 +5,8 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import io.leasefs.common.config.LocalPaths;
 import io.leasefs.common.config.TextFiles;
 import java.io.IOException;
-import java.nio.file.FileSystemException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -63,7 +64,12 @@ final class ConfigFile {
     } catch (TextFiles.MalformedTextException e) {
       throw invalid(file + ":" + e.line() + ": is not UTF-8 text", "save it as UTF-8");
     } catch (IOException | IllegalArgumentException e) {
-      String why = e instanceof FileSystemException ? e.getClass().getSimpleName() : e.getMessage();
+      String why =
+          switch (e) {
+            case NoSuchFileException _ -> "no such file";
+            case AccessDeniedException _ -> "permission denied";
+            default -> e.getMessage();
+          };
       throw invalid(
           file + ": cannot be read: " + why,
           "check the path and its permissions, or leave out --config and LEASEFS_CONFIG");

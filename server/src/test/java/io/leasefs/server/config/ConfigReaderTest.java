@@ -193,7 +193,8 @@ class ConfigReaderTest {
   @Test
   void missingFileAndBinaryFileAreRefused() throws IOException {
     String missing = folder.resolve("none").toString();
-    assertThat(refused("--config", missing)).hasMessageStartingWith(missing + ": cannot be read");
+    assertThat(refused("--config", missing))
+        .hasMessageStartingWith(missing + ": cannot be read: no such file");
     assertThat(refused("--config", missing).hint()).contains("--config", "LEASEFS_CONFIG");
     Path binary = Files.write(folder.resolve("binary"), new byte[] {(byte) 0xff, (byte) 0xff});
     assertThat(refused("--config", binary.toString())).hasMessageContaining("is not UTF-8 text");
