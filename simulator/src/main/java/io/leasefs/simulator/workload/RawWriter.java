@@ -291,6 +291,9 @@ final class RawWriter implements ChunkWrites.Listener {
       case WRITE -> {
         offset = position();
         length = (int) Math.min(length(), in.spec().capacityBytes() - offset);
+        if (length == 0) {
+          offset = 0; // Beyond the end it would pad the chunk, which RawFile does not model.
+        }
       }
       case TRUNCATE -> offset = random.nextInt(3) == 0 ? position() : nearTheEnd();
       default -> {}
