@@ -104,6 +104,12 @@ class SimulationTest {
     assertThat(outcome.acknowledged()).isPositive();
   }
 
+  /** A drain leaves three servers for three replicas, and one of them is slow. */
+  @Test
+  void writersDoNotRepeatDataToLeaveASlowServerThatEveryChunkNeeds() {
+    overloadedClusterSlowsDownWithoutFailing(68_000_397);
+  }
+
   @Test
   void sameSeedIsTheSameOverloadRun() {
     long seed = overloadSeeds().findFirst().orElseThrow();

@@ -77,7 +77,7 @@ public final class LeaderState {
     locks = new LockManager(context);
     placer = new ReplicaPlacer(context, environment.placement(), environment.random());
     closer = new ChunkCloser(context, changes);
-    slowServers = new SlowServerMonitor(context, closer);
+    slowServers = new SlowServerMonitor(context, placer, closer);
     opener = new ChunkOpener(context, changes, closer);
     edits = new FileEdits(context, changes, closer, placer);
     sessions = new SessionMonitor(context, changes, closer);

@@ -10,15 +10,20 @@ import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.OperationResult.Added;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.LeaderContext;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -64,8 +69,7 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
         id,
         (leader, call) -> {
           leader.context().require(Feature.SPARE_CHUNKS, call);
-          boolean usable =
-              !leader.edits().isTruncating(file) && hasHealthyMembers(leader.context(), spare);
+          boolean usable = !leader.edits().isTruncating(file) && hasHealthyMembers(leader, spare);
           return new Operation.AttachSpare(
               call, file, spare, predecessorSeal, usable, wallMillis.getAsLong());
         },
@@ -75,14 +79,21 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
                 : Optional.empty());
   }
 
-  private static boolean hasHealthyMembers(LeaderContext context, ChunkHandle spare) {
-    return context.read(view -> view.spare(spare)).stream()
-        .flatMap(found -> found.placements().stream())
-        .noneMatch(
-            place ->
-                context.suspect(place.server())
-                    || context.draining(place.server())
-                    || context.slowServers.all().contains(place.server()));
+  /**
+   * Leaving a slow member costs the spare's data again, and helps only if the next chunk has none.
+   */
+  private static boolean hasHealthyMembers(LeaderState leader, ChunkHandle handle) {
+    LeaderContext context = leader.context();
+    var spare = context.read(view -> view.spare(handle)).orElse(null);
+    if (spare == null) {
+      return true;
+    }
+    List<ServerId> members = spare.placements().stream().map(Placement::server).toList();
+    return members.stream().noneMatch(server -> context.suspect(server) || context.draining(server))
+        && (Collections.disjoint(members, context.slowServers.all())
+            || !leader
+                .placer()
+                .avoidsSlowServers(members.size(), spare.chunk().spec().capacityBytes()));
   }
 
   private ChunkLayout attached(StateView view, FileId file, Added added) {

@@ -76,6 +76,16 @@ public final class ReplicaPlacer {
         "start more chunkservers");
   }
 
+  /**
+   * Whether a new chunk would have no replica on a slow server. Racks or a small cluster may need
+   * one.
+   */
+  public boolean avoidsSlowServers(int goal, long capacityBytes) {
+    List<Candidate> candidates = SpaceReserve.WRITES.withRoom(candidates(Set.of()));
+    return policy.choose(candidates, List.of(), goal, capacityBytes, 0).stream()
+        .noneMatch(Candidate::slow);
+  }
+
   /** Places a stripe's parity on the racks that have least of its data. */
   public List<Placement> placesForParity(int count, long lengthBytes, Set<ServerId> data) {
     return places(
