@@ -44,9 +44,8 @@ public final class FaultyMasters implements ClusterConnector {
     }
 
     private <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> request) {
-      // A dropped request or response never completes; the caller has its own timeout.
       if (faults.dropsTo(Faults.MASTER)) {
-        return new CompletableFuture<>();
+        return network.unanswered(Faults.MASTER);
       }
       return network
           .later(faults.delayToNanos(Faults.MASTER), request)
@@ -56,7 +55,7 @@ public final class FaultyMasters implements ClusterConnector {
                       faults.delayFromNanos(Faults.MASTER),
                       () ->
                           faults.dropsFrom(Faults.MASTER)
-                              ? new CompletableFuture<>()
+                              ? network.unanswered(Faults.MASTER)
                               : CompletableFuture.completedFuture(response)));
     }
 
