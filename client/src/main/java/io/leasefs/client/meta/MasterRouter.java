@@ -352,7 +352,10 @@ public final class MasterRouter {
     return request.result;
   }
 
-  /** One request and its attempts, which run one at a time. */
+  /**
+   * One request and its attempts. Only the latest attempt can fail it, but any can answer it, so
+   * that a slow master's work is not wasted.
+   */
   private final class Request<T> {
     private final String what;
     private final long waitNanos;
@@ -401,6 +404,9 @@ public final class MasterRouter {
     }
 
     void next() {
+      if (result.isDone()) {
+        return;
+      }
       if (isClosed()) {
         result.completeExceptionally(closedFailure());
         return;
@@ -438,7 +444,14 @@ public final class MasterRouter {
                           new LeaseFsException(
                               ErrorCode.TIMED_OUT,
                               "no answer within " + patience / 1_000_000 + " ms")));
-      Futures.pass(answer, bounded);
+      Futures.onDone(
+          answer,
+          value -> {
+            if (!bounded.complete(value)) {
+              answeredLate(asked, value);
+            }
+          },
+          bounded::completeExceptionally);
       Futures.onDone(
           bounded,
           value -> {
@@ -452,7 +465,17 @@ public final class MasterRouter {
           });
     }
 
+    private void answeredLate(ServerAddress asked, T value) {
+      if (!result.isDone() && !isClosed()) {
+        answeredBy(asked);
+        result.complete(value);
+      }
+    }
+
     private void failed(ServerAddress asked, LeaseFsException failure) {
+      if (result.isDone()) {
+        return;
+      }
       failures++;
       inDoubt |= !inconclusive.isEmpty() && NO_REPLY.contains(failure.code());
       if (isClosed()) {

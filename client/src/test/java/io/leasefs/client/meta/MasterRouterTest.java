@@ -122,6 +122,27 @@ class MasterRouterTest {
   }
 
   @Test
+  void anAnswerAfterTheAttemptsLimitEndsTheRequest() {
+    List<CompletableFuture<String>> attempts = new ArrayList<>();
+    CompletableFuture<String> result =
+        router.ask(
+            "stat /file",
+            master -> {
+              attempts.add(new CompletableFuture<>());
+              return attempts.get(attempts.size() - 1);
+            });
+    time.pass(6 * SECOND);
+    assertThat(attempts).hasSize(3);
+
+    attempts.get(1).completeExceptionally(failure(ErrorCode.NOT_FOUND));
+    attempts.get(0).complete("late");
+    time.pass(10 * SECOND);
+
+    assertThat(result).isCompletedWithValue("late");
+    assertThat(attempts).hasSize(3);
+  }
+
+  @Test
   void slowStartOfTheClientDoesNotCountAgainstTheMaster() {
     first.silent = true;
     CompletableFuture<FileStatus> status =
