@@ -48,7 +48,7 @@ spec:
             - {name: LEASEFS_PEERS, value: {{ include "leasefs.peers" $ | quote }}}
             - {name: LEASEFS_LISTEN_RAFT, value: "0.0.0.0:9803"}
             - {name: LEASEFS_ELECTION_TIMEOUT, value: 1s}
-            # Replacing a pod can take minutes, and a clean stop counts as a crash if the leader stops at the same time.
+            # Replacing a crashed pod can take minutes.
             - {name: LEASEFS_REPAIR_DELAY_CRASH, value: 5m}
             - {name: LEASEFS_BACKUP_DIR, value: /data/backups}
             # They share the disk with the log.

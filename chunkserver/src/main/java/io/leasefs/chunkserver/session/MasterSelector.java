@@ -29,6 +29,7 @@ final class MasterSelector {
   private @Nullable ServerAddress hint;
   private int failures;
   private int redirects;
+  private int brokenStreams;
   private int timeoutDoublings;
   private int promptAnswersNeeded;
 
@@ -70,6 +71,20 @@ final class MasterSelector {
     }
     long max = registered ? terms.heartbeatNanos() : MAX_BACKOFF_NANOS;
     return Math.min(max, MIN_BACKOFF_NANOS << Math.min(rounds, 10));
+  }
+
+  void streamBroke() {
+    brokenStreams += hint == null && !areAllDown() ? 1 : 0;
+  }
+
+  /** The current master has answered, perhaps as a follower. */
+  void answered() {
+    brokenStreams = 0;
+  }
+
+  /** Whether the stream to each master has broken since the last answer from any. */
+  boolean areAllDown() {
+    return brokenStreams == masters.size();
   }
 
   /** The current master has answered as the leader. */

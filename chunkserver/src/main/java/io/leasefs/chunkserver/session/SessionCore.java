@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 public final class SessionCore {
   private static final long REGISTRATION_TIMEOUT_NANOS = 2_000_000_000;
 
-  /** How long a stopping server waits for the answer to its last heartbeat. */
-  private static final long STOP_NANOS = 150_000_000;
+  /** How long a stopping server tries to tell a leader. This allows for an election. */
+  private static final long STOP_NANOS = 3_000_000_000L;
 
   /** A wake-up that is later than this counts as a pause of the process. */
   private static final long PAUSE_NANOS = 200_000_000;
@@ -315,6 +315,7 @@ public final class SessionCore {
   private void connect() {
     phase = Phase.CONNECTED;
     connection++;
+    stopSequence = NEVER;
     pacer.connected();
     exchange.connected();
     actions.add(new SessionAction.Connect(connection, masters.current()));
@@ -328,6 +329,7 @@ public final class SessionCore {
 
   private void broken(long which, long now) {
     if (phase == Phase.CONNECTED && which == connection) {
+      masters.streamBroke();
       disconnect();
       nextMaster(now);
     }
@@ -340,6 +342,7 @@ public final class SessionCore {
         || !response.clusterId().equals(self.clusterId())) {
       return;
     }
+    masters.answered();
     if (response.status() == Heartbeat.Status.NOT_LEADER && response.term() < log.term()) {
       // This master is in an old term, so its leader hint is ignored. Try the next one at once,
       // because the leases would expire during a timeout.
@@ -436,7 +439,7 @@ public final class SessionCore {
       nextMaster(now);
     }
     if (stopDeadline != NEVER
-        && (now >= stopDeadline || phase != Phase.CONNECTED || stopAnswered)) {
+        && (now >= stopDeadline || stopAnswered || !self.isRegistered() || masters.areAllDown())) {
       phase = Phase.STOPPED;
       disconnect();
       actions.add(new SessionAction.Stopped(stopAnswered));

@@ -540,13 +540,44 @@ class SessionCoreTest {
   }
 
   @Test
-  void stoppingDoesNotWaitForASilentMaster() {
+  void stoppingWaitsThreeSecondsForSilentMasters() {
+    connect();
+    step(new SessionEvent.Stop());
+    pass(2_999);
+    assertThat(all(SessionAction.Stopped.class)).isEmpty();
+    pass(1);
+    assertThat(done).contains(new SessionAction.Stopped(false));
+  }
+
+  @Test
+  void stoppingDuringAnElectionTellsTheNewLeader() {
     connect();
     pass(200);
     answer(0, Status.OK, Optional.empty(), List.of(grant(8)));
     step(new SessionEvent.Stop());
-    pass(150);
+    breakStream();
+    answer(Status.NOT_LEADER);
+    pass(200);
+    breakStream();
+    pass(200);
+    assertThat(last(SessionAction.Connect.class).master()).isEqualTo(M2);
+    assertThat(lastSent().stopping()).isTrue();
+    assertThat(lastSent().released()).containsExactly(new LeaseName(CHUNK, 8));
+    answer(Status.OK);
+    assertThat(all(SessionAction.Stopped.class)).containsExactly(new SessionAction.Stopped(true));
+  }
+
+  @Test
+  void stoppingDoesNotWaitIfAllMastersAreDown() {
+    connect();
+    step(new SessionEvent.Stop());
+    breakStream();
+    breakStream();
     assertThat(done).contains(new SessionAction.Stopped(false));
+  }
+
+  private void breakStream() {
+    step(new SessionEvent.Broken(last(SessionAction.Connect.class).connection(), "refused"));
   }
 
   @Test
