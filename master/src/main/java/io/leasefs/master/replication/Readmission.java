@@ -82,7 +82,11 @@ final class Readmission {
         if (isIntact(entry, one.getKey(), one.getValue()) && mayHold(entry, one.getKey())) {
           ReplicaVerifier.Result result =
               context.verifier.verify(
-                  one.getKey(), chunk, one.getValue().replica(), lacksReplicas(entry));
+                  one.getKey(),
+                  chunk,
+                  one.getValue().replica(),
+                  one.getValue().lengthBytes(),
+                  lacksReplicas(entry));
           if (result == ReplicaVerifier.Result.INTACT) {
             readmit(entry, one.getKey(), one.getValue());
           }

@@ -8,11 +8,16 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
 /** Has servers read and verify replicas, a few at a time on each. Control loop only. */
 public final class ReplicaVerifier {
   private static final int MAX_RUNNING_PER_SERVER = 2;
   private static final long TIMEOUT_NANOS = 30_000_000_000L;
+
+  /** The timeout grows by the time to read the replica at this rate. */
+  private static final long MIN_BYTES_PER_SECOND = 2 << 20;
+
   private static final long KEEP_RESULT_NANOS = 5_000_000_000L;
 
   /** A verification also fails if the replica cannot be read in time. */
@@ -39,7 +44,8 @@ public final class ReplicaVerifier {
   }
 
   /** Returns a recent result, or asks for one. The chunk is checked again when it can proceed. */
-  public Result verify(ServerId server, ChunkHandle chunk, ReplicaId replica, boolean urgent) {
+  public Result verify(
+      ServerId server, ChunkHandle chunk, ReplicaId replica, long bytes, boolean urgent) {
     Window window = windows.computeIfAbsent(server, _ -> new Window());
     Attempt known = window.finished.get(chunk);
     if (known != null && known.replica().equals(replica)) {
@@ -51,8 +57,9 @@ public final class ReplicaVerifier {
       window.urgent.set(chunk, waits && urgent);
       window.waiting.set(chunk, waits && !urgent);
       if (!waits) {
+        long timeout = TIMEOUT_NANOS + TimeUnit.SECONDS.toNanos(bytes / MIN_BYTES_PER_SECOND);
         window.running.put(
-            chunk, new Attempt(replica, Result.PENDING, context.clock.nanos() + TIMEOUT_NANOS));
+            chunk, new Attempt(replica, Result.PENDING, context.clock.nanos() + timeout));
         context.outbox.put(server, Outbox.Slot.VERIFY, new Heartbeat.VerifyCommand(chunk, replica));
       }
     }
