@@ -52,7 +52,7 @@ record Report(int servers, int examined, int links, List<Finding> findings) {
         "warnings",
         count(Level.WARNING),
         "notChecked",
-        count(Level.NOT_CHECKED),
+        notChecked(),
         "findings",
         findings.stream().map(Report::json).toList());
   }
@@ -89,7 +89,7 @@ record Report(int servers, int examined, int links, List<Finding> findings) {
                 Quantities.count(links, "connection", "connections"),
                 Quantities.count(count(Level.ERROR), "error", "errors"),
                 Quantities.count(count(Level.WARNING), "warning", "warnings"),
-                count(Level.NOT_CHECKED)));
+                notChecked()));
     return lines.stream().map(Printable::of).collect(Collectors.joining("\n"));
   }
 
@@ -128,6 +128,13 @@ record Report(int servers, int examined, int links, List<Finding> findings) {
       lines.add("  and " + (groups.size() - MAX_LINES_PER_CHECK) + " more, which --json lists");
     }
     return lines;
+  }
+
+  /** Includes the checks that had no server to examine. */
+  private long notChecked() {
+    long withoutFindings =
+        Check.values().length - findings.stream().map(Finding::check).distinct().count();
+    return count(Level.NOT_CHECKED) + (examined == 0 ? withoutFindings : 0);
   }
 
   private long count(Level level) {

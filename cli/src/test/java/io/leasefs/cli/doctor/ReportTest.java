@@ -28,4 +28,16 @@ class ReportTest {
     assertThat(report.passes(true)).isFalse();
     assertThat(report.text()).contains("ok on 1 of 2 servers");
   }
+
+  @Test
+  void summaryCountsTheChecksThatHadNoServer() {
+    List<Finding> findings =
+        List.of(
+            Check.SERVERS.error("cs1", "unknown", "wait"),
+            Check.PORTS.error("m1", "closed", "start it"));
+    Report report = new Report(1, 0, 1, findings);
+    assertThat(report.text()).endsWith("2 errors, 0 warnings, 4 not checked");
+    assertThat(report.json(false)).containsEntry("notChecked", 4L);
+    assertThat(new Report(2, 1, 1, findings).text()).endsWith(" 0 not checked");
+  }
 }
