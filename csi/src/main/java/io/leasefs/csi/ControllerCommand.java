@@ -1,9 +1,13 @@
 package io.leasefs.csi;
 
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.csi.rpc.DriverSocket;
 import io.leasefs.csi.volume.VolumeStore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -18,13 +22,24 @@ import picocli.CommandLine.Mixin;
           leasefs csi controller --endpoint /csi/csi.sock --root /kubernetes
         """)
 final class ControllerCommand extends DriverCommand {
+  private static final Duration COLLECTION_INTERVAL = Duration.ofHours(1);
+
   @Mixin private RootOption root = new RootOption();
 
   @Override
   void serve(Path socket) throws IOException, InterruptedException {
-    try (var _ = DriverSocket.controller(socket, new VolumeStore(client(), root.layout()))) {
+    VolumeStore store = new VolumeStore(client(), root.layout());
+    try (var _ = DriverSocket.controller(socket, store)) {
       announce();
-      Thread.sleep(Long.MAX_VALUE);
+      while (true) {
+        try {
+          store.collectDrafts(Instant.now());
+        } catch (LeaseFsException e) {
+          LoggerFactory.getLogger(ControllerCommand.class)
+              .warn("abandoned drafts were not deleted: {}", e.getMessage());
+        }
+        Thread.sleep(COLLECTION_INTERVAL);
+      }
     }
   }
 }

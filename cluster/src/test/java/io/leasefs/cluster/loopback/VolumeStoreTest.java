@@ -15,6 +15,8 @@ import io.leasefs.csi.volume.VolumeParameters;
 import io.leasefs.csi.volume.VolumeStore;
 import io.leasefs.csi.volume.VolumeStore.ContentSource;
 import io.leasefs.csi.volume.VolumeStore.StoredVolume;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -89,6 +91,21 @@ class VolumeStoreTest {
     fs.setQuota("/v/.snapshots", Quota.NONE);
     store.deleteVolume("a");
     assertThat(newStore().createSnapshot("s", "a").sizeBytes()).isEqualTo(50);
+  }
+
+  @Test
+  void abandonedDraftIsDeletedAfterADay() {
+    fs.mkdir("/v/.snapshots");
+    fs.setQuota("/v/.snapshots", new Quota(0, 0));
+    assertThatThrownBy(() -> store.createSnapshot("s", "a")).hasMessageContaining("quota");
+
+    store.collectDrafts(Instant.now().plus(Duration.ofHours(23)));
+    assertThat(fs.entries("/v/.drafts")).hasSize(1);
+    store.collectDrafts(Instant.now().plus(Duration.ofHours(25)));
+    assertThat(fs.entries("/v/.drafts")).isEmpty();
+
+    fs.setQuota("/v/.snapshots", Quota.NONE);
+    assertThat(store.createSnapshot("s", "a").sizeBytes()).isEqualTo(50);
   }
 
   @Test

@@ -54,8 +54,12 @@ public record VolumeLayout(FilePath root) {
     return snapshots().child(checked(id));
   }
 
+  FilePath drafts() {
+    return root.child(".drafts");
+  }
+
   FilePath draft(String request) {
-    return root.child(".drafts").child(digest(request));
+    return drafts().child(digest(request));
   }
 
   private static String checked(String id) {

@@ -11,6 +11,8 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class VolumeStore {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeStore.class);
   private static final int PAGE_ENTRIES = 500;
+  private static final Duration MAX_DRAFT_AGE = Duration.ofDays(1);
 
   /** What a directory was created from. Mounts expose only the attributes named user.*. */
   private static final String ORIGIN = "csi.origin";
@@ -148,6 +151,19 @@ public final class VolumeStore {
         after,
         limit,
         entry -> volumeIds.test(origin(entry)) ? snapshot(entry) : Optional.empty());
+  }
+
+  /** Deletes the drafts that no retry has completed within a day. A later retry starts again. */
+  public void collectDrafts(Instant now) {
+    if (findDirectory(layout.drafts()).isEmpty()) {
+      return;
+    }
+    for (FileStatus draft : fs.entries(layout.drafts().text())) {
+      if (draft.createdMillis() < now.minus(MAX_DRAFT_AGE).toEpochMilli()) {
+        discard(draft.path().text());
+        LOG.info("deleted an abandoned draft path={}", draft.path());
+      }
+    }
   }
 
   private void create(FilePath path, String origin, Quota quota, Consumer<String> begin) {
