@@ -167,7 +167,7 @@ class AnswersTest {
   }
 
   @Test
-  void aBucketIsCreatedWithItsTags() throws IOException {
+  void aBucketKeepsTheTagsOfItsFirstCreation() throws IOException {
     String name = bucket + "-tagged";
     String xml =
         "<CreateBucketConfiguration><Tags><Tag><Key>env</Key><Value>dev</Value></Tag></Tags></CreateBucketConfiguration>";
@@ -176,6 +176,8 @@ class AnswersTest {
         .contains("InvalidTag");
     assertThat(fs.exists("/" + name)).isFalse();
     assertThat(new RawRequest("PUT", "/" + name, Map.of()).send(xml)).startsWith("HTTP/1.1 200");
+    assertThat(new RawRequest("PUT", "/" + name, Map.of()).send(xml.replace("dev", "prod")))
+        .startsWith("HTTP/1.1 200");
     assertThat(s3.getBucketTagging(it -> it.bucket(name)).tagSet())
         .extracting(tag -> tag.key() + "=" + tag.value())
         .containsExactly("env=dev");

@@ -75,7 +75,8 @@ final class BucketOperations {
       var _ = call.access().onBucket(Action.PUT_BUCKET_TAGGING, call.bucket(), Map.of());
     }
     call.store().buckets().create(call.bucket(), locationIn(configuration), isPrivate(call));
-    if (!tags.isEmpty()) {
+    // An existing bucket may lack its tags because an earlier attempt failed here.
+    if (!tags.isEmpty() && call.store().buckets().setting(call.bucket(), Setting.TAGS).isEmpty()) {
       FileStatus bucket = call.store().buckets().require(call.bucket());
       call.access()
           .caller()
