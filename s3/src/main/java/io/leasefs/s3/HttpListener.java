@@ -60,10 +60,7 @@ final class HttpListener implements AutoCloseable {
                 0, HttpExchange.BUFFER_BYTES, MAX_THREADS, MAX_POOLED_BYTES, MAX_POOLED_BYTES));
     HttpConnectionFactory http = new HttpConnectionFactory(httpConfiguration(config));
     https = config.https().map(HttpsContext::new);
-    connector =
-        https
-            .map(context -> new ServerConnector(server, context.factory(), http))
-            .orElseGet(() -> new ServerConnector(server, http));
+    connector = new HttpConnector(server, https.map(HttpsContext::factory).orElse(null), http);
     connector.setHost(config.listen().host());
     connector.setPort(config.listen().port());
     connector.setAcceptQueueSize(1024);
