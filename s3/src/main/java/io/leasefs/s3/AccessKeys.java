@@ -9,10 +9,13 @@ import io.leasefs.s3.access.KeyLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /** Reads the gateway's keys from the environment or from a file. */
 public final class AccessKeys {
@@ -42,6 +45,17 @@ public final class AccessKeys {
    * @param secure whether the gateway has a certificate, which keys must then not use implicitly
    */
   static List<AccessKey> fromFile(Path file, boolean secure) {
+    return fromFile(
+        file,
+        secure,
+        problem -> {
+          throw problem;
+        });
+  }
+
+  /** Leaves out and reports invalid lines, and every line of a key that is listed twice. */
+  static List<AccessKey> fromFile(Path file, boolean secure, Consumer<LeaseFsException> problems) {
+    Set<String> seen = new HashSet<>();
     Map<String, AccessKey> keys = new LinkedHashMap<>();
     List<String> lines = read(file).lines().map(String::strip).toList();
     for (int i = 0; i < lines.size(); i++) {
@@ -50,15 +64,17 @@ public final class AccessKeys {
       }
       try {
         AccessKey key = parse(lines.get(i), file, secure);
-        if (keys.put(key.id(), key) != null) {
+        if (!seen.add(key.id())) {
+          keys.remove(key.id());
           throw LeaseFsException.invalid("the access key " + key.id() + " is listed twice");
         }
+        keys.put(key.id(), key);
       } catch (LeaseFsException e) {
-        throw e.saying(file + ":" + (i + 1) + ": " + e.getMessage());
+        problems.accept(e.saying(file + ":" + (i + 1) + ": " + e.getMessage()));
       }
     }
     if (keys.isEmpty()) {
-      throw invalid(file + ": contains no key");
+      problems.accept(invalid(file + ": contains no key"));
     }
     return List.copyOf(keys.values());
   }

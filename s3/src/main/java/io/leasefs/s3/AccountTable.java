@@ -10,6 +10,7 @@ import io.leasefs.common.rpc.tls.Pem;
 import io.leasefs.common.security.Identity;
 import io.leasefs.s3.access.User;
 import io.leasefs.s3.store.ObjectStore;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,11 +58,23 @@ final class AccountTable implements AutoCloseable {
   }
 
   /**
-   * Applies these keys to new requests, or fails and keeps the present ones. Returns whether they
-   * differ.
+   * Applies these keys to new requests, and reports those whose identity cannot be used. Keeps the
+   * present keys if none is usable. Returns whether the keys have changed.
    */
-  synchronized boolean replace(List<AccessKey> next) {
-    if (closed || next.equals(keys)) {
+  synchronized boolean replace(List<AccessKey> listed, Consumer<LeaseFsException> problems) {
+    if (closed) {
+      return false;
+    }
+    List<AccessKey> next = new ArrayList<>();
+    for (AccessKey key : listed) {
+      try {
+        users.computeIfAbsent(key.identity(), this::connect);
+        next.add(key);
+      } catch (LeaseFsException e) {
+        problems.accept(e);
+      }
+    }
+    if (next.isEmpty() || next.equals(keys)) {
       return false;
     }
     current = accounts(next);

@@ -1,6 +1,7 @@
 package io.leasefs.s3;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.tls.Reloader;
 import io.leasefs.s3.lifecycle.LifecycleLoop;
@@ -14,6 +15,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
@@ -78,14 +80,20 @@ public final class S3Gateway implements AutoCloseable {
 
   /** From now on, the access keys are those of this file. */
   void followKeys(Path file) {
-    follow(
-        new Reloader(
-            "access keys",
-            () -> {
-              if (accounts.replace(AccessKeys.fromFile(file, secure))) {
-                lifecycle.keysChanged();
-              }
-            }));
+    follow(new Reloader("some access keys", () -> reloadKeys(file)));
+  }
+
+  /**
+   * Applies the valid lines before it fails, so that a mistake does not keep a removed key valid.
+   */
+  private void reloadKeys(Path file) {
+    List<LeaseFsException> problems = new ArrayList<>();
+    if (accounts.replace(AccessKeys.fromFile(file, secure, problems::add), problems::add)) {
+      lifecycle.keysChanged();
+    }
+    if (!problems.isEmpty()) {
+      throw problems.getFirst();
+    }
   }
 
   private void follow(Reloader reloader) {

@@ -40,7 +40,13 @@ class AccountTableTest {
     try (AccountTable table = new AccountTable(GatewayConfig.onLoopback(cluster, first))) {
       ObjectStore store = table.current().account(first.id()).store();
 
-      assertThat(table.replace(List.of(second))).isTrue();
+      assertThat(
+              table.replace(
+                  List.of(second),
+                  problem -> {
+                    throw problem;
+                  }))
+          .isTrue();
       assertThat(table.current().account(second.id()).store()).isSameAs(store);
     } finally {
       master.shutdownNow();

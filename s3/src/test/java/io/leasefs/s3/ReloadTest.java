@@ -26,7 +26,7 @@ class ReloadTest {
   @TempDir Path directory;
 
   @Test
-  void followsTheKeysFileUnlessItIsInvalid() throws IOException {
+  void followsTheKeysFileUnlessItHasNoUsableKey() throws IOException {
     AccessKey first = AccessKey.random();
     AccessKey second = AccessKey.random();
     Path file = Files.writeString(directory.resolve("keys"), first.id() + " " + first.secret());
@@ -47,6 +47,29 @@ class ReloadTest {
 
         assertFails("InvalidAccessKeyId", removed::listBuckets);
         assertThat(added.listBuckets().buckets()).anyMatch(it -> it.name().equals("reloaded"));
+      }
+    }
+  }
+
+  @Test
+  void aBadLineDoesNotKeepARemovedKeyValid() throws IOException {
+    AccessKey first = AccessKey.random();
+    AccessKey second = AccessKey.random();
+    String line = first.id() + " " + first.secret();
+    Path file = Files.writeString(directory.resolve("keys"), line);
+    try (S3Gateway gateway = TestGateways.startWith(first);
+        S3Client removed = TestGateways.client(gateway, first).build();
+        S3Client added = TestGateways.client(gateway, second).build()) {
+      gateway.followKeys(file);
+      for (String bad : List.of("no-secret", line + " missing-identity", (line + "\n").repeat(3))) {
+        Files.writeString(file, line);
+        gateway.reload();
+        removed.createBucket(request -> request.bucket("bad-line"));
+
+        Files.writeString(file, bad + "\n" + second.id() + " " + second.secret());
+        gateway.reload();
+        assertFails("InvalidAccessKeyId", removed::listBuckets);
+        assertThat(added.listBuckets().buckets()).anyMatch(it -> it.name().equals("bad-line"));
       }
     }
   }
