@@ -15,6 +15,7 @@ import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.edge.Clock;
+import io.leasefs.common.edge.Disk;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
@@ -23,6 +24,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.runtime.Swarm.Fault;
@@ -85,9 +87,11 @@ public final class CrashCheck {
   /**
    * Simulates a crash and restart of a server on a fork of its disk.
    *
+   * @param second whether to check the second data directory instead of the first
    * @param boot the boot id of its kernel
    */
-  public void of(ServerId id, ChunkServer server, Host host, SimulatedDisk disk, String boot) {
+  public void of(
+      ServerId id, ChunkServer server, Host host, SimulatedDisk disk, boolean second, String boot) {
     if (!disksReliable || disk.isDead()) {
       return;
     }
@@ -95,19 +99,21 @@ public final class CrashCheck {
     boolean power = compacts || random.nextBoolean();
     long seed = random.nextLong();
     SimulatedDisk fork = disk.fork(seed);
+    Disk data = second ? new SecondDisk(fork) : fork;
     String lastBoot = power ? boot + "-rehearsed" : boot;
     ChunkStore store;
     try {
       if (compacts) {
-        compact(open(id, host, fork, boot));
+        compact(open(id, host, data, boot));
       }
       if (power) {
         fork.cutPower();
       }
-      store = open(id, host, fork, lastBoot);
+      store = open(id, host, data, lastBoot);
       if (random.nextBoolean()) {
         lastBoot = boot + "-again";
-        store = restartAgain(id, host, fork, lastBoot, store);
+        fork.cutPower();
+        store = restartAgain(id, host, data, lastBoot, store);
         power = true;
       }
     } catch (IOException | LeaseFsException e) {
@@ -118,7 +124,7 @@ public final class CrashCheck {
     for (ChunkServer.Copy copy : ReplicaProbe.all(server)) {
       ReplicaReport report = copy.core().report();
       if (!report.disk().equals(store.diskId())) {
-        continue; // only the first data directory was opened
+        continue;
       }
       boolean works =
           report.state() != ReplicaState.DAMAGED
@@ -138,7 +144,13 @@ public final class CrashCheck {
         compact(store);
       }
       String sameBoot = lastBoot;
-      new SecondCrash(loop, more).of(host, fork, store, () -> open(id, host, fork, sameBoot));
+      new SecondCrash(loop, more)
+          .of(
+              host,
+              fork,
+              second ? SecondDisk::path : name -> name,
+              store,
+              () -> open(id, host, data, sameBoot));
     }
   }
 
@@ -158,11 +170,9 @@ public final class CrashCheck {
     }
   }
 
-  /** Cuts the power directly after a restart, and checks the next restart. */
-  private ChunkStore restartAgain(
-      ServerId id, Host host, SimulatedDisk fork, String boot, ChunkStore found)
+  /** Checks the restart after a power failure that directly followed another restart. */
+  private ChunkStore restartAgain(ServerId id, Host host, Disk fork, String boot, ChunkStore found)
       throws IOException {
-    fork.cutPower();
     ChunkStore store = open(id, host, fork, boot);
     for (StoredChunk before : found.chunks()) {
       if (before.image().certainty() == Certainty.DAMAGED) {
@@ -227,8 +237,7 @@ public final class CrashCheck {
     }
   }
 
-  private ChunkStore open(ServerId id, Host host, SimulatedDisk fork, String boot)
-      throws IOException {
+  private ChunkStore open(ServerId id, Host host, Disk fork, String boot) throws IOException {
     Clock clock =
         new Clock() {
           @Override

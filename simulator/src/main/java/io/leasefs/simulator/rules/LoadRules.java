@@ -57,6 +57,9 @@ public final class LoadRules {
   /** The lengths at which the master has sealed chunks, as it does to leave a slow server. */
   private final Map<ChunkHandle, Long> sealedByMaster = new HashMap<>();
 
+  /** For each chunk, the newest version whose lease was ended on purpose. */
+  private final Map<ChunkHandle, Long> endedVersions = new HashMap<>();
+
   private boolean enforced;
   private int replication;
   private long writtenBytes;
@@ -79,6 +82,9 @@ public final class LoadRules {
     if (enforced && followsFailure(operation)) {
       loop.violated(NAME, "nothing has failed, but the master logs " + operation);
     }
+    if (operation instanceof Operation.BeginChange change) {
+      endedVersions.merge(change.chunk(), change.version() - 1, Math::max);
+    }
     if (operation instanceof Operation.SealChunk seal && !seal.members().isEmpty()) {
       sealedByMaster.put(seal.chunk(), seal.seal().lengthBytes());
     }
@@ -100,9 +106,17 @@ public final class LoadRules {
   }
 
   public void recorded(ClusterEvent event) {
-    if (enforced && FAILURE_EVENTS.contains(event.kind())) {
+    if (event.kind() == EventKind.HOLDER_ENDED) {
+      endedVersions.merge(event.chunk().orElseThrow(), event.version(), Math::max);
+    }
+    if (enforced && (FAILURE_EVENTS.contains(event.kind()) || isLapsedLease(event))) {
       loop.violated(NAME, "nothing has failed, but a server records " + event);
     }
+  }
+
+  private boolean isLapsedLease(ClusterEvent event) {
+    return event.kind() == EventKind.HOLDER_REFUSED_LATE
+        && event.version() > endedVersions.getOrDefault(event.chunk().orElseThrow(), 0L);
   }
 
   /** An application writes these bytes, so they must reach each replica once. */
@@ -155,7 +169,8 @@ public final class LoadRules {
             .flatMap(ranges -> ranges.asRanges().stream())
             .mapToLong(range -> range.upperEndpoint() - range.lowerEndpoint())
             .sum();
-    long again = newVersionBytes + displacedBytes();
+    // The product decides what is sent again, so it cannot excuse any amount.
+    long again = Math.min(newVersionBytes + displacedBytes(), replication * writtenBytes / 2);
     long necessary = replication * writtenBytes + readBytes + background + again;
     String traffic =
         "%s bytes were sent %s, and %s were necessary {written=%s, read=%s, copied=%s, again=%s}"

@@ -11,6 +11,7 @@ import io.leasefs.simulator.runtime.Host;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
+import java.util.function.UnaryOperator;
 
 /**
  * The last step of some {@link CrashCheck}s: kills the process that has just recovered, and may
@@ -32,7 +33,12 @@ final class SecondCrash {
   }
 
   /** Runs the check on a fork of this host's disk, on which {@code first} has been opened. */
-  void of(Host host, SimulatedDisk fork, ChunkStore first, Restart restart) {
+  void of(
+      Host host,
+      SimulatedDisk fork,
+      UnaryOperator<String> paths,
+      ChunkStore first,
+      Restart restart) {
     List<ChunkHandle> intact =
         first.chunks().stream().filter(SecondCrash::isIntact).map(StoredChunk::handle).toList();
     if (intact.isEmpty()) {
@@ -41,7 +47,8 @@ final class SecondCrash {
     try {
       fork.killProcess();
       ChunkHandle chosen = intact.get(random.nextInt(intact.size()));
-      boolean flipped = random.nextBoolean() && corrupt(fork, JournalParser.nameOf(chosen));
+      boolean flipped =
+          random.nextBoolean() && corrupt(fork, paths.apply(JournalParser.nameOf(chosen)));
       ChunkStore second = restart.open();
       for (ChunkHandle chunk : intact) {
         boolean corrupted = flipped && chunk.equals(chosen);

@@ -14,7 +14,8 @@ public record SecondDisk(Disk disk) implements Disk {
     return name.startsWith(PATH + "/") ? name.substring(PATH.length() + 1) : name;
   }
 
-  private static String path(String name) {
+  /** The name of one of its files on the machine's disk. */
+  public static String path(String name) {
     return name.isEmpty() ? PATH : PATH + "/" + name;
   }
 

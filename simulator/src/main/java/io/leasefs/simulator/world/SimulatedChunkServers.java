@@ -288,7 +288,10 @@ public final class SimulatedChunkServers {
     }
     ChunkServer server = requireNonNull(node.host.process()).service(ChunkServer.class);
     if (server != null) {
-      crashCheck.of(node.id, server, node.host, node.disk, node.bootId());
+      crashCheck.of(node.id, server, node.host, node.disk, /* second= */ false, node.bootId());
+      if (requireNonNull(node.volumes).all().size() > 1) {
+        crashCheck.of(node.id, server, node.host, node.disk, /* second= */ true, node.bootId());
+      }
     }
   }
 
