@@ -1,8 +1,12 @@
 package io.leasefs.chunkserver.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.chunkserver.read.DiskReaders;
+import io.leasefs.chunkserver.store.directory.DiskProgress;
+import io.leasefs.chunkserver.volume.DetachedCaller;
+import io.leasefs.common.edge.TransientDiskException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,6 +97,23 @@ class DiskStallTest {
         });
     store.storeIncarnation(store.incarnation());
     assertThat(seen).containsOnly(0L, 1L);
+  }
+
+  @Test
+  void aDetachedCallIsGivenUpWhenTheDiskHangs() throws IOException {
+    DiskProgress progress = store.progress();
+    DetachedCaller caller =
+        new DetachedCaller(
+            progress,
+            _ -> {
+              for (int i = 0; i < 20; i++) {
+                var _ = progress.checkForHang();
+              }
+            });
+    progress.run(
+        () ->
+            assertThatThrownBy(() -> caller.call(() -> {}))
+                .isInstanceOf(TransientDiskException.class));
   }
 
   @Test

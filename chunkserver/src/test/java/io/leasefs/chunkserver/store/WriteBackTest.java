@@ -113,6 +113,16 @@ class WriteBackTest {
     assertThat(threadsOfTwoStreams(4)).isEqualTo(2);
   }
 
+  @Test
+  void streamsOfAFastDiskDoNotTakeTurns() throws IOException {
+    StoredChunk chunk = create(1);
+    uncachedNanos = 9 * MILLI;
+    for (int i = 0; i < 60; i++) {
+      append(chunk, MIB);
+    }
+    assertThat(threadsOfTwoStreams(2)).isEqualTo(2);
+  }
+
   private int threadsOfTwoStreams(long handle) throws IOException {
     List<StoredChunk> chunks = List.of(create(handle), create(handle + 1));
     Mutation first = model.add(MutationKind.APPEND, 0, content(MIB));

@@ -531,6 +531,7 @@ final class World {
     boolean dead;
     boolean answersSeals = true;
     boolean answersRecover = true;
+    boolean answersVerify = true;
 
     /** What it is told to copy, it copies at once. */
     boolean makesCopies = true;
@@ -866,7 +867,7 @@ final class World {
                 copy.certainty));
         return true;
       }
-      if (command instanceof Heartbeat.VerifyCommand verify) {
+      if (command instanceof Heartbeat.VerifyCommand verify && answersVerify) {
         verifyAnswers.add(new Heartbeat.VerifyAnswer(verify.chunk(), verify.replica(), true));
       }
       if (command instanceof CloseCommand close && holds(close.chunk())) {
