@@ -127,7 +127,7 @@ public final class MiniCluster implements AutoCloseable {
         cluster.launch(chunkServer);
       }
       for (ServerChild chunkServer : chunkServers) {
-        chunkServer.awaitReady(START_LIMIT_NANOS);
+        chunkServer.awaitStart(START_LIMIT_NANOS);
       }
       cluster.addJoiningMasters();
       cluster.awaitNodes(chunkServers.size());
@@ -329,7 +329,7 @@ public final class MiniCluster implements AutoCloseable {
     down.forEach(this::launch);
     startMaster();
     for (ServerChild chunkServer : down) {
-      chunkServer.awaitReady(START_LIMIT_NANOS);
+      chunkServer.awaitStart(START_LIMIT_NANOS);
       awaitRegistered(chunkServer);
     }
   }
@@ -371,7 +371,7 @@ public final class MiniCluster implements AutoCloseable {
       master.start(List.of("--listen", listenAddress(master).toString()));
     }
     for (ServerChild master : down) {
-      master.awaitReady(START_LIMIT_NANOS);
+      master.awaitStart(START_LIMIT_NANOS);
       masterAddresses.put(master, master.address());
     }
   }
@@ -397,7 +397,7 @@ public final class MiniCluster implements AutoCloseable {
     ServerChild first = master();
     first.removeOption("--peers");
     first.start(List.of("--listen", masterAddress().toString(), "--restore", backup.toString()));
-    first.awaitReady(START_LIMIT_NANOS);
+    first.awaitStart(START_LIMIT_NANOS);
   }
 
   private long runningMasters() {
@@ -425,7 +425,7 @@ public final class MiniCluster implements AutoCloseable {
   /** Starts stopped or killed chunkservers at the same time and waits until they serve. */
   public void restartChunkServers(List<ServerChild> down) {
     down.forEach(this::launch);
-    down.forEach(server -> server.awaitReady(START_LIMIT_NANOS));
+    down.forEach(server -> server.awaitStart(START_LIMIT_NANOS));
   }
 
   /**

@@ -29,6 +29,8 @@ public final class ServerChild {
 
   private static final int KILLED = 128 + 9;
 
+  private static final int MAX_START_LIMITS = 4;
+
   private final String name;
   private final List<String> command;
   private final Path log;
@@ -158,14 +160,38 @@ public final class ServerChild {
           ? known
           : new IllegalStateException(e.getCause());
     } catch (TimeoutException e) {
-      throw new LeaseFsException(
-          ErrorCode.TIMED_OUT,
-          name + " is not ready after " + limitNanos / 1_000_000_000 + " s",
-          "its log is " + log);
+      throw notReady(limitNanos);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new LeaseFsException(ErrorCode.TIMED_OUT, "interrupted while starting " + name);
     }
+  }
+
+  /** Like {@link #awaitReady}, but waits again if the server has mostly waited for a processor. */
+  void awaitStart(long limitNanos) {
+    long begun = System.nanoTime();
+    while (true) {
+      try {
+        var _ = awaitReady(limitNanos);
+        return;
+      } catch (LeaseFsException e) {
+        if (e.code() != ErrorCode.TIMED_OUT || Thread.currentThread().isInterrupted()) {
+          throw e;
+        }
+        long waited = System.nanoTime() - begun;
+        if (ProcessorWait.nanos(Path.of("/proc/" + pid())) < waited / 2
+            || waited > MAX_START_LIMITS * limitNanos) {
+          throw notReady(waited);
+        }
+      }
+    }
+  }
+
+  private LeaseFsException notReady(long nanos) {
+    return new LeaseFsException(
+        ErrorCode.TIMED_OUT,
+        name + " is not ready after " + nanos / 1_000_000_000 + " s",
+        "its log is " + log);
   }
 
   /** Returns the server's address. It must be ready. */
