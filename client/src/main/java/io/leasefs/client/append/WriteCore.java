@@ -185,7 +185,9 @@ public final class WriteCore<T> {
     boolean wasSealed = cursor.seal.isPresent();
     cursor.chunk = layout.atPositionOf(cursor.chunk);
     boolean unchanged = cursor.target != null && WritableChunks.isUndisturbed(layout, before);
-    if (layout.recovering() || (unchanged && window.isAwaitingAnswer())) {
+    if (layout.recovering()) {
+      timers.deadline.recovering(now);
+    } else if (unchanged && window.isAwaitingAnswer()) {
       timers.deadline.queued(now);
     }
     if (layout.seal().isPresent()) {

@@ -537,9 +537,10 @@ public final class AsyncEditor {
     }
 
     private void located(FileLayout layout, long requestedAt) {
-      // A request outlasts the timeout only while the master reports progress.
-      if (now() - requestedAt >= timeoutNanos
-          || layout.chunks().stream().anyMatch(ChunkLayout::recovering)) {
+      if (layout.chunks().stream().anyMatch(ChunkLayout::recovering)) {
+        deadline.recovering(now());
+      } else if (now() - requestedAt >= timeoutNanos) {
+        // A request outlasts the timeout only while the master reports progress.
         deadline.queued(now());
       }
       ChunkLayout chunk = layout.chunks().isEmpty() ? null : layout.chunks().get(0);

@@ -248,7 +248,7 @@ final class WriteAttempt implements ChunkWrites.Listener {
   private void abort(ChunkLayout chunk) {
     recovering = chunk.recovering();
     if (recovering) {
-      deadline.queued(edges.clock().nanos());
+      deadline.recovering(edges.clock().nanos());
     }
     version = chunk.configuration().version();
     List<Location> servers =

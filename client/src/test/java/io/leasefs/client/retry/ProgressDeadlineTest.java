@@ -1,0 +1,34 @@
+package io.leasefs.client.retry;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.peer.FailureDetector;
+import org.junit.jupiter.api.Test;
+
+class ProgressDeadlineTest {
+  private final ProgressDeadline deadline = new ProgressDeadline(20, 0);
+
+  @Test
+  void aRecoveryStaysExcusedAfterAnotherFailureButAQueueDoesNot() {
+    deadline.attemptFailed();
+    deadline.recovering(3);
+    deadline.recovering(15);
+    deadline.queued(18);
+    assertThat(deadline.expiresAt()).isEqualTo(38);
+
+    deadline.attemptFailed();
+    assertThat(deadline.expiresAt()).isEqualTo(32);
+  }
+
+  @Test
+  void endlessRecoveriesStillEndTheOperation() {
+    long length = FailureDetector.MAX_WAIT_NANOS / 4;
+    deadline.attemptFailed();
+    for (int i = 0; i < 10; i++) {
+      deadline.recovering(i * length);
+      deadline.recovering((i + 1) * length);
+      deadline.attemptFailed();
+    }
+    assertThat(deadline.expiresAt()).isEqualTo(FailureDetector.MAX_WAIT_NANOS + 20);
+  }
+}
