@@ -190,7 +190,7 @@ public final class Checks implements MessageObserver {
     if (!(entry.result() instanceof OperationResult.Applied)) {
       return;
     }
-    load.applied(operation);
+    load.applied(entry.ordinal(), operation);
     seals.applied(operation, now);
     switch (operation) {
       case Operation.ReadmitReplica readmit -> {
@@ -236,6 +236,7 @@ public final class Checks implements MessageObserver {
 
   @Override
   public void answered(ServerId to, long incarnation, Heartbeat.Response response) {
+    load.answered(response);
     leases.answered(to, incarnation, response);
     deletions.answered(to, response);
   }

@@ -1,11 +1,14 @@
 package io.leasefs.simulator.rules;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.SetMultimap;
 import com.google.common.collect.TreeRangeSet;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.checksum.Checksums;
@@ -54,8 +57,13 @@ public final class LoadRules {
   private final Map<ChunkHandle, Long> frameBytes = new HashMap<>();
   private final Map<ChunkHandle, Long> distinctBytes = new HashMap<>();
 
-  /** The lengths at which the master has sealed chunks, as it does to leave a slow server. */
-  private final Map<ChunkHandle, Long> sealedByMaster = new HashMap<>();
+  /** The chunks that the master has sealed or had sealed, as it does to leave a slow server. */
+  private final Set<ChunkHandle> sealedByMaster = new HashSet<>();
+
+  private final Map<ChunkHandle, Long> sealedBytes = new HashMap<>();
+
+  /** By predecessor, the spares that no writer has asked to attach. */
+  private final Map<ChunkHandle, ChunkHandle> unclaimedSpares = new HashMap<>();
 
   /** For each chunk, the newest version whose lease was ended on purpose. */
   private final Map<ChunkHandle, Long> endedVersions = new HashMap<>();
@@ -78,7 +86,15 @@ public final class LoadRules {
     replication = replicas;
   }
 
-  void applied(Operation operation) {
+  void answered(Heartbeat.Response response) {
+    for (Heartbeat.Command command : response.commands()) {
+      if (command instanceof Heartbeat.CloseCommand close) {
+        sealedByMaster.add(close.chunk());
+      }
+    }
+  }
+
+  void applied(long ordinal, Operation operation) {
     if (enforced && followsFailure(operation)) {
       loop.violated(NAME, "nothing has failed, but the master logs " + operation);
     }
@@ -86,7 +102,13 @@ public final class LoadRules {
       endedVersions.merge(change.chunk(), change.version() - 1, Math::max);
     }
     if (operation instanceof Operation.SealChunk seal && !seal.members().isEmpty()) {
-      sealedByMaster.put(seal.chunk(), seal.seal().lengthBytes());
+      sealedByMaster.add(seal.chunk());
+    }
+    if (operation instanceof Operation.AllocateSpare spare) {
+      unclaimedSpares.put(spare.predecessor(), new ChunkHandle(ordinal));
+    }
+    if (operation instanceof Operation.AttachSpare attach) {
+      unclaimedSpares.values().remove(attach.spare());
     }
     if (operation instanceof Operation.AttachSpare attach && !attach.usable()) {
       // A spare on a draining or slow server is discarded, so its data must be written elsewhere.
@@ -106,6 +128,11 @@ public final class LoadRules {
   }
 
   public void recorded(ClusterEvent event) {
+    if (enforced && event.kind() == EventKind.CHUNK_SEALED) {
+      sealedBytes.put(
+          event.chunk().orElseThrow(),
+          Long.parseLong(requireNonNull(event.fields().get("lengthBytes"))));
+    }
     if (event.kind() == EventKind.HOLDER_ENDED) {
       endedVersions.merge(event.chunk().orElseThrow(), event.version(), Math::max);
     }
@@ -170,7 +197,10 @@ public final class LoadRules {
             .mapToLong(range -> range.upperEndpoint() - range.lowerEndpoint())
             .sum();
     // The product decides what is sent again, so it cannot excuse any amount.
-    long again = Math.min(newVersionBytes + displacedBytes(), replication * writtenBytes / 2);
+    long again =
+        Math.min(
+            newVersionBytes + sealedByMaster.stream().mapToLong(this::displacedBytes).sum(),
+            replication * writtenBytes / 2);
     long necessary = replication * writtenBytes + readBytes + background + again;
     String traffic =
         "%s bytes were sent %s, and %s were necessary {written=%s, read=%s, copied=%s, again=%s}"
@@ -181,11 +211,12 @@ public final class LoadRules {
     }
   }
 
-  /** The appends that were under way beyond a master's seal, and so must go to the next chunk. */
-  private long displacedBytes() {
-    return sealedByMaster.entrySet().stream()
-        .mapToLong(
-            seal -> Math.max(0, distinctBytes.getOrDefault(seal.getKey(), 0L) - seal.getValue()))
-        .sum();
+  /** The appends that were under way beyond a master's seal, including those sent to the spare. */
+  private long displacedBytes(ChunkHandle chunk) {
+    long beyond =
+        distinctBytes.getOrDefault(chunk, 0L) - sealedBytes.getOrDefault(chunk, Long.MAX_VALUE);
+    return beyond <= 0
+        ? 0
+        : beyond + replication * distinctBytes.getOrDefault(unclaimedSpares.get(chunk), 0L);
   }
 }
