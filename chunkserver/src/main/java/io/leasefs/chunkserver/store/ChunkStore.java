@@ -38,10 +38,12 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -125,8 +127,10 @@ public final class ChunkStore {
   private final Executor threads;
   private volatile long quarantinedFiles;
 
+  /** Changed under this lock. Only {@link #syncFailed} reads it without. */
+  private final NavigableMap<ChunkHandle, StoredChunk> chunks = new ConcurrentSkipListMap<>();
+
   // Guarded by this.
-  private final TreeMap<ChunkHandle, StoredChunk> chunks = new TreeMap<>();
   private final TreeMap<ChunkHandle, String> unreadable = new TreeMap<>();
   private final Set<ChunkHandle> reserved = new HashSet<>();
 
@@ -139,7 +143,7 @@ public final class ChunkStore {
     this.progress = new DiskProgress(given.disk(), given.clock());
     this.threads = given.executor();
     this.with = given.watchedBy(progress);
-    this.openFiles = new DescriptorCache(with.disk(), with.openFiles());
+    this.openFiles = new DescriptorCache(with.disk(), with.openFiles(), this::syncFailed);
     this.record = new DiskRecord(with.disk(), with.bootId(), with.random());
     this.health = new DiskHealth(with.disk(), diskId());
     this.packs =
@@ -702,6 +706,10 @@ public final class ChunkStore {
       }
       throw new UnreadableJournalException(String.valueOf(e.getMessage()));
     }
+  }
+
+  private void syncFailed(String path, IOException failure) {
+    ChunkNames.ofPath(path).map(chunks::get).ifPresent(chunk -> chunk.queue().flushFailed(failure));
   }
 
   private Member member(ReplicaId replica) {

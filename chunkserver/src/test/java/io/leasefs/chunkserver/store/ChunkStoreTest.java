@@ -40,6 +40,8 @@ import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ChunkStoreTest {
   private final StoreFixture fixture = new StoreFixture(5);
@@ -492,6 +494,22 @@ class ChunkStoreTest {
     fixture.runAll();
 
     assertThat(first.queue().isFailed()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"51c.data", "51c.journal"})
+  void failedFsyncOfAnEvictedFileFailsItsReplicaWithoutAFlush(String file) throws IOException {
+    ChunkStore store = fixture.open();
+    StoredChunk first = create(store, FIRST.value());
+    var _ = fill(first, 1000);
+    fixture.disk.failForces(file, 1);
+    for (int handle = 1; handle <= 20; handle++) {
+      var _ = fill(create(store, handle), 1000);
+    }
+
+    assertThat(store.chunks()).filteredOn(chunk -> chunk.queue().isFailed()).containsExactly(first);
+    fixture.disk.killProcess();
+    assertThat(certainty(fixture.open(), FIRST)).isEqualTo(Certainty.DAMAGED);
   }
 
   @Test

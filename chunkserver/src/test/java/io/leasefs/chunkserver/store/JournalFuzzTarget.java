@@ -112,7 +112,11 @@ public final class JournalFuzzTarget implements Supplier<List<byte[]>>, Consumer
       disk.open(NAMES.data(), true).write(ByteBuffer.allocate(64), 0);
       var _ =
           new Recovery(
-                  disk, new DescriptorCache(disk, 16), NAMES.handle(), (input[0] & 1) != 0, null)
+                  disk,
+                  new DescriptorCache(disk, 16, (_, _) -> {}),
+                  NAMES.handle(),
+                  (input[0] & 1) != 0,
+                  null)
               .open();
     } catch (IOException unreadable) {
       // Start-up handles this for each replica.

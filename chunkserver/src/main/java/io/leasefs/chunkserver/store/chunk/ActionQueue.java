@@ -245,7 +245,7 @@ public final class ActionQueue {
     }
   }
 
-  /** Fails the replica, because a failed flush of the disk may have lost its writes. */
+  /** Fails the replica, because a failed flush of the disk or a file may have lost its writes. */
   public void flushFailed(IOException failure) {
     mail(
         () -> {

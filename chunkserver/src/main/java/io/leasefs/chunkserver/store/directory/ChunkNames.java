@@ -77,6 +77,11 @@ public record ChunkNames(ChunkHandle handle) {
     return folder() + "/" + Long.toHexString(handle.value());
   }
 
+  /** Parses the chunk handle from the path of a journal or data file. */
+  public static Optional<ChunkHandle> ofPath(String path) {
+    return ofJournal(path.substring(path.lastIndexOf('/') + 1).replace(DATA, JOURNAL));
+  }
+
   /** Parses the chunk handle from a journal's file name. */
   public static Optional<ChunkHandle> ofJournal(String name) {
     if (!name.endsWith(JOURNAL)) {

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,7 +52,14 @@ public final class DescriptorCache {
    */
   private final Set<LazyFile> written = new LinkedHashSet<>();
 
-  public DescriptorCache(Disk disk, int limit) {
+  private final BiConsumer<String, IOException> onSyncFailure;
+
+  /**
+   * @param onSyncFailure gets the name of a file whose fsync has failed, if the cache started that
+   *     fsync itself. It must not block, because the thread may be using any other file.
+   */
+  public DescriptorCache(Disk disk, int limit, BiConsumer<String, IOException> onSyncFailure) {
+    this.onSyncFailure = onSyncFailure;
     this.disk = disk;
     this.limit = limit;
     this.syncsEachFile = !disk.forceAllReportsErrors();
@@ -219,6 +227,10 @@ public final class DescriptorCache {
       users--;
     }
 
+    private synchronized boolean isClosed() {
+      return closed;
+    }
+
     private synchronized boolean isIdle() {
       return users == 0;
     }
@@ -239,10 +251,9 @@ public final class DescriptorCache {
           sync(dirty);
         }
       } catch (IOException e) {
-        synchronized (this) {
-          if (!closed) {
-            evictionFailure.set(e);
-          }
+        if (!isClosed()) {
+          evictionFailure.set(e);
+          onSyncFailure.accept(name, e);
         }
       } finally {
         done();
@@ -295,10 +306,9 @@ public final class DescriptorCache {
           sync(used);
         }
       } catch (IOException e) {
-        synchronized (this) {
-          if (!closed) {
-            throw e;
-          }
+        if (!isClosed()) {
+          onSyncFailure.accept(name, e);
+          throw e;
         }
       } finally {
         done();

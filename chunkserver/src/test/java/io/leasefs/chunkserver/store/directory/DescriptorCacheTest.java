@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 
 class DescriptorCacheTest {
   private final SimulatedDisk disk = new SimulatedDisk(1, 1 << 20);
-  private final DescriptorCache files = new DescriptorCache(disk, 3);
+  private final List<String> failed = new ArrayList<>();
+  private final DescriptorCache files = new DescriptorCache(disk, 3, (name, _) -> failed.add(name));
 
   @Test
   void closesTheLeastRecentlyUsedCleanFilesAndOpensThemAgainWhenUsed() throws IOException {
@@ -46,6 +47,7 @@ class DescriptorCacheTest {
     }
     assertThat(files.count()).isEqualTo(3);
     assertThat(disk.forcedLength("f1")).isEqualTo(1);
+    assertThat(failed).containsExactly("f0");
     assertThatThrownBy(() -> all.get(0).force()).hasMessageContaining("earlier fsync failed");
     assertThatThrownBy(files::forceAll).isInstanceOf(IOException.class);
     all.get(0).close();
@@ -54,7 +56,7 @@ class DescriptorCacheTest {
 
   @Test
   void syncsEachWrittenFileWhereASyncOfTheDiskHidesErrors() throws IOException {
-    DescriptorCache careful = new DescriptorCache(hidingErrors(), 3);
+    DescriptorCache careful = new DescriptorCache(hidingErrors(), 3, (name, _) -> failed.add(name));
     DiskFile kept = careful.create("kept");
     DiskFile deleted = careful.create("deleted");
     kept.write(ByteBuffer.allocate(5), 0);
@@ -67,6 +69,7 @@ class DescriptorCacheTest {
     careful.forceAll();
     kept.write(ByteBuffer.allocate(5), 5);
     assertThatThrownBy(careful::forceAll).hasMessageContaining("Input/output error");
+    assertThat(failed).containsExactly("kept");
   }
 
   /** The same disk, except that a sync of all of it succeeds and makes nothing durable. */
