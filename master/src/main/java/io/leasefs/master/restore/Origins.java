@@ -21,6 +21,10 @@ public final class Origins {
     this.context = context;
   }
 
+  public boolean areRecorded() {
+    return context.read(StateView::featureLevel).has(Feature.CHUNK_ORIGINS);
+  }
+
   /** For a copy on write of this chunk, as it appears in the file. A hole is never lost. */
   public ChunkOrigin ofCopy(ChunkEntry source) {
     return encode(source.isHole() ? Origin.UNKNOWN : position(source));
@@ -98,8 +102,6 @@ public final class Origins {
   }
 
   private ChunkOrigin encode(Origin origin) {
-    return context.read(StateView::featureLevel).has(Feature.CHUNK_ORIGINS)
-        ? OriginCodec.encode(origin)
-        : ChunkOrigin.NONE;
+    return areRecorded() ? OriginCodec.encode(origin) : ChunkOrigin.NONE;
   }
 }

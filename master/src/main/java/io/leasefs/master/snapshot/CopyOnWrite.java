@@ -77,6 +77,7 @@ public final class CopyOnWrite {
     final ChunkEntry source;
 
     final ChunkOrigin origin;
+    final boolean predatesOrigins;
     final List<Placement> places;
     final List<Member> sources;
     final int minReplicas;
@@ -88,13 +89,14 @@ public final class CopyOnWrite {
 
     Copy(
         ChunkEntry source,
-        ChunkOrigin origin,
+        Origins origins,
         List<Placement> places,
         List<Member> sources,
         int minReplicas,
         long now) {
       this.source = source;
-      this.origin = origin;
+      this.origin = origins.ofCopy(source);
+      this.predatesOrigins = !origins.areRecorded();
       this.places = places;
       this.sources = sources;
       this.minReplicas = minReplicas;
@@ -278,7 +280,7 @@ public final class CopyOnWrite {
     Copy copy =
         new Copy(
             source,
-            new Origins(context).ofCopy(source),
+            new Origins(context),
             places,
             placer.sources(source),
             ControlSettings.minReplicas(file.replication()),
@@ -320,6 +322,11 @@ public final class CopyOnWrite {
     if (copy == null) {
       return;
     }
+    if (copy.predatesOrigins && new Origins(context).areRecorded()) {
+      withdrawCommands(handle);
+      abandon(copy, handle);
+      return;
+    }
     ReplicaId replica = new ReplicaId(handle.value());
     List<ServerId> stored = new ArrayList<>();
     Map<ServerId, Command> commands = new TreeMap<>();
@@ -348,8 +355,7 @@ public final class CopyOnWrite {
       context.outbox.replace(handle, Outbox.Slot.COPY, commands);
       return;
     }
-    ordered.remove(handle);
-    context.outbox.replace(handle, Outbox.Slot.COPY, Map.of());
+    withdrawCommands(handle);
     if (enough) {
       commit(copy, handle, stored);
       return;
@@ -361,6 +367,11 @@ public final class CopyOnWrite {
       noteFailure(copy.source, failed, new LeaseFsException(ErrorCode.TOO_FEW_SERVERS, what));
     }
     abandon(copy, handle);
+  }
+
+  private void withdrawCommands(ChunkHandle handle) {
+    ordered.remove(handle);
+    context.outbox.replace(handle, Outbox.Slot.COPY, Map.of());
   }
 
   private Command command(Copy copy, ChunkHandle handle, Placement place) {

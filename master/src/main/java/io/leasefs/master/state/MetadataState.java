@@ -290,7 +290,13 @@ public final class MetadataState extends StateView {
   }
 
   private Value raise(FeatureLevel level) {
+    boolean hadOrigins = namespace.has(Feature.CHUNK_ORIGINS);
     namespace.raiseFeatureLevel(level);
+    if (!hadOrigins && namespace.has(Feature.CHUNK_ORIGINS)) {
+      // Unfinished copies and parity have no origin, so restoring a later backup would not find
+      // them.
+      reservedCopies().forEach(copy -> copyOnWrite.abandon(new AbandonCopy(copy)));
+    }
     return Done.DONE;
   }
 

@@ -16,6 +16,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -37,7 +38,7 @@ class SnapshotScenariosTest {
   private static final FilePath FILE = FilePath.parse("/d/f");
   private static final FilePath KEPT = FilePath.parse("/d/.snapshot/s/f");
 
-  private final World world = World.with("cs1", "cs2", "cs3", "cs4");
+  private World world = World.with("cs1", "cs2", "cs3", "cs4");
 
   @Test
   void writerWaitsForItsNextChunkUntilEveryChunkIsSealed() {
@@ -410,6 +411,25 @@ class SnapshotScenariosTest {
     assertThat(world.servers.values())
         .flatMap(server -> server.copies.keySet())
         .containsOnly(handle(open));
+  }
+
+  @Test
+  void finalizingRestartsACopyOnWriteThatHasNoOrigin() {
+    world = World.at(FeatureLevel.AUTOMATIC, "cs1", "cs2", "cs3");
+    OpenFile open = open("/d/f");
+    snapshot();
+    replicas(handle(open)).stream().skip(1).forEach(server -> server.makesCopies = false);
+    overwrite(open);
+    ChunkHandle unfinished = world.state.reservedCopies().getFirst();
+
+    world.get(world.operator.finalizeUpgrade());
+    assertThat(world.state.reservedCopies()).doesNotContain(unfinished);
+
+    world.servers.values().forEach(server -> server.makesCopies = true);
+    world.pass(2 * SECOND);
+    assertThat(overwrite(open).handle()).isNotIn(handle(open), unfinished);
+    world.pass(10 * SECOND);
+    assertThat(replicas(unfinished)).isEmpty();
   }
 
   @Test
