@@ -49,7 +49,7 @@ public final class LocalFailure {
       return new LeaseFsException(
           ErrorCode.ALREADY_EXISTS,
           there.getFile() + ": the local file exists already",
-          "choose another name, or replace it with -f",
+          "choose another name",
           error);
     }
     if (error instanceof FileSystemException file

@@ -114,7 +114,7 @@ final class Examination {
           Check.SERVERS.error(
               "chunkservers",
               "no master could list them",
-              "run the command again once a leader answers"));
+              "correct the masters' errors, and run the command again"));
     } else if (known.get().isEmpty()) {
       findings.add(
           Check.SERVERS.error(

@@ -285,8 +285,13 @@ final class LocalTree implements FileTree<Path> {
       throw special(target);
     }
     if (!replace) {
-      throw new FileAlreadyExistsException(target.toString());
+      throw exists(target);
     }
+  }
+
+  private static LeaseFsException exists(Path target) {
+    return LocalFailure.of(new FileAlreadyExistsException(target.toString()))
+        .hinting("choose another name, or replace it with -f");
   }
 
   private long writeFile(Path partial, TreeEntry<?> source, InputStream in, LongConsumer progress)
@@ -335,7 +340,7 @@ final class LocalTree implements FileTree<Path> {
     try {
       Files.createLink(target, partial); // Unlike a rename, this fails if the name is taken.
     } catch (FileAlreadyExistsException e) {
-      throw e;
+      throw exists(target);
     } catch (FileSystemException e) {
       Files.move(partial, target); // The file system has no hard links.
     }

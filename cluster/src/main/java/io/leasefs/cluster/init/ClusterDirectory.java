@@ -3,6 +3,7 @@ package io.leasefs.cluster.init;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import com.google.common.collect.Comparators;
+import io.leasefs.cli.context.ContextFile;
 import io.leasefs.cluster.init.Inventory.Host;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.security.Identity;
@@ -19,7 +20,7 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * The directory that {@code leasefs init} fills. Only the inventory is ever replaced.
+ * The directory that {@code leasefs init} fills. No key or setting in it is ever replaced.
  *
  * <pre>
  * inventory        the hosts
@@ -52,6 +53,28 @@ final class ClusterDirectory {
 
   Credentials administrator() {
     return Credentials.in(root.resolve(ADMIN), ADMIN);
+  }
+
+  /** Whether the context was written for this cluster, here or before the directory was moved. */
+  boolean isClusterOf(ContextFile.Context context, Inventory inventory) {
+    if (inventory.hosts().isEmpty() || context.credentials().isEmpty()) {
+      return false;
+    }
+    Credentials used = context.credentials().get();
+    return used.equals(administrator())
+        || (used.cert().endsWith(root.relativize(administrator().cert()))
+            && Files.notExists(used.cert())
+            && context.masters().equals(HostSettings.masterAddresses(inventory)));
+  }
+
+  /** Corrects the only absolute path in the directory. */
+  void movedFrom(Credentials former) throws IOException {
+    Path variables = root.resolve("s3.env");
+    if (Files.exists(variables)) {
+      String text = Files.readString(variables);
+      AtomicFiles.replace(
+          variables, text.replace(quoted(former.ca()), quoted(administrator().ca())), "rw-------");
+    }
   }
 
   Path of(Host host) {
@@ -115,16 +138,20 @@ final class ClusterDirectory {
         variables,
         """
         export AWS_ENDPOINT_URL='https://%s'
-        export AWS_CA_BUNDLE='%s'
+        export AWS_CA_BUNDLE=%s
         export AWS_DEFAULT_REGION=us-east-1
         export AWS_ACCESS_KEY_ID=%s
         export AWS_SECRET_ACCESS_KEY=%s
         """
             .formatted(
                 gateway.address(HostSettings.S3_PORT),
-                administrator().ca().toString().replace("'", "'\\''"),
+                quoted(administrator().ca()),
                 key.id(),
                 key.secret()));
+  }
+
+  private static String quoted(Path path) {
+    return "'" + path.toString().replace("'", "'\\''") + "'";
   }
 
   private static void issue(

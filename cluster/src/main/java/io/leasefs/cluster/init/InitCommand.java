@@ -1,5 +1,6 @@
 package io.leasefs.cluster.init;
 
+import com.google.common.collect.Maps;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.context.ContextFile;
@@ -11,10 +12,12 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -59,15 +62,15 @@ public final class InitCommand extends BaseCommand {
     if (inventory.hosts().isEmpty()) {
       throw usageError("no host is given, and " + directory + " has none");
     }
-    String context = contextName();
     ContextFile contexts = settings().contexts();
+    Predicate<ContextFile.Context> isOwn = context -> files.isClusterOf(context, before);
+    String context = contextName(contexts, isOwn);
     ContextFile.Context saved = contexts.contexts().get(context);
-    Optional<Credentials> administrator = Optional.of(files.administrator());
-    if (saved != null && !saved.credentials().equals(administrator)) {
+    if (saved != null && !isOwn.test(saved)) {
       throw new LeaseFsException(
           ErrorCode.ALREADY_EXISTS,
-          "context '" + context + "' exists already, and does not use " + directory,
-          "pass that cluster's --dir, or another --name");
+          "context '" + context + "' exists already, and " + directory + " is not its cluster",
+          "pass that cluster's --dir; for a new cluster, pass another --name or remove the context");
     }
     try {
       files.complete(inventory);
@@ -75,26 +78,30 @@ public final class InitCommand extends BaseCommand {
       throw Objects.requireNonNull(e.getCause());
     }
     list(inventory, files);
-    if (saved == null || before.hosts().isEmpty()) {
-      contexts
-          .with(
-              context,
-              new ContextFile.Context(
-                  HostSettings.masterAddresses(inventory), "", Optional.empty(), administrator),
-              true)
-          .write();
+    Optional<Credentials> administrator = Optional.of(files.administrator());
+    if (saved == null) {
+      List<String> masters = HostSettings.masterAddresses(inventory);
+      var created = new ContextFile.Context(masters, "", Optional.empty(), administrator);
+      contexts.with(context, created, true).write();
       note("the current context is now '" + context + "'");
+    } else if (!saved.credentials().equals(administrator)) {
+      files.movedFrom(saved.credentials().orElseThrow());
+      var moved = new ContextFile.Context(saved.masters(), "", saved.cluster(), administrator);
+      contexts.with(context, moved, false).write();
+      note("context '" + context + "' now uses " + directory);
     }
     advise(before, inventory);
     return ExitCode.DONE;
   }
 
-  private String contextName() {
-    return ContextFile.checkName(
-        name != null
-            ? name
-            : Objects.toString(
-                localPath(directory).toAbsolutePath().normalize().getFileName(), ""));
+  private String contextName(ContextFile contexts, Predicate<ContextFile.Context> isOwn) {
+    if (name != null) {
+      return ContextFile.checkName(name);
+    }
+    Path own = localPath(directory).toAbsolutePath().normalize().getFileName();
+    return Maps.filterValues(contexts.contexts(), isOwn::test).keySet().stream()
+        .findFirst()
+        .orElseGet(() -> ContextFile.checkName(Objects.toString(own, "")));
   }
 
   private void list(Inventory inventory, ClusterDirectory files) {
@@ -128,7 +135,7 @@ public final class InitCommand extends BaseCommand {
     }
     if (!before.hosts().isEmpty() && !before.equals(inventory)) {
       note("added hosts get only a chunkserver, and replace no other host");
-      note("to correct a name before any host is set up, move " + directory + " away first");
+      note("to correct a name before any host is set up, remove " + directory + " and its context");
     }
     if (inventory.masters().size() == 1) {
       note("there is one master; see 'Three masters' in docs/operating/operations.md");

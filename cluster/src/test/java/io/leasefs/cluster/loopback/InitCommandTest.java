@@ -37,7 +37,7 @@ class InitCommandTest {
     assertThat(contents("hosts/d").keySet())
         .map(path -> path.getFileName().toString())
         .containsExactlyInAnyOrder("chunkserver.conf", "ca.crt", "cs4.crt", "cs4.key");
-    ContextFile contexts = ContextFile.read(home.resolve(".config/leasefs/config.yaml"));
+    ContextFile contexts = contexts();
     ContextFile.Context context = contexts.contexts().get(contexts.inUse().orElseThrow());
     assertThat(context.masters()).containsExactly("a:9800", "b.example.org:9800", "10.0.0.3:9800");
     assertThat(Tls.load(context.credentials().orElseThrow()).identity().role())
@@ -125,10 +125,12 @@ class InitCommandTest {
 
   @Test
   void theAdviceOnAMistypedMasterCorrectsIt() throws IOException {
-    assertThat(init("a", "b", "cc").mustBe(0).err()).doesNotContain("away");
-    assertThat(init("a", "b", "c").mustBe(0).err()).contains("move leasefs-cluster away");
+    assertThat(init("a", "b", "cc").mustBe(0).err()).doesNotContain("to correct");
+    assertThat(init("a", "b", "c").mustBe(0).err())
+        .contains("remove leasefs-cluster and its context");
 
     Files.move(file(""), home.resolve("elsewhere"));
+    leasefs("context", "rm", "leasefs-cluster").mustBe(0);
     init("a", "b", "c").mustBe(0);
 
     assertThat(home.resolve(".config/leasefs/config.yaml"))
@@ -138,14 +140,60 @@ class InitCommandTest {
   }
 
   @Test
+  void aMovedDirectoryIsNotCreatedAgainAndKeepsItsContext() throws IOException {
+    init("a", "b", "c").mustBe(0);
+    Path safe = Files.move(file(""), home.resolve("safe"));
+
+    init("d").mustFail(4, "exists already");
+    assertThat(file("")).doesNotExist();
+    init("d", "--dir", "safe").mustBe(0);
+
+    assertThat(contexts().contexts()).containsOnlyKeys("leasefs-cluster");
+    ContextFile.Context context = contexts().contexts().get("leasefs-cluster");
+    assertThat(context.masters()).containsExactly("a:9800", "b:9800", "c:9800");
+    assertThat(context.credentials()).contains(Credentials.in(safe.resolve("admin"), "admin"));
+    assertThat(safe.resolve("s3.env")).content().contains("'" + safe.resolve("admin/ca.crt") + "'");
+  }
+
+  @Test
+  void anotherClusterDoesNotTakeTheContextOfAMovedOne() throws IOException {
+    init("a").mustBe(0);
+    init("b", "--dir", "other").mustBe(0);
+    Files.move(file(""), home.resolve("safe"));
+
+    init("--dir", "other", "--name", "leasefs-cluster").mustFail(4, "exists already");
+  }
+
+  @Test
+  void aLaterRunFindsAContextWithAnotherName() {
+    init("a", "--name", "prod").mustBe(0);
+    init("b").mustBe(0);
+    assertThat(contexts().contexts()).containsOnlyKeys("prod");
+  }
+
+  @Test
+  void aFileInPlaceOfTheDirectoryIsRefusedWithoutNamingAnUnknownOption() throws IOException {
+    Files.createFile(file(""));
+    CommandLineRun run = init("a");
+    run.mustFail(4, "exists already");
+    assertThat(run.err()).doesNotContain(" -f");
+  }
+
+  @Test
   void aNewClusterNeedsAHost() {
     init().mustFail(2, "no host is given");
   }
 
   private CommandLineRun init(String... arguments) {
-    return new Shell(Map.of("HOME", home.toString()))
-        .in(home)
-        .run(Stream.concat(Stream.of("init"), Stream.of(arguments)).toArray(String[]::new));
+    return leasefs(Stream.concat(Stream.of("init"), Stream.of(arguments)).toArray(String[]::new));
+  }
+
+  private CommandLineRun leasefs(String... arguments) {
+    return new Shell(Map.of("HOME", home.toString())).in(home).run(arguments);
+  }
+
+  private ContextFile contexts() {
+    return ContextFile.read(home.resolve(".config/leasefs/config.yaml"));
   }
 
   private Path file(String name) {
