@@ -5,6 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.csi.rpc.DriverSocket;
 import io.leasefs.csi.rpc.UnixSockets;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -59,6 +60,10 @@ final class NodeCommand extends DriverCommand {
     }
     if (mounterSocket.equals(socket)) {
       throw usageError("--mounter and --endpoint must differ");
+    }
+    // The kubelet creates the directory that it watches.
+    if (registrationDirectory != null && !Files.isDirectory(localPath(registrationDirectory))) {
+      throw usageError("--registration-dir " + registrationDirectory + " is not a directory");
     }
     BlockingQueue<String> refusals = new ArrayBlockingQueue<>(1);
     try (var _ = DriverSocket.node(socket, nodeId, mounterSocket);

@@ -225,6 +225,21 @@ class BadInputTest {
   }
 
   @Test
+  void csiNodeRefusesAMissingRegistrationDirectory(@TempDir Path scratch) {
+    Path missing = scratch.resolve("registry");
+    mustBeTold(
+        shell.run(
+            "csi",
+            "node",
+            "--node-id=n1",
+            "--endpoint=" + scratch.resolve("node.sock"),
+            "--mounter=" + scratch.resolve("mounter.sock"),
+            "--registration-dir=" + missing),
+        missing + " is not a directory");
+    assertThat(scratch).isEmptyDirectory();
+  }
+
+  @Test
   void usualFlagsAreUnderstood() {
     assertThat(shell.run("-h").mustBe(0).out()).isEqualTo(shell.run("help").mustBe(0).out());
     assertThat(shell.run("put", "-h").mustBe(0).out()).startsWith("Usage: leasefs put");
