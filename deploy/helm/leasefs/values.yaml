@@ -88,7 +88,7 @@ csi:
     name: leasefs
     reclaimPolicy: Delete
     allowVolumeExpansion: true
-    # See docs/operating/volumes.md.
+    # See docs/operating/volumes.md. The values are strings: {maxFiles: "100000"}, or use --set-string.
     parameters: {}
     mountOptions: []
   # Answers the kubelet. Run it on the same nodes as the mounter.

@@ -10,7 +10,7 @@
 {{- end }}
 {{- range $server := list "master" "chunkserver" }}
 {{- range $key, $_ := (get $.Values $server).settings }}
-{{- if has $key (list "data" "extra-data") }}
+{{- if has (replace "." "-" $key) (list "data" "extra-data") }}
 {{- fail (printf "%s.settings.%s cannot be set: a server has one persistent disk, which %s.storage describes" $server $key $server) }}
 {{- end }}
 {{- end }}
