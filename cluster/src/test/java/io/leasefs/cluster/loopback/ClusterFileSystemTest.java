@@ -82,11 +82,13 @@ class ClusterFileSystemTest {
     }
   }
 
+  /** A mount that changed the root could obtain a delegation that lasts into later tests. */
   @BeforeEach
   void makeDirectory(TestInfo test) {
     String name = test.getTestMethod().orElseThrow().getName();
     path = "/" + name;
-    dir = fs.makeDirectory(ME, ROOT, name, 0755).inode();
+    client.mkdir(path);
+    dir = fs.lookUp(ROOT, name).inode();
     assertThat(other.fs.lookUp(ROOT, name).inode()).isEqualTo(dir);
   }
 
