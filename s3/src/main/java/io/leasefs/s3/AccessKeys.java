@@ -45,12 +45,17 @@ public final class AccessKeys {
    * @param secure whether the gateway has a certificate, which keys must then not use implicitly
    */
   static List<AccessKey> fromFile(Path file, boolean secure) {
-    return fromFile(
-        file,
-        secure,
-        problem -> {
-          throw problem;
-        });
+    List<AccessKey> keys =
+        fromFile(
+            file,
+            secure,
+            problem -> {
+              throw problem;
+            });
+    if (keys.isEmpty()) {
+      throw invalid(file + ": contains no key");
+    }
+    return keys;
   }
 
   /** Leaves out and reports invalid lines, and every line of a key that is listed twice. */
@@ -72,9 +77,6 @@ public final class AccessKeys {
       } catch (LeaseFsException e) {
         problems.accept(e.saying(file + ":" + (i + 1) + ": " + e.getMessage()));
       }
-    }
-    if (keys.isEmpty()) {
-      problems.accept(invalid(file + ": contains no key"));
     }
     return List.copyOf(keys.values());
   }

@@ -20,6 +20,7 @@ final class Accounts {
   private final Map<String, Account> accounts = new LinkedHashMap<>();
   private final Authenticator authenticator;
   private final SettingsReader settings;
+  private final LeaseFs anyClient;
 
   Accounts(
       GatewayConfig config,
@@ -42,6 +43,7 @@ final class Accounts {
         new Authenticator(
             keys.stream().collect(Collectors.toMap(AccessKey::id, AccessKey::secret)));
     settings = new SettingsReader(List.copyOf(users.values()), accounts);
+    anyClient = users.values().iterator().next().client();
   }
 
   Authenticator authenticator() {
@@ -54,6 +56,11 @@ final class Accounts {
 
   SettingsReader settings() {
     return settings;
+  }
+
+  /** The client of the first key or, if there is none, the gateway's own. */
+  LeaseFs anyClient() {
+    return anyClient;
   }
 
   /** The clients of the keys' identities. */

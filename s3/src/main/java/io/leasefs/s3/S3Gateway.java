@@ -70,7 +70,7 @@ public final class S3Gateway implements AutoCloseable {
             .start(() -> expireUploads(accounts, config.uploadExpiry()));
     stops.push(expiry::interrupt);
     follow(new Reloader("HTTPS certificate", listener::reloadCertificate));
-    health = new ClusterProbe(() -> accounts.current().clients().getFirst())::health;
+    health = new ClusterProbe(() -> accounts.current().anyClient())::health;
   }
 
   /** Fails if the cluster does not answer, or a port or a certificate cannot be used. */
@@ -88,7 +88,9 @@ public final class S3Gateway implements AutoCloseable {
    */
   private void reloadKeys(Path file) {
     List<LeaseFsException> problems = new ArrayList<>();
-    if (accounts.replace(AccessKeys.fromFile(file, secure, problems::add), problems::add)) {
+    List<AccessKey> keys = AccessKeys.fromFile(file, secure, problems::add);
+    boolean unusable = keys.isEmpty() && !problems.isEmpty();
+    if (!unusable && accounts.replace(keys, problems::add)) {
       lifecycle.keysChanged();
     }
     if (!problems.isEmpty()) {

@@ -26,7 +26,7 @@ class ReloadTest {
   @TempDir Path directory;
 
   @Test
-  void followsTheKeysFileUnlessItHasNoUsableKey() throws IOException {
+  void followsTheKeysFileUnlessEveryLineIsInvalid() throws IOException {
     AccessKey first = AccessKey.random();
     AccessKey second = AccessKey.random();
     Path file = Files.writeString(directory.resolve("keys"), first.id() + " " + first.secret());
@@ -47,6 +47,26 @@ class ReloadTest {
 
         assertFails("InvalidAccessKeyId", removed::listBuckets);
         assertThat(added.listBuckets().buckets()).anyMatch(it -> it.name().equals("reloaded"));
+      }
+    }
+  }
+
+  @Test
+  void removingTheLastKeyRevokesIt() throws IOException {
+    AccessKey key = AccessKey.random();
+    String line = key.id() + " " + key.secret();
+    Path file = Files.writeString(directory.resolve("keys"), line);
+    try (S3Gateway gateway = TestGateways.startWith(key);
+        S3Client client = TestGateways.client(gateway, key).build()) {
+      gateway.followKeys(file);
+      for (String content : List.of("", "# " + line)) {
+        Files.writeString(file, content);
+        gateway.reload();
+        assertFails("InvalidAccessKeyId", client::listBuckets);
+
+        Files.writeString(file, line);
+        gateway.reload();
+        client.createBucket(request -> request.bucket("last-key"));
       }
     }
   }
