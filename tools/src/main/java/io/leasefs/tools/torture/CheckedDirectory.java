@@ -298,6 +298,11 @@ final class CheckedDirectory {
     checkFiles(reader).checkTotals();
   }
 
+  /** Only {@link #resolve} may follow. */
+  void creationMayBeLost(String name) {
+    model.creationMayBeLost(name);
+  }
+
   /** Allows for the workload that empties the shared trash at any time. */
   void trashMayBeEmptied() {
     model.trashMayBeEmptied();

@@ -60,6 +60,11 @@ final class FileInterface implements FileView {
     return new FileInterface(name, calls, mount, false);
   }
 
+  /** Whether a new file may be only in a delegation's memory until it is closed. */
+  boolean delaysCreation() {
+    return mount.isPresent() && !syncs;
+  }
+
   @Override
   public String name() {
     return name;

@@ -99,6 +99,11 @@ final class FileSteps {
     directory.change(put, () -> created.set(files.open(path, CREATE_NEW, WRITE)));
     try (Handle file = Objects.requireNonNull(created.get())) {
       writeAndClose(directory, name, file, 0);
+    } catch (LeaseFsException failure) {
+      if (files.delaysCreation()) {
+        directory.creationMayBeLost(name);
+      }
+      throw failure;
     }
     directory.verifyThroughViews();
     directory.change(put, () -> rival.open(path, CREATE_NEW, WRITE).close());

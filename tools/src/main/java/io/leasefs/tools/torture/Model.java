@@ -96,6 +96,13 @@ final class Model {
     return after;
   }
 
+  /** Allows for the loss of a new file whose first close has not succeeded. */
+  void creationMayBeLost(String name) {
+    Set<Tree> next = new LinkedHashSet<>(candidates);
+    candidates.forEach(tree -> next.add(tree.without(name)));
+    candidates = next;
+  }
+
   /** Allows for the trash having been emptied on behalf of another directory. */
   void trashMayBeEmptied() {
     Set<Tree> next = new LinkedHashSet<>(candidates);
@@ -133,7 +140,7 @@ final class Model {
   /** Applies as much of a failed write as was observed. */
   private Tree withPartialWrite(Tree tree, Observation observed) {
     Change.Write write = partialWrite;
-    if (write == null) {
+    if (write == null || !tree.files().containsKey(write.name())) {
       return tree;
     }
     Content actual = observed.contents().getOrDefault(write.name(), Content.EMPTY);

@@ -95,6 +95,18 @@ class ModelTest {
   }
 
   @Test
+  void delayedCreationMayBeLostWithItsFailedWrite() {
+    applied(put("c", ""));
+    failed(new Change.Write("c", 0, content("12")), ErrorCode.OUTCOME_UNKNOWN);
+    cannotSee(INITIAL, "c is missing");
+
+    model.creationMayBeLost("c");
+    sees(INITIAL);
+    sees(Map.of("a", "abcd", "b", "xy", "c", "1"));
+    cannotSee(Map.of("a", "abcd"), "b is missing");
+  }
+
+  @Test
   void racingRepliesNeedAnOrderThatExplainsThem() {
     Change concat = new Change.Concat("b", List.of("c"));
     impossible(reply(RENAME, ErrorCode.NOT_FOUND), ok(concat));
