@@ -111,6 +111,11 @@ class SimulationTest {
   }
 
   @Test
+  void smallFilesWaitForASlowServerInTheirChain() {
+    overloadedClusterSlowsDownWithoutFailing(72_303_268);
+  }
+
+  @Test
   void sameSeedIsTheSameOverloadRun() {
     long seed = overloadSeeds().findFirst().orElseThrow();
 

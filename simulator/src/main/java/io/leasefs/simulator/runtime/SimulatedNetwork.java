@@ -327,21 +327,47 @@ public final class SimulatedNetwork {
       String what,
       long timeoutNanos,
       Served<S, T> served) {
+    return call(from, address, service, what, timeoutNanos, () -> false, served);
+  }
+
+  /**
+   * Makes a call that only a failure detector limits. Its deadline stands for the broken connection
+   * after a lost message, so on limited links it is extended while the server works.
+   */
+  public <S, T> CompletableFuture<T> monitoredCall(
+      SimulatedProcess from,
+      ServerAddress address,
+      Class<S> service,
+      String what,
+      long timeoutNanos,
+      Served<S, T> served) {
+    Host to = host(address);
+    if (!Links.areLimited(from.host(), to)) {
+      return call(from, address, service, what, timeoutNanos, served);
+    }
+    ServedCall work = new ServedCall(loop, to);
+    return call(
+        from,
+        address,
+        service,
+        what,
+        timeoutNanos,
+        work::isUnderWay,
+        (S server) -> work.track(served.apply(server)));
+  }
+
+  private <S, T> CompletableFuture<T> call(
+      SimulatedProcess from,
+      ServerAddress address,
+      Class<S> service,
+      String what,
+      long timeoutNanos,
+      BooleanSupplier extended,
+      Served<S, T> served) {
     loop.pass(from.host(), PausePoint.BEFORE_SEND, what, "");
     Host to = host(address);
     CompletableFuture<T> answer = new CompletableFuture<>();
-    Cancellable deadline =
-        loop.post(
-            from,
-            timeoutNanos,
-            "timeout " + what,
-            () -> {
-              var _ =
-                  answer.completeExceptionally(
-                      new LeaseFsException(
-                          ErrorCode.TIMED_OUT, address + " has not answered " + what));
-            });
-    var _ = answer.whenComplete((value, failure) -> deadline.cancel());
+    setDeadline(from, address, what, timeoutNanos, extended, answer);
     int copies = doubling > 0 && loop.random().nextDouble() < doubling ? 2 : 1;
     for (int i = 0; i < copies; i++) {
       if (passes(from.host(), to) && !lost()) {
@@ -355,6 +381,31 @@ public final class SimulatedNetwork {
     }
     loop.pass(from.host(), PausePoint.AFTER_SEND, what, "");
     return answer;
+  }
+
+  private void setDeadline(
+      SimulatedProcess from,
+      ServerAddress address,
+      String what,
+      long nanos,
+      BooleanSupplier extended,
+      CompletableFuture<?> answer) {
+    Cancellable deadline =
+        loop.post(
+            from,
+            nanos,
+            "timeout " + what,
+            () -> {
+              if (extended.getAsBoolean()) {
+                setDeadline(from, address, what, ServedCall.ANSWER_NANOS, extended, answer);
+              } else {
+                var _ =
+                    answer.completeExceptionally(
+                        new LeaseFsException(
+                            ErrorCode.TIMED_OUT, address + " has not answered " + what));
+              }
+            });
+    var _ = answer.whenComplete((value, failure) -> deadline.cancel());
   }
 
   private <S, T> void arrived(

@@ -464,7 +464,7 @@ final class ChunkServerStub implements ChunkApi {
   @Override
   public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
     return network
-        .call(
+        .monitoredCall(
             from,
             address,
             ChunkApi.class,
@@ -486,7 +486,7 @@ final class ChunkServerStub implements ChunkApi {
   private CompletableFuture<Void> storeUploaded(
       DiskId disk, List<SmallFiles.Chunk> batch, List<ServerId> chain) {
     return network
-        .call(
+        .monitoredCall(
             from,
             address,
             ChunkApi.class,
