@@ -58,9 +58,9 @@ final class ClusterSummary {
         case DEAD -> dead++;
       }
       inMaintenance += leader.context().inMaintenance(server.id()) ? 1 : 0;
-      used += server.totalBytes() - server.freeBytes();
-      total += server.totalBytes();
       if (server.session().isPresent()) {
+        used += server.totalBytes() - server.freeBytes();
+        total += server.totalBytes();
         disks.addAll(server.disks());
       }
     }

@@ -1149,6 +1149,19 @@ class ControlLoopTest {
   }
 
   @Test
+  void spaceOfADeadServerIsNotCounted() {
+    World world = World.with("cs1", "cs2", "cs3");
+    world.pass(2 * SECOND);
+    AdminApi.ClusterStatus before = world.get(world.operator.status());
+    world.server("cs2").kill();
+    world.pass(world.terms.grantorValidityNanos() + SECOND);
+
+    AdminApi.ClusterStatus after = world.get(world.operator.status());
+    assertThat(after.totalBytes()).isPositive().isEqualTo(before.totalBytes() / 3 * 2);
+    assertThat(after.usedBytes()).isEqualTo(before.usedBytes() / 3 * 2);
+  }
+
+  @Test
   void returnedServersOldCopyIsDeleted() {
     World world = World.with("cs1", "cs2", "cs3", "cs4");
     ChunkHandle chunk = closed(world, "/f");
