@@ -36,7 +36,7 @@ final class MiniStopCommand extends BaseCommand {
                 () ->
                     invalid(
                         "the current context is not a mini-cluster",
-                        "see 'leasefs context ls', and choose one with --context"));
+                        "if 'leasefs context ls' shows none, none is running; otherwise use --context"));
     ProcessHandle mini =
         MiniProcess.find(directory)
             .orElseThrow(
