@@ -116,6 +116,11 @@ class SimulationTest {
   }
 
   @Test
+  void writerWaitsWhileItsFramesForASealedChunkAreRefused() {
+    overloadedClusterSlowsDownWithoutFailing(72_304_070);
+  }
+
+  @Test
   void sameSeedIsTheSameOverloadRun() {
     long seed = overloadSeeds().findFirst().orElseThrow();
 

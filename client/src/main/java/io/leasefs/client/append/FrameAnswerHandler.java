@@ -46,6 +46,8 @@ final class FrameAnswerHandler<T> {
       if (cursor.seal.isEmpty() && full.version() < cursor.layout().configuration().version()) {
         retry(write, now); // The chunk has since been reopened, and the write was sent again.
       } else {
+        // The frames that follow a seal can take long to cross a slow link.
+        timers.deadline.queued(now);
         write.displace();
         cursor.sealed(full.seal(), full.version());
       }
