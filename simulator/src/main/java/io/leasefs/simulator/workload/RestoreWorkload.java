@@ -450,6 +450,8 @@ public final class RestoreWorkload {
       if (loop.now() > deadline) {
         violated("no rest with " + readable.size() + " files: " + difference);
       }
+      // A copy rate from before the restore outlasts it.
+      Futures.ignore(admin(client, master -> master.setCopyRate(Optional.empty())));
       emptyQuarantine(client);
       reportedAmong(client, readable).forEach(file -> delete(client, file.path()));
     }
