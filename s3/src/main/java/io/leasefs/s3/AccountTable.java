@@ -59,7 +59,7 @@ final class AccountTable implements AutoCloseable {
 
   /**
    * Applies these keys to new requests, and reports those whose identity cannot be used. Keeps the
-   * present keys if that is true of all. Returns whether the keys have changed.
+   * present keys if every listed key is unusable. Returns whether the keys have changed.
    */
   synchronized boolean replace(List<AccessKey> listed, Consumer<LeaseFsException> problems) {
     if (closed) {

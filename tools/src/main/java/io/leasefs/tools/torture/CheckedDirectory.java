@@ -298,7 +298,7 @@ final class CheckedDirectory {
     checkFiles(reader).checkTotals();
   }
 
-  /** Only {@link #resolve} may follow. */
+  /** Allows for the loss of a new file that was not closed. Only {@link #resolve} may follow. */
   void creationMayBeLost(String name) {
     model.creationMayBeLost(name);
   }
