@@ -740,6 +740,10 @@ public final class Reconfiguration {
       }
     }
     awaited.removeAll(unreachableTargets); // still retried, but not waited for
+    if (!awaited.isEmpty() && damaged.contains(seed.server())) {
+      // The targets cannot catch up from this seed, and must not be dropped for its fault.
+      return proposal(Map.of(), nextVersion(chunk, pending));
+    }
     if (!awaited.isEmpty() && now < enoughSince + patience(awaited, servers)) {
       return waiting(
           commands,

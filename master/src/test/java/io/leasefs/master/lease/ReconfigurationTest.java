@@ -493,6 +493,18 @@ class ReconfigurationTest {
   }
 
   @Test
+  void seedThatFailsWhileOneTargetIsBehindIsReplaced() {
+    sealed("x", 4, 10);
+    ChunkEntry chunk = recovering(ChangeReason.PRIMARY_LOST, "x", "y", "p");
+    started("x", 11);
+    started("y", 11);
+    assertThat(plan(chunk, 0).proposal()).isEmpty();
+
+    change.damaged(id("x"));
+    assertThat(plan(chunk, 0).proposal().orElseThrow()).isInstanceOf(BeginChange.class);
+  }
+
+  @Test
   void seedThatTurnsOutDamagedIsNoSeed() {
     ChunkEntry chunk = recovering(ChangeReason.PRIMARY_LOST, "x", "y");
     sealed("x", 4, 10, Certainty.DAMAGED, 0);
