@@ -21,7 +21,8 @@ public enum Feature {
   MAINTENANCE(2, "maintenance mode"),
   ALLOWANCES(2, "delegations under quotas"),
   PARTIAL_COPIES(2, "copies that lack blocks"),
-  PRESERVING_CLONES(2, "clones that keep owners and times");
+  PRESERVING_CLONES(2, "clones that keep owners and times"),
+  COMMITS_DURING_DRAINS(2, "committing small files that a draining server has stored");
 
   private final int level;
   private final String description;

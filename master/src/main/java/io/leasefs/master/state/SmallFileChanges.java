@@ -13,6 +13,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
@@ -262,12 +263,18 @@ final class SmallFileChanges {
       // A restart may have lost the replica, and a drained server must stay empty.
       ServerEntry server = sessions.server(place.server());
       if (server == null
-          || server.draining()
+          || isDrained(server)
           || !server.session().equals(Optional.of(place.session()))) {
         throw stale(chunk, place.server() + " has restarted, is down or is draining");
       }
     }
     return reservation;
+  }
+
+  /** An unfinished drain also moves the new replica, which costs less than storing all again. */
+  private boolean isDrained(ServerEntry server) {
+    return server.draining()
+        && (chunks.countAt(server.server()) == 0 || !namespace.has(Feature.COMMITS_DURING_DRAINS));
   }
 
   private static LeaseFsException stale(ChunkHandle chunk, String reason) {

@@ -14,6 +14,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Lineage;
@@ -134,6 +135,22 @@ class SmallFileChangesTest {
     assertThat(write(put("/a", reserved, 1))).containsExactly("OK");
     register("cs2", 2);
     assertThat(write(put("/b", reserved, 2))).containsExactly("STALE_VERSION");
+  }
+
+  @Test
+  void drainingServerAcceptsCommitsFromLevelTwoUnlessItIsEmpty() {
+    Reserved reserved = reserve(1);
+    assertThat(write(put("/a", reserved, 0))).containsExactly("OK");
+    apply(new Operation.DrainServer(FIRST, false));
+    assertThat(write(put("/b", reserved, 1))).containsExactly("STALE_VERSION");
+    apply(new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST));
+    assertThat(write(put("/b", reserved, 2))).containsExactly("OK");
+
+    var elsewhere = List.of(places.getLast(), register("cs3", 1));
+    Reserved second =
+        (Reserved) apply(new Operation.ReserveChunks(call(1), 8, elsewhere)).valueOrThrow();
+    apply(new Operation.DrainServer(new ServerId("cs3"), false));
+    assertThat(write(put("/c", second, 0))).containsExactly("STALE_VERSION");
   }
 
   @Test
