@@ -77,11 +77,8 @@ public enum ErrorReason {
   /** Like {@link #WAITING_FOR_DELEGATION}, for a copy on write that makes progress. */
   WAITING_FOR_COPY,
 
-  /**
-   * The request needs a higher feature level, or an RPC that the server does not offer. Its code is
-   * {@code INVALID_ARGUMENT}.
-   */
-  UNSUPPORTED;
+  /** The request needs a higher feature level, or an RPC that the server does not offer. */
+  UNSUPPORTED(ErrorCode.INVALID_ARGUMENT, "feature level ", String::startsWith);
 
   /** The text with which older masters report {@link #NO_SUCH_PATH}. */
   private static final String OLD_NO_SUCH_PATH = ": no such file or folder";

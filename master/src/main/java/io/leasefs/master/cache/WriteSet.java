@@ -129,6 +129,7 @@ final class WriteSet {
           Operation.OpenLockSession _,
           Operation.ChangeLocks _,
           Operation.SetRevoked _,
+          Operation.RefuseRequest _,
           Operation.Barrier _ -> {}
     }
   }

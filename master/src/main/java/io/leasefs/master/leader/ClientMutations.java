@@ -5,7 +5,6 @@ import com.google.common.collect.Multiset;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
@@ -33,24 +32,17 @@ import io.leasefs.master.state.snapshot.SnapshotGuard;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.LeaderContext;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Logs client requests exactly once and passes their effects on to the rest of the leader. */
 final class ClientMutations {
-  private static final int MAX_UNSUPPORTED = 1_024;
-
   private record Request(ClientId client, long sequence) {}
 
   /** The attempts that are waiting for the log. */
   private final Multiset<Request> pending = HashMultiset.create();
-
-  /** Requests refused for the feature level, whose repetition must not succeed after an upgrade. */
-  private final SequencedMap<Request, LeaseFsException> unsupported = new LinkedHashMap<>();
 
   private final LeaderContext context;
   private final CacheLeases caches;
@@ -104,34 +96,30 @@ final class ClientMutations {
       return;
     }
     Request request = new Request(id.client(), id.sequence());
+    ClientCall call =
+        new ClientCall(
+            id,
+            context.settings.clientTtlNanos(),
+            context.role().term(),
+            caller,
+            true,
+            context.upgradesRules());
     Operation made;
     try {
-      LeaseFsException refusal = unsupported.get(request);
-      if (refusal != null) {
-        throw refusal;
-      }
       if (context.read(view -> view.client(id.client())).isEmpty()) {
         ClientCollector.requireRoom(context);
       }
-      made =
-          operation.apply(
-              new ClientCall(
-                  id,
-                  context.settings.clientTtlNanos(),
-                  context.role().term(),
-                  caller,
-                  true,
-                  context.upgradesRules()));
+      made = operation.apply(call);
       checkRestoredFiles(made);
     } catch (LeaseFsException e) {
-      if (e.reason() == ErrorReason.UNSUPPORTED) {
-        unsupported.put(request, e);
-        if (unsupported.size() > MAX_UNSUPPORTED) {
-          unsupported.pollFirstEntry();
-        }
+      if (pending.contains(request)) {
+        // That attempt may be applied, so no refusal is final yet.
+        LeaderCheck.refuse(context, result, stillLogging());
+      } else if (e.code().reaction() == ErrorCode.Reaction.TELL) {
+        logRefusal(call, e, result);
+      } else {
+        LeaderCheck.refuse(context, result, e);
       }
-      // An earlier attempt that is still being logged may be applied, so no refusal is final yet.
-      LeaderCheck.refuse(context, result, pending.contains(request) ? stillLogging() : e);
       return;
     }
     pending.add(request);
@@ -172,6 +160,30 @@ final class ClientMutations {
             seal(committed.toSeal(), () -> caches.allowances().reclaim(committed.result(), reply));
           } else {
             recover(expired, result, () -> mutate(id, caller, operation, result));
+          }
+        });
+  }
+
+  /** Stores a definite refusal, so that every leader repeats it even after its cause has gone. */
+  private void logRefusal(
+      ClientCall call, LeaseFsException refusal, CompletableFuture<OperationResult> result) {
+    Request request = new Request(call.id().client(), call.id().sequence());
+    var rejected = new OperationResult.Rejected(refusal);
+    pending.add(request);
+    context.propose(
+        new Operation.RefuseRequest(call, rejected),
+        result,
+        (committed, failure) -> {
+          pending.remove(request);
+          if (committed == null) {
+            result.completeExceptionally(failure);
+            return;
+          }
+          sessions.clientActive(request.client);
+          if (committed.result().equals(rejected)) {
+            result.completeExceptionally(refusal); // The stored result has no hint.
+          } else {
+            result.complete(committed.result());
           }
         });
   }

@@ -782,6 +782,13 @@ public sealed interface Operation {
 
   // ---------------------------------------------------------------- ordering
 
+  /**
+   * Stores the leader's refusal as the result of a request, so that no other attempt of it is
+   * applied once the cause has gone.
+   */
+  record RefuseRequest(ClientCall call, OperationResult.Rejected result)
+      implements NamespaceOperation {}
+
   /** Changes nothing. Once it is applied, the state includes every earlier entry. */
   record Barrier() implements Operation {}
 }

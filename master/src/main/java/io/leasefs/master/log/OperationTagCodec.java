@@ -61,6 +61,7 @@ final class OperationTagCodec {
       case Operation.SetRevoked o -> to.setSetRevoked(ClusterOperationCodec.toProto(o)).build();
       case Operation.SnapshotOperation o -> SnapshotOperationCodec.toProto(o);
       case Operation.StripeOperation o -> StripeOperationCodec.toProto(o);
+      case Operation.RefuseRequest o -> to.setRename(RefusalCodec.toProto(o)).build();
       case Operation.Barrier o ->
           to.setBarrier(OperationProto.Barrier.getDefaultInstance()).build();
     };
@@ -127,7 +128,10 @@ final class OperationTagCodec {
       case RESERVE_CHUNKS -> FileOperationCodec.toModel(from.getReserveChunks());
       case WRITE_FILES -> FileOperationCodec.toModel(from.getWriteFiles());
       case MKDIR -> ChangePathCodec.toModel(from.getMkdir());
-      case RENAME -> ChangePathCodec.toModel(from.getRename());
+      case RENAME ->
+          from.getRename().hasRefusal()
+              ? RefusalCodec.toModel(from.getRename())
+              : ChangePathCodec.toModel(from.getRename());
       case DELETE -> ChangePathCodec.toModel(from.getDelete());
       case RESTORE -> ChangePathCodec.toModel(from.getRestore());
       case SET_ATTRIBUTES -> ChangePathCodec.toModel(from.getSetAttributes());

@@ -218,6 +218,14 @@ public final class MetadataState extends StateView {
       case Operation.SetRevoked o -> applied(identities.apply(o, at));
       case SnapshotOperation o -> route(at, term, o);
       case Operation.StripeOperation o -> applied(stripeChanges.apply(o, term));
+      case Operation.RefuseRequest o ->
+          once(
+              o.call(),
+              at,
+              term,
+              _ -> {
+                throw o.result().toException();
+              });
       case Barrier o -> applied(Done.DONE);
     };
   }

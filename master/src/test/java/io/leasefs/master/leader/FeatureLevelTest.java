@@ -1,11 +1,13 @@
 package io.leasefs.master.leader;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
@@ -17,7 +19,10 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.UpgradePolicy;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationCodec;
+import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.Checkpoint;
+import io.leasefs.proto.v1.OperationProto;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -135,6 +140,45 @@ class FeatureLevelTest {
     assertThatThrownBy(send::run).hasMessageContaining("'leasefs upgrade finalize'");
     world.get(world.operator.finalizeUpgrade());
     assertThatThrownBy(send::run).hasMessageContaining("'leasefs upgrade finalize'");
+
+    world.log.lead();
+    world.pass(SECOND);
+    assertThatThrownBy(send::run)
+        .cause()
+        .isInstanceOfSatisfying(
+            LeaseFsException.class, e -> assertThat(e.reason()).isEqualTo(ErrorReason.UNSUPPORTED));
+  }
+
+  @Test
+  void aStoredRefusalKeepsItsReasonInACheckpointThatOlderMastersCanRead() throws IOException {
+    var id = world.request();
+    assertThatThrownBy(
+            () -> world.get(world.client.setSnapshotSchedule(id, FilePath.ROOT, Optional.empty())))
+        .hasMessageContaining("'leasefs upgrade finalize'");
+
+    var out = new ByteArrayOutputStream();
+    Checkpoint.write(world.state, out);
+    assertThat(out.toString(ISO_8859_1)).contains("feature level 2").doesNotContain("UNSUPPORTED");
+    assertThat(Checkpoint.read(new ByteArrayInputStream(out.toByteArray())).result(id))
+        .isPresent()
+        .isEqualTo(world.state.result(id));
+  }
+
+  @Test
+  void anOlderMasterRejectsTheEntryOfARefusal() throws IOException {
+    var id = world.request();
+    var refusal =
+        new Operation.RefuseRequest(
+            new Operation.ClientCall(id, SECOND),
+            new OperationResult.Rejected(ErrorCode.NOT_FOUND, "gone"));
+    var entry = OperationProto.parseFrom(OperationCodec.encode(refusal)).toBuilder();
+    entry.getRenameBuilder().clearRefusal();
+
+    world.log.follow(OperationCodec.decode(entry.build().toByteArray()));
+    assertThat(world.state.result(id))
+        .contains(
+            new OperationResult.Rejected(
+                ErrorCode.INVALID_ARGUMENT, "/: the root cannot be moved"));
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.leasefs.master.log;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
 import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
@@ -10,6 +12,8 @@ import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
@@ -188,9 +192,11 @@ public final class RandomOperations {
                     wall,
                     Optional.of(new Identity("etl", Role.USER, List.of("data"))));
             case 4 ->
-                wall % 2 == 0
-                    ? new Operation.Barrier()
-                    : new Operation.EndExpiredOpenings(someFiles());
+                switch ((int) (wall % 3)) {
+                  case 0 -> new Operation.Barrier();
+                  case 1 -> refusal();
+                  default -> new Operation.EndExpiredOpenings(someFiles());
+                };
             case 5 -> new Operation.SetRevoked("job" + wall % 3, wall % 2 == 0, wall);
             case 7 ->
                 new Operation.EndCacheSessions(
@@ -199,6 +205,16 @@ public final class RandomOperations {
             default -> new Operation.Barrier();
           };
     };
+  }
+
+  private Operation refusal() {
+    var result =
+        wall % 2 == 0
+            ? new OperationResult.Rejected(ErrorReason.NO_SUCH_PATH.at("/a"))
+            : new OperationResult.Rejected(
+                assertThrows(
+                    LeaseFsException.class, () -> FeatureLevel.INITIAL.require(Feature.HOLES)));
+    return new Operation.RefuseRequest(call(), result);
   }
 
   private Operation restoreOperation() {

@@ -97,7 +97,10 @@ class RandomStateTest {
     for (int seed = 1; seed <= 24; seed++) {
       Run run = run(seed);
       for (int step = 0; step < STEPS; step++) {
-        if (run.results.get(step).isApplied()) {
+        OperationResult result = run.results.get(step);
+        if (run.done.get(step) instanceof Operation.RefuseRequest refusal
+            ? result.equals(refusal.result())
+            : result.isApplied()) {
           applied.add(run.done.get(step).getClass().getSimpleName());
         }
       }

@@ -41,7 +41,9 @@ final class ResultCodec {
         sink.number(0);
         sink.text(rejected.code().name());
         sink.text(rejected.message());
-        sink.text(rejected.reason().name());
+        // An older master cannot read this name. The reader derives it from the message.
+        boolean derived = rejected.reason() == ErrorReason.UNSUPPORTED;
+        sink.text((derived ? ErrorReason.UNSPECIFIED : rejected.reason()).name());
         sink.text(rejected.path());
       }
       case Applied applied -> write(sink, applied.value());
@@ -138,9 +140,13 @@ final class ResultCodec {
   private static Rejected readRejected(StateSource source) {
     ErrorCode code = ErrorCode.valueOf(source.text());
     String message = source.text();
-    return source.format() >= 7
-        ? new Rejected(code, message, ErrorReason.valueOf(source.text()), source.text())
-        : new Rejected(code, message, ErrorReason.decode(code, message), "");
+    ErrorReason derived = ErrorReason.decode(code, message);
+    if (source.format() < 7) {
+      return new Rejected(code, message, derived, "");
+    }
+    ErrorReason stored = ErrorReason.valueOf(source.text());
+    return new Rejected(
+        code, message, derived == ErrorReason.UNSUPPORTED ? derived : stored, source.text());
   }
 
   private static void writeStatus(StateSink sink, Optional<FileStatus> stored) {
