@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -41,6 +42,7 @@ class AppendingCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void recordWhoseAnswerIsLostIsToldAsUnknownAndThoseAroundItAsInTheFile() {
     cluster.unanswered = frame -> frame.payload().remaining() == 5;
     assertThat(run(text("a\nb\nlost\nc\n"), "record --per-line --timeout 2s")).isEqualTo(1);
@@ -51,6 +53,7 @@ class AppendingCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void recordEndsAtItsDeadlineThoughTheLibraryWouldWaitOn() {
     cluster.unanswered = frame -> frame.payload().remaining() == 5;
     assertThat(run(text("a\nlost\n"), "record --per-line --deadline 3s --timeout 100s"))
@@ -65,6 +68,7 @@ class AppendingCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void appendThatMeetsItsDeadlineTellsWhichBytesAreInTheFile() {
     cluster.unanswered = frame -> frame.payload().remaining() == 5;
     assertThat(run(text("x".repeat((1 << 20) + 5)), "append --deadline 3s")).isEqualTo(1);

@@ -17,6 +17,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The library over real connections, against servers in memory. */
@@ -38,6 +39,7 @@ class LeaseFsOverGrpcTest {
   }
 
   @Test
+  @Tag("slow")
   void aLargeFileComesBackAsItWasWritten() {
     byte[] content = new byte[40 << 20];
     new Random(3).nextBytes(content);

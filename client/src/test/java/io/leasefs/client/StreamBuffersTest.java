@@ -17,6 +17,7 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks which buffers streams use, with two frame buffers and one read buffer to share. */
@@ -134,6 +135,7 @@ class StreamBuffersTest extends ClientFixture {
   }
 
   @Test
+  @Tag("slow")
   void bufferOfAResentFrameIsNotReused() {
     cluster.unanswered =
         frame -> {

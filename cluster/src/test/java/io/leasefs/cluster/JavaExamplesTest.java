@@ -20,6 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +34,7 @@ class JavaExamplesTest {
 
   /** A block without a class is compiled as a method body, with the documented imports. */
   @Test
+  @Tag("slow")
   void examplesCompileForJava17() throws IOException {
     String clientPage = Files.readString(CLIENT_PAGE);
     String imports = blocks(clientPage.substring(clientPage.indexOf("\n## Imports\n"))).getFirst();

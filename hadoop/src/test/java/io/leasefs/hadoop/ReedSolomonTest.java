@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.hadoop.io.erasurecode.ErasureCoderOptions;
 import org.apache.hadoop.io.erasurecode.rawcoder.RSRawEncoder;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -24,6 +25,7 @@ class ReedSolomonTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"rs-2-2", "rs-3-2", "rs-6-3", "rs-10-4"})
+  @Tag("slow")
   void anyMembersOfAStripeThatHdfsEncodedGiveTheOthers(String name) throws IOException {
     ErasureScheme scheme = ErasureScheme.parse(name);
     byte[][] members = new byte[scheme.width()][BYTES];

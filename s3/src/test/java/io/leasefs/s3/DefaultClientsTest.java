@@ -22,6 +22,7 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,7 @@ class DefaultClientsTest {
 
   @Test
   @SuppressWarnings("try") // MinioClient.close declares Exception.
+  @Tag("slow")
   void minioClient() throws Exception {
     String bucket = "minio";
     try (MinioClient minio =

@@ -62,6 +62,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,6 +102,7 @@ class FailingMasterTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 300_000})
+  @Tag("slow")
   void aPutThatStopsAtAnyStepShowsNoDirectory(int size) {
     stopAtEachStep(
         _ -> {}, name -> execute("PUT", "/" + name + "/" + KEY, Map.of(), new byte[size]));
@@ -298,6 +300,7 @@ class FailingMasterTest {
   }
 
   @Test
+  @Tag("slow")
   void aBatchDeleteReportsWhatItDeletedBeforeAnOutage() {
     List.of("a", "b", "c").forEach(key -> put(bucket, key, new byte[1]));
     failure = new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "injected");

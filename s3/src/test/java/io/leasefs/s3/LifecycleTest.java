@@ -274,6 +274,7 @@ class LifecycleTest {
   }
 
   @Test
+  @org.junit.jupiter.api.Tag("slow")
   void uploadsAreListedAndExaminedAThousandAtATime() {
     IntStream.range(0, 1003)
         .forEach(i -> s3.createMultipartUpload(it -> it.bucket(bucket).key("k" + i % 7)));

@@ -24,6 +24,7 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import software.amazon.awssdk.services.s3.model.EncodingType;
@@ -77,6 +78,7 @@ class ListingTest {
   }
 
   @Test
+  @Tag("slow")
   void bothVersionsMatchAtEveryPageSize() {
     for (int size = 1; size <= KEYS.size() + 1; size++) {
       int maxKeys = size;

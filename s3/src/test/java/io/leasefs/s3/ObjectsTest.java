@@ -30,6 +30,7 @@ import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -208,6 +209,7 @@ class ObjectsTest {
   }
 
   @Test
+  @Tag("slow")
   void oldVersionsInTheTrashGiveWayToTheQuota() throws InterruptedException {
     fs.setQuota("/" + bucket, new Quota(1 << 20, Quota.UNLIMITED));
     for (int i = 0; i < 6; i++) {
@@ -320,6 +322,7 @@ class ObjectsTest {
   }
 
   @Test
+  @Tag("slow")
   void oneOfSixteenConditionalWritersWinsThroughTwoGateways() throws Exception {
     for (int size : new int[] {100, 300_000}) {
       String key = "race/" + size;

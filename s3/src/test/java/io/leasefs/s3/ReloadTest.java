@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -95,6 +96,7 @@ class ReloadTest {
   }
 
   @Test
+  @Tag("slow")
   void presentsARenewedCertificateOnceItsKeyHasArrived() throws IOException {
     CertificateAuthority authority = CertificateAuthority.create(directory);
     Credentials served = authority.issue(new Identity("old", Role.MASTER));

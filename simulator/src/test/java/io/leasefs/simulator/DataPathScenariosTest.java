@@ -264,6 +264,7 @@ class DataPathScenariosTest {
   @ParameterizedTest
   @CsvSource({"true, false", "false, true", "true, true"})
   @Tag("F53")
+  @Tag("slow")
   void chunkRecoversWhereverMasterAndReplicasCrashInAReconfiguration(
       boolean master, boolean replicas) {
     for (Step step : Step.values()) {

@@ -51,9 +51,11 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Six files of one chunk each, in two rs-3-2 stripes. */
+@Tag("slow")
 class ErasureScenariosTest {
   private static final ErasureScheme SCHEME = ErasureScheme.parse("rs-3-2");
   private static final FilePath ARCHIVE = new FilePath("/archive");

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -197,6 +198,7 @@ class ExactlyOnceScenariosTest {
    * alive, goes on as ever.
    */
   @Test
+  @Tag("slow")
   void processThatSleptUntilItWasForgottenIsToldSoAndDoublesNothing() {
     try (Script script = new Script(104, 3, Durability.REPLICATED, false, 4_000 * SECOND)) {
       Writer resting = script.writer(1);

@@ -120,6 +120,7 @@ class HolderScenariosTest {
    */
   @Test
   @Tag("F29")
+  @Tag("slow")
   void hangingDisksAndSaturatedLinesCostNoSession() {
     try (Script script = Script.withTtl(29, 3, SECOND)) {
       boolean[] goesOn = {true};
@@ -196,6 +197,7 @@ class HolderScenariosTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   @Tag("F40")
+  @Tag("slow")
   void primaryThatPausesAnywhereInThePipelineLosesNothing(boolean writesOn) {
     try (Script script = new Script(40, 4, Durability.REPLICATED, writesOn)) {
       Writer writer = script.writer(1);
@@ -308,6 +310,7 @@ class HolderScenariosTest {
   @ParameterizedTest
   @ValueSource(longs = {1_000, 4_000})
   @Tag("F61")
+  @Tag("slow")
   void fileOfAnEvictedClientIsClosedOnlyOnceThePrimaryHasFencedIt(long unheardMillis) {
     try (Script script = new Script(62, 3, Durability.REPLICATED, false)) {
       Writer evicted = script.writer(1);

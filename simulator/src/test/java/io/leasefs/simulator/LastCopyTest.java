@@ -7,6 +7,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.simulator.Script.Writer;
 import io.leasefs.simulator.world.ChunkNode;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -20,6 +21,7 @@ class LastCopyTest {
 
   /** The files of a young chunk were never flushed: after a power cut they are empty or gone. */
   @Test
+  @Tag("slow")
   void twoOfThreeLosePowerBeforeAYoungChunkWasFlushed() {
     for (long seed = 1; seed <= 8; seed++) {
       loseTwo(seed, 30 * MILLI, (script, node) -> script.world.power().cut(node));

@@ -37,6 +37,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -136,6 +137,7 @@ class NeedsCopyTest {
   }
 
   @Test
+  @Tag("slow")
   void changeEndsWhenTheJournalDoesNotReachBack() {
     int needed = 0;
     for (long seed = 1; seed <= 6; seed++) {

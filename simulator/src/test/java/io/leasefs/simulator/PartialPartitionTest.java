@@ -8,6 +8,7 @@ import io.leasefs.simulator.Script.Writer;
 import io.leasefs.simulator.runtime.Host;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -21,6 +22,7 @@ class PartialPartitionTest {
 
   @ParameterizedTest
   @MethodSource("refusedLinks")
+  @Tag("slow")
   void writesContinueWhileAnyReplicaCanConnectToAnother(int refused) {
     try (Script script = new Script(refused, 3)) {
       Writer writer = script.writer(1);

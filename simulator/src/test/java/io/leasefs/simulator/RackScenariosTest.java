@@ -13,9 +13,11 @@ import io.leasefs.simulator.world.ChunkNode;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Six sealed chunks lie on two racks of three servers. Repair starts about 9 s after a crash. */
+@Tag("slow")
 class RackScenariosTest {
   private static final int FILES = 6;
 

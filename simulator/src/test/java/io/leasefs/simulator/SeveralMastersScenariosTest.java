@@ -277,6 +277,7 @@ class SeveralMastersScenariosTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Tag("F19")
+  @Tag("slow")
   void oneLostLinkAmongThreeMastersCostsNoLease(boolean leadersChange) {
     try (Script script = Script.withThreeMasters(19, 3)) {
       SimulatedGroup group = script.world.masters().group();

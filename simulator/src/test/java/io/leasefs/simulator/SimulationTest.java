@@ -45,6 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
 /** Whole clusters under faults: a few seeds at each build. */
+@Tag("slow")
 class SimulationTest {
   private static final long MAX_SEED = 5_000;
   private static final Logger LOGGER = (Logger) LoggerFactory.getLogger("io.leasefs");

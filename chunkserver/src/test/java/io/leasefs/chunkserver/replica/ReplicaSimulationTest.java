@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Seeded runs of {@link ReplicaSimulation}; a failure names its seed, which replays it. */
@@ -12,6 +13,7 @@ class ReplicaSimulationTest {
   private static final long FIRST = Long.getLong("leasefs.simulation.seed", 1);
 
   @Test
+  @Tag("slow")
   void nothingAcknowledgedIsLostDoubledOrReorderedWhateverTheNetworkAndTheDisksDo() {
     Map<String, Integer> counts = new TreeMap<>();
     for (long seed = FIRST; seed < FIRST + RUNS; seed++) {

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -47,6 +48,7 @@ class CrashTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 100, 200, 300, 400})
+  @Tag("slow")
   void processKillsLoseNothingReplicated(int first) throws IOException {
     for (int seed = first; seed < first + SEEDS; seed++) {
       new Run(seed, Durability.REPLICATED, Crash.PROCESS_KILL).lives();
@@ -55,6 +57,7 @@ class CrashTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 100, 200, 300, 400})
+  @Tag("slow")
   void powerCutsLoseNothingSynced(int first) throws IOException {
     for (int seed = first; seed < first + SEEDS; seed++) {
       new Run(seed, Durability.SYNCED, Crash.POWER_CUT).lives();
@@ -63,6 +66,7 @@ class CrashTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 100, 200, 300, 400})
+  @Tag("slow")
   void powerCutsMakeReplicatedOnesUncertainButNeverWrong(int first) throws IOException {
     for (int seed = first; seed < first + SEEDS; seed++) {
       new Run(seed, Durability.REPLICATED, Crash.POWER_CUT).lives();

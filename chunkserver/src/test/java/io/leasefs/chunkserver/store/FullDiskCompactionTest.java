@@ -9,6 +9,7 @@ import io.leasefs.simulator.disk.SimulatedDisk;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.LongPredicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Small files are deleted from a disk that has no free byte. */
@@ -55,6 +56,7 @@ class FullDiskCompactionTest {
   }
 
   @Test
+  @Tag("slow")
   void crashAtAnyStepLosesAndRevivesNothing() throws IOException {
     store(12);
     WholeFile.keepSpare(fixture.disk);

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SealedStoreTest {
@@ -171,6 +172,7 @@ class SealedStoreTest {
   }
 
   @Test
+  @Tag("slow")
   void packingAndReopeningSurviveACrashAtEveryStep() throws IOException {
     for (int length : new int[] {0, 70_000, 270_000}) {
       WholeChunk whole = chunk(1, length);

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Several processes append to one file while everything goes wrong that may. */
@@ -122,6 +123,7 @@ class ExactlyOnceTest {
   }
 
   @Test
+  @Tag("slow")
   void lossFailoversAndEarlySealsLoseDoubleAndReorderNothing() {
     int failovers = 0;
     int earlySeals = 0;
@@ -135,6 +137,7 @@ class ExactlyOnceTest {
   }
 
   @Test
+  @Tag("slow")
   void processesThatLoseTheirSessionsGoOnInNewOnes() {
     int ended = 0;
     for (long seed = 1000; seed < 1025; seed++) {

@@ -26,6 +26,7 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -252,6 +253,7 @@ class BadInputTest {
   // ---------------------------------------------------------------- contents
 
   @Test
+  @Tag("slow")
   void emptyFileAndFileOfExactlyOneChunkAreWhole() {
     put("/empty", new byte[0]);
     assertThat(shell.run("cat", "/empty").mustBe(0).outBytes()).isEmpty();
@@ -321,6 +323,7 @@ class BadInputTest {
   }
 
   @Test
+  @Tag("slow")
   void unknownHostIsToldAtOnceAndSilenceIsBrokenOnce() throws Exception {
     Shell anywhere = new Shell(Map.of("HOME", local.toString()));
     CommandLineRun unknown =
@@ -367,6 +370,7 @@ class BadInputTest {
   }
 
   @Test
+  @Tag("slow")
   void fewerServersThanTheGoalIsToldAndTooFewAreRefused() throws Exception {
     shell.pipe(new byte[10], "put", "--replication", "5", "-", "/five").mustBe(0);
     assertThat(shell.run("chunk", "verify", "/five").mustBe(0).outLines())
@@ -547,6 +551,7 @@ class BadInputTest {
   }
 
   @Test
+  @Tag("slow")
   void damagedOperationLogIsRefusedAndLeftAsItIs() throws Exception {
     try (InProcessCluster other = InProcessCluster.start(0)) {
       for (int i = 0; i < 20; i++) {

@@ -13,6 +13,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,7 @@ class BigFolderTest {
   @TempDir Path local;
 
   @Test
+  @Tag("slow")
   void folderOfManySmallFilesAndALargeOneComesBackAsItWas() throws Exception {
     Path source = Files.createDirectories(local.resolve("source"));
     Random random = new Random(1);

@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.condition.OS;
  */
 @Timeout(120)
 @EnabledOnOs(OS.LINUX)
+@Tag("slow")
 class ClusterFileSystemTest {
   private static final int FIFO = 0010000;
   private static final Operations.Waiter PATIENT = new Waiter(false, false);

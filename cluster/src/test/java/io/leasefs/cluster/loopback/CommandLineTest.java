@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -265,6 +266,7 @@ class CommandLineTest {
   }
 
   @Test
+  @Tag("slow")
   void folderOf1100EntriesIsListedWholeAndInOrder() {
     ok("mkdir", "/many");
     List<String> names = IntStream.range(0, 1100).mapToObj("/many/%04d"::formatted).toList();

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -180,6 +181,7 @@ class CommandTreeTest {
 
   @ParameterizedTest
   @MethodSource("commands")
+  @Tag("slow")
   void pageOfHelpIsPrintedOnStandardOutput(String command) {
     List<String> words = new ArrayList<>(words(command));
     words.add("--help");

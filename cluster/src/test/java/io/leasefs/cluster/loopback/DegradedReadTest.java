@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -37,6 +38,7 @@ class DegradedReadTest {
   private final byte[] content = new byte[2 * CHUNK - 200_003];
 
   @Test
+  @Tag("slow")
   void aLostChunkIsReadDirectlyDespiteACorruptSourceButNotAfterAThirdLoss() throws Exception {
     new Random(1).nextBytes(content);
     try (InProcessCluster cluster = InProcessCluster.start(4, List.of("--scrub-rate", "0"));

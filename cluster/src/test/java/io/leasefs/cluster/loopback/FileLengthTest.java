@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The length of a file whose last chunk is open. */
@@ -36,6 +37,7 @@ class FileLengthTest {
   }
 
   @Test
+  @Tag("slow")
   void statAndListingsCountTheLastChunk() {
     try (LeaseFs cached = LeaseFs.connect(config().withCache(CacheOptions.named("reader")))) {
       assertThat(cached.stat("/log").lengthBytes()).isZero();
@@ -50,6 +52,7 @@ class FileLengthTest {
   }
 
   @Test
+  @Tag("slow")
   void anUnavailableLastChunkLeavesTheLengthIncomplete() {
     RecordAppender records = appendRecord();
     assertThat(files.stat("/log").lengthIncomplete()).isFalse();
@@ -64,6 +67,7 @@ class FileLengthTest {
   }
 
   @Test
+  @Tag("slow")
   void everyLookupCountsTheOldAndTheNewBytesOfAReopenedFile() {
     writeAndSeal(1000);
     try (LeaseFs cached = LeaseFs.connect(config().withCache(CacheOptions.named("reader")))) {
@@ -81,6 +85,7 @@ class FileLengthTest {
   }
 
   @Test
+  @Tag("slow")
   void aReopenedFileWhoseReplicasAreDownKeepsItsSealedLength() {
     writeAndSeal(1000);
     try (RecordAppender _ = appendRecord();

@@ -31,6 +31,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -58,6 +59,7 @@ class HolesTest {
   }
 
   @Test
+  @Tag("slow")
   void imageStoresOnlyWhatIsWritten() {
     fs.create("/image", CreateOptions.DEFAULT.withChunkBytes(64L * MIB)).close();
     fs.extend("/image", TIB);
@@ -134,6 +136,7 @@ class HolesTest {
   }
 
   @Test
+  @Tag("slow")
   void layoutsOfSeveralPagesAreReadWhole() {
     int runs = LocationCache.PAGE / 2 + 2;
     try (FileWriter writer = fs.create("/pages", SMALL_CHUNKS)) {

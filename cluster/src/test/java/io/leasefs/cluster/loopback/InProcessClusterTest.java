@@ -4,11 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.InputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The cluster that the tests of the command line stand on. */
 class InProcessClusterTest {
   @Test
+  @Tag("slow")
   void keepsFilesWhenAllOfItsServersAreStoppedAndStartedAgain() throws Exception {
     try (InProcessCluster cluster = InProcessCluster.start(3)) {
       cluster.shell().pipe("hello\n".getBytes(UTF_8), "put", "-", "/hello").mustBe(0);

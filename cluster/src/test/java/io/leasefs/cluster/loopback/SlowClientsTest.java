@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,6 +74,7 @@ class SlowClientsTest {
   private final List<AutoCloseable> open = new ArrayList<>();
 
   @Test
+  @Tag("slow")
   void slowClientsNeitherEndAServerWithLittleMemoryNorSilenceItNorKeepOthersOut() throws Exception {
     try (InProcessCluster cluster = InProcessCluster.start(0, "--replication", "1")) {
       Process server = startServer(cluster);

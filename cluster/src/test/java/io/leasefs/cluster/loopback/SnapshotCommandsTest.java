@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code snapshot}, {@code cp --reflink} and what {@code du} says about them. */
@@ -135,6 +136,7 @@ class SnapshotCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void duSaysWhatOnlySnapshotsHold() {
     put("/usage/d/file", "12345");
     assertThat(ok("du -s /usage").err()).isEmpty();

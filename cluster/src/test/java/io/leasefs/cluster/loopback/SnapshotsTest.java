@@ -25,6 +25,7 @@ import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -122,6 +123,7 @@ class SnapshotsTest {
   }
 
   @Test
+  @Tag("slow")
   void snapshotIsReadOnlyAndItsReplicasGoWithTheLastReference() throws Exception {
     byte[] original = random(1000);
     write("/old/file", original);

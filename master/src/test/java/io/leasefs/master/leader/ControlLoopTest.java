@@ -227,6 +227,7 @@ class ControlLoopTest {
 
   @ParameterizedTest
   @ValueSource(longs = {2, 3, 4, 5, 6, 7, 8, 9})
+  @Tag("slow")
   void onlyOneServerEverActsAsPrimary(long seed) {
     World world = World.with("cs1", "cs2", "cs3", "cs4");
     OpenFile open = world.create("/f", 3);

@@ -142,6 +142,7 @@ class LeaseScenariosTest {
    */
   @Test
   @Tag("F10")
+  @Tag("slow")
   void versionsAdvanceByCommittedEntriesAloneWhileThereIsNoQuorum() {
     World world = World.with("cs1", "cs2", "cs3", "cs4");
     ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
@@ -176,6 +177,7 @@ class LeaseScenariosTest {
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
   @Tag("F30")
+  @Tag("slow")
   void chunkGoesToTheNextWithinTheBoundsOfTheLease(long seed) {
     Random random = new Random(seed);
     for (int i = 0; i < 100; i++) {

@@ -9,6 +9,7 @@ import io.leasefs.master.term.ControlSettings;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A server fails while it has more open chunks than the others can change at once. */
@@ -38,6 +39,7 @@ class ManyFailoversTest {
   }
 
   @Test
+  @Tag("slow")
   void finishedChangesMakeRoomForTheRest() {
     world.log.loseQuorum();
     failServer();

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Repair, deletion and admin queries with more chunks than fit in one slice or window. */
@@ -52,6 +53,7 @@ class ManyFilesTest {
   }
 
   @Test
+  @Tag("slow")
   void repairIsPacedByCompletionsAndCountedExactly() {
     FakeServer dead = world.server("cs1");
     dead.kill();

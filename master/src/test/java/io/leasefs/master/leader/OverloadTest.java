@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class OverloadTest {
@@ -86,6 +87,7 @@ class OverloadTest {
   }
 
   @Test
+  @Tag("slow")
   void fullHeapStopsTheTrashFromGrowing() {
     world.writeSmallFiles(IntStream.rangeClosed(0, 1_000).mapToObj(i -> "/f" + i).toList());
     world.heapNearlyFull = true;

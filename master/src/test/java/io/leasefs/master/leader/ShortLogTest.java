@@ -25,6 +25,7 @@ import io.leasefs.master.leader.World.FakeServer;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A master on an older log, and copies that its log does not know. */
@@ -168,6 +169,7 @@ class ShortLogTest {
   }
 
   @Test
+  @Tag("slow")
   void copiesThatOnlyTheLostPartKnewAreKeptForEverAndGoByOrder() {
     World world = World.with("cs1", "cs2", "cs3", "cs4");
     ChunkHandle known = closed(world, "/known");

@@ -11,6 +11,7 @@ import io.leasefs.common.model.ServerId;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ToleranceTest {
@@ -82,6 +83,7 @@ class ToleranceTest {
   }
 
   @Test
+  @Tag("slow")
   void openChunksAreVisitedInPages() {
     for (int i = 0; i < 510; i++) {
       world.create("/open" + i, 3);

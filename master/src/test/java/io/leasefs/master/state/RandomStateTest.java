@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -59,6 +60,7 @@ class RandomStateTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+  @Tag("slow")
   void replayAndCheckpointGiveTheSameStateAndResults(int seed) throws IOException {
     Run run = run(seed);
     MetadataState replayed = new MetadataState();
@@ -92,6 +94,7 @@ class RandomStateTest {
   }
 
   @Test
+  @Tag("slow")
   void theseRunsApplyEveryKindOfOperation() {
     Set<String> applied = new TreeSet<>();
     for (int seed = 1; seed <= 24; seed++) {
@@ -114,6 +117,7 @@ class RandomStateTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
+  @Tag("slow")
   void aRejectionChangesNothingButSessionsAndHistory(int seed) throws IOException {
     MetadataState state = new MetadataState();
     RandomOperations random = new RandomOperations(new Random(seed), state);
@@ -136,6 +140,7 @@ class RandomStateTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 4})
+  @Tag("slow")
   void noOperationChangesAnEarlierSnapshot(int seed) {
     MetadataState state = new MetadataState();
     RandomOperations random = new RandomOperations(new Random(seed), state);

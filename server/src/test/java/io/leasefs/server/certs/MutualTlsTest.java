@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -273,6 +274,7 @@ class MutualTlsTest {
         "ecparam -genkey -name secp384r1 -out k.pem",
         "genpkey -algorithm RSA -out k.pem"
       })
+  @Tag("slow")
   void filesFromOpensslWork(String generateKey) throws Exception {
     openssl(generateKey);
     openssl(

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -96,6 +97,7 @@ class ServerProcessTest {
   }
 
   @Test
+  @Tag("slow")
   void secondServerOnTheSameFolderEndsWithCodeTwoAndTwoLines() throws Exception {
     Process first = start("--data", data());
     assertThat(readLine(first)).startsWith("ready");

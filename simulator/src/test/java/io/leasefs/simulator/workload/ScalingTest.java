@@ -20,6 +20,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +44,7 @@ class ScalingTest {
   }
 
   @Test
+  @Tag("slow")
   void throughputPerClientHoldsInAClusterEightTimesAsLarge() {
     Cluster small = new Cluster(8, 2);
     Cluster large = new Cluster(64, 16);

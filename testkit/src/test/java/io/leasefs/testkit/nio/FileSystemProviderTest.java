@@ -55,12 +55,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses {@code java.nio.file} on a cluster with one chunkserver and chunks of 1 MiB. */
+@Tag("slow")
 class FileSystemProviderTest {
   @RegisterExtension
   static final LeaseFsExtension LEASEFS =

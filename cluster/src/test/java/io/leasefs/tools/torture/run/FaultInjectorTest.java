@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +21,7 @@ class FaultInjectorTest {
   private static final long SECOND = 1_000_000_000;
 
   @Test
+  @Tag("slow")
   void serverThatDoesNotComeUpAgainEndsTheHarmAndNotTheRun(@TempDir Path folder) throws Exception {
     MiniConfig config =
         MiniConfig.in(folder, 1, List.of(), List.of()).withJvmFlags("-XX:TieredStopAtLevel=1");

@@ -46,6 +46,7 @@ class TortureTest {
   }
 
   @Test
+  @Tag("slow")
   void aRunThatDoesNotPassKeepsItsLogsAndSaysWhere() throws Exception {
     List<String> lines = new ArrayList<>();
     Torture torture =

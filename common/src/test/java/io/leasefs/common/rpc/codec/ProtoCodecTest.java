@@ -43,6 +43,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -137,6 +138,7 @@ class ProtoCodecTest {
 
   @ParameterizedTest
   @MethodSource("roundTrips")
+  @Tag("slow")
   void everyValueComesBackFromTheWireUnchanged(RoundTrip<?> roundTrip) {
     for (long seed = 1; seed <= 60; seed++) {
       roundTrip.check(seed);

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +56,7 @@ class BackupScheduleTest {
   }
 
   @Test
+  @Tag("slow")
   void keepsTheLastBackupsOfItsClusterAcrossRestarts(@TempDir Path restored) throws IOException {
     Path foreign = Files.createFile(directory.resolve("leasefs-other-20200101T000000Z.backup"));
     tickAt(0, 59, 60, 120);
@@ -80,6 +82,7 @@ class BackupScheduleTest {
   }
 
   @Test
+  @Tag("slow")
   void failedBackupIsOverdueUntilItsRetry() throws IOException {
     Files.delete(directory);
     Files.createFile(directory);

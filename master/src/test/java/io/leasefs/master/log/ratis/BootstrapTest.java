@@ -14,6 +14,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ class BootstrapTest {
   /** The other masters keep reconnecting while one restarts. */
   @Test
   @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  @Tag("slow")
   void connectionsThatArriveMeanwhileDoNotBlockTheStart(@TempDir Path folder) throws Exception {
     int port = portBelowTheEphemeralRange();
     ServerId self = new ServerId("a");
