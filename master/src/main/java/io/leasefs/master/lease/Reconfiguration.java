@@ -741,8 +741,10 @@ public final class Reconfiguration {
     }
     awaited.removeAll(unreachableTargets); // still retried, but not waited for
     if (!awaited.isEmpty() && damaged.contains(seed.server())) {
-      // The targets cannot catch up from this seed, and must not be dropped for its fault.
-      return proposal(Map.of(), nextVersion(chunk, pending));
+      // The targets cannot catch up from this seed. They are dropped only if there is no other.
+      return hasIntactMember(chunk, servers)
+          ? proposal(Map.of(), nextVersion(chunk, pending))
+          : finish(chunk, pending, started, commands, servers, settings);
     }
     if (!awaited.isEmpty() && now < enoughSince + patience(awaited, servers)) {
       return waiting(
@@ -753,6 +755,20 @@ public final class Reconfiguration {
               enoughSince + patience(awaited, servers)));
     }
     return finish(chunk, pending, started, commands, servers, settings);
+  }
+
+  /** Whether a reachable member has promised as certain and has not failed since. */
+  private boolean hasIntactMember(ChunkEntry chunk, Servers servers) {
+    for (Member member : chunk.active().members()) {
+      Reply reply = currentReply(member, servers);
+      if (reply != null
+          && reply.answer.certainty() == Certainty.CERTAIN
+          && !damaged.contains(member.server())
+          && !servers.suspect(member.server())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Whether a reachable member could replace the seed, and neither was reported as failed. */

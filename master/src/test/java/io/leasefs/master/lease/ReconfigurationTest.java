@@ -495,6 +495,7 @@ class ReconfigurationTest {
   @Test
   void seedThatFailsWhileOneTargetIsBehindIsReplaced() {
     sealed("x", 4, 10);
+    sealed("y", 4, 10);
     ChunkEntry chunk = recovering(ChangeReason.PRIMARY_LOST, "x", "y", "p");
     started("x", 11);
     started("y", 11);
@@ -502,6 +503,22 @@ class ReconfigurationTest {
 
     change.damaged(id("x"));
     assertThat(plan(chunk, 0).proposal().orElseThrow()).isInstanceOf(BeginChange.class);
+  }
+
+  @Test
+  void learnerThatHasCaughtUpIsActivatedIfNoMemberCanReplaceTheFailedSeed() {
+    servers.incarnations.put(id("a"), 1L);
+    servers.incarnations.put(id("b"), 1L);
+    sealed("x", 4, 10);
+    sealed("a", 4, 10);
+    ChunkEntry chunk = recovering(ChangeReason.MEMBER_JOINS, "x", "a", "b");
+    started("x", 11);
+    started("a", 11);
+    assertThat(plan(chunk, 0).proposal()).isEmpty();
+
+    change.damaged(id("x"));
+    Activate activate = (Activate) plan(chunk, 0).proposal().orElseThrow();
+    assertThat(activate.members()).map(Participant::member).contains(member("a"));
   }
 
   @Test
