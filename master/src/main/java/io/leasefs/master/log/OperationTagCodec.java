@@ -61,7 +61,7 @@ final class OperationTagCodec {
       case Operation.SetRevoked o -> to.setSetRevoked(ClusterOperationCodec.toProto(o)).build();
       case Operation.SnapshotOperation o -> SnapshotOperationCodec.toProto(o);
       case Operation.StripeOperation o -> StripeOperationCodec.toProto(o);
-      case Operation.RefuseRequest o -> to.setRename(RefusalCodec.toProto(o)).build();
+      case Operation.RefuseRequest o -> to.setAddChunk(RefusalCodec.toProto(o)).build();
       case Operation.Barrier o ->
           to.setBarrier(OperationProto.Barrier.getDefaultInstance()).build();
     };
@@ -121,17 +121,17 @@ final class OperationTagCodec {
       case CREATE_FILE -> FileOperationCodec.toModel(from.getCreateFile());
       case OPEN_FOR_WRITE -> FileOperationCodec.toModel(from.getOpenForWrite());
       case REOPEN_FOR_WRITE -> FileOperationCodec.toModel(from.getReopenForWrite());
-      case ADD_CHUNK -> FileOperationCodec.toModel(from.getAddChunk());
+      case ADD_CHUNK ->
+          from.getAddChunk().hasRefusal()
+              ? RefusalCodec.toModel(from.getAddChunk())
+              : FileOperationCodec.toModel(from.getAddChunk());
       case ALLOCATE_SPARE -> FileOperationCodec.toModel(from.getAllocateSpare());
       case ATTACH_SPARE -> FileOperationCodec.toModel(from.getAttachSpare());
       case CLOSE_FILE -> FileOperationCodec.toModel(from.getCloseFile());
       case RESERVE_CHUNKS -> FileOperationCodec.toModel(from.getReserveChunks());
       case WRITE_FILES -> FileOperationCodec.toModel(from.getWriteFiles());
       case MKDIR -> ChangePathCodec.toModel(from.getMkdir());
-      case RENAME ->
-          from.getRename().hasRefusal()
-              ? RefusalCodec.toModel(from.getRename())
-              : ChangePathCodec.toModel(from.getRename());
+      case RENAME -> ChangePathCodec.toModel(from.getRename());
       case DELETE -> ChangePathCodec.toModel(from.getDelete());
       case RESTORE -> ChangePathCodec.toModel(from.getRestore());
       case SET_ATTRIBUTES -> ChangePathCodec.toModel(from.getSetAttributes());

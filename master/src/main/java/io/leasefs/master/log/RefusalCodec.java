@@ -2,22 +2,23 @@ package io.leasefs.master.log;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.proto.v1.OperationProto;
 
 /**
  * Encodes a {@link Operation.RefuseRequest}. It is needed at every feature level, so it has the
- * form of a rename of the root, which every release rejects.
+ * form of an AddChunk for a missing file, for which every release stores a rejection. A form with a
+ * path would not do: a snapshot can pause that, and then nothing is stored.
  */
 final class RefusalCodec {
+  private static final long UNUSED_FILE_ID = Long.MAX_VALUE;
+
   private RefusalCodec() {}
 
-  static OperationProto.Rename toProto(Operation.RefuseRequest operation) {
+  static OperationProto.AddChunk toProto(Operation.RefuseRequest operation) {
     OperationResult.Rejected result = operation.result();
-    return OperationProto.Rename.newBuilder()
+    return OperationProto.AddChunk.newBuilder()
         .setCall(SharedFieldsCodec.toProto(operation.call()))
-        .setFrom(FilePath.ROOT.text())
-        .setTo(FilePath.ROOT.text())
+        .setFile(UNUSED_FILE_ID)
         .setRefusal(
             OperationProto.Refusal.newBuilder()
                 .setCode(result.code().name())
@@ -27,7 +28,7 @@ final class RefusalCodec {
         .build();
   }
 
-  static Operation toModel(OperationProto.Rename from) {
+  static Operation toModel(OperationProto.AddChunk from) {
     OperationProto.Refusal refusal = from.getRefusal();
     ErrorCode code = ErrorCode.valueOf(refusal.getCode());
     ErrorReason reason = ErrorReason.decode(refusal.getReason(), code, refusal.getMessage());

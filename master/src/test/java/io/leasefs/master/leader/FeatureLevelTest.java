@@ -12,6 +12,7 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Release;
@@ -170,15 +171,15 @@ class FeatureLevelTest {
     var refusal =
         new Operation.RefuseRequest(
             new Operation.ClientCall(id, SECOND),
-            new OperationResult.Rejected(ErrorCode.NOT_FOUND, "gone"));
+            new OperationResult.Rejected(ErrorCode.INVALID_ARGUMENT, "refused"));
     var entry = OperationProto.parseFrom(OperationCodec.encode(refusal)).toBuilder();
-    entry.getRenameBuilder().clearRefusal();
+    entry.getAddChunkBuilder().clearRefusal();
 
     world.log.follow(OperationCodec.decode(entry.build().toByteArray()));
     assertThat(world.state.result(id))
         .contains(
             new OperationResult.Rejected(
-                ErrorCode.INVALID_ARGUMENT, "/: the root cannot be moved"));
+                ErrorCode.NOT_FOUND, "file " + new FileId(Long.MAX_VALUE) + ": no such file"));
   }
 
   @Test
