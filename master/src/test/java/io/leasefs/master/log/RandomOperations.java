@@ -1,7 +1,5 @@
 package io.leasefs.master.log;
 
-import static org.junit.jupiter.api.Assertions.assertThrows;
-
 import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
@@ -12,8 +10,8 @@ import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
@@ -212,8 +210,10 @@ public final class RandomOperations {
         wall % 2 == 0
             ? new OperationResult.Rejected(ErrorReason.NO_SUCH_PATH.at("/a"))
             : new OperationResult.Rejected(
-                assertThrows(
-                    LeaseFsException.class, () -> FeatureLevel.INITIAL.require(Feature.HOLES)));
+                ErrorCode.INVALID_ARGUMENT,
+                "feature level 2 is needed",
+                ErrorReason.UNSUPPORTED,
+                "");
     return new Operation.RefuseRequest(call(), result);
   }
 
