@@ -11,6 +11,7 @@ import io.leasefs.chunkserver.replica.ReplicaAction.StorePromise;
 import io.leasefs.chunkserver.replica.ReplicaAction.StoreStanding;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.store.chunk.ActionQueue.Extent;
+import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.model.Durability;
 import java.io.IOException;
@@ -46,6 +47,7 @@ final class BatchWriter {
   private final Compactions compactions;
   private final QueueState state;
   private final boolean synced;
+  private final boolean openedWithRecords;
   private final ArrayDeque<Group> groups = new ArrayDeque<>();
 
   /**
@@ -68,6 +70,7 @@ final class BatchWriter {
     this.compactions = compactions;
     this.state = state;
     this.synced = file.header().spec().durability() == Durability.SYNCED;
+    this.openedWithRecords = file.lastSerial() > 0;
   }
 
   void write(List<DiskAction> batch, ByteBuffer scratch) throws IOException {
@@ -96,7 +99,8 @@ final class BatchWriter {
           // A sealed chunk is read by its seal. Losing the seal, or an append before it, would also
           // make the bytes unreadable that were synced earlier.
           boolean durableSeal =
-              append.mutation().seals() && (append.force() || fsyncs.explicit.wasRequested());
+              append.mutation().seals()
+                  && (append.force() || mayHaveSyncedBytes(append.mutation()));
           begin(append.id(), append.force() || durableSeal);
           group.needsData |= durableSeal;
           group.streams |= append.mutation().payloadBytes() > ChunkFile.SMALL_PAYLOAD;
@@ -197,6 +201,14 @@ final class BatchWriter {
         }
       }
     }
+  }
+
+  /**
+   * Sync requests are not stored. Only a replica that has stayed in memory since the chunk was
+   * created, in its first version, knows that there was none.
+   */
+  private boolean mayHaveSyncedBytes(Mutation seal) {
+    return fsyncs.explicit.wasRequested() || openedWithRecords || seal.version() > 1;
   }
 
   private void force(Group group) throws IOException {

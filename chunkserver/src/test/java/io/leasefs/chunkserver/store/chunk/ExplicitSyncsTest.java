@@ -94,6 +94,44 @@ class ExplicitSyncsTest {
   }
 
   @Test
+  void restartedReplicaSyncsItsSealBecauseItMayHaveSyncedBytes() throws IOException {
+    create(1);
+    append(20_000);
+    sync();
+    fixture.cutPower();
+    chunk = fixture.chunk(fixture.open(), HANDLE);
+    append(20_000);
+
+    assertThat(forcedBySeal()).contains("chunks/1c/51c.data", "chunks/1c/51c.journal");
+  }
+
+  @Test
+  void sealOfANewReplicaThatWasNeverSyncedWaitsForNoFsync() throws IOException {
+    create(1);
+    append(20_000);
+
+    assertThat(forcedBySeal()).isEmpty();
+  }
+
+  /** Seals the chunk, and returns the files that were synced before that was reported as done. */
+  private List<String> forcedBySeal() {
+    List<String> forced = new ArrayList<>();
+    fixture.disk.setHook(
+        (operation, name) -> {
+          if (operation == Operation.FORCE) {
+            forced.add(name);
+          }
+        });
+    long id = nextId++;
+    fixture.submit(
+        chunk, new Append(id, model.add(MutationKind.SEAL, model.length(), new byte[0]), false));
+    while (fixture.doneThrough() < id) {
+      assertThat(fixture.runOne()).isTrue();
+    }
+    return forced;
+  }
+
+  @Test
   void syncedBytesSurviveAPowerCut() throws IOException {
     for (int seed = 0; seed < 100; seed++) {
       create(seed);
