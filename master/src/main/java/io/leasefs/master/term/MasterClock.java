@@ -25,8 +25,12 @@ public final class MasterClock implements Clock {
   private volatile Optional<Long> correctedOffset = Optional.empty();
   private Optional<Long> lastOffset = Optional.empty();
 
+  /** The offset at the last comparison of the clocks, or at the start. */
+  private volatile long trustedOffset;
+
   public MasterClock(Clock host) {
     this.host = host;
+    this.trustedOffset = hostOffset(host.nanos());
   }
 
   @Override
@@ -34,11 +38,21 @@ public final class MasterClock implements Clock {
     return host.nanos();
   }
 
-  /** The host's time, or that of most servers if the host is behind them. */
+  /**
+   * The host's time, or that of most servers if the host is behind them. A jump backwards counts
+   * only once the clocks have been compared again. If this master failed before that, no other
+   * would know that it had dated anything too early.
+   */
   @Override
   public long wallMillis() {
     Optional<Long> offset = correctedOffset;
-    return offset.isPresent() ? nanos() / 1_000_000 + offset.get() : host.wallMillis();
+    long monotonic = nanos() / 1_000_000;
+    if (offset.isPresent()) {
+      return monotonic + offset.get();
+    }
+    long actual = host.wallMillis();
+    long expected = monotonic + trustedOffset;
+    return expected - actual > ClockVote.TOLERANCE_MILLIS ? expected : actual;
   }
 
   long hostOffset(long now) {
@@ -56,6 +70,7 @@ public final class MasterClock implements Clock {
       remember(before, now);
     }
     lastOffset = Optional.of(offset);
+    trustedOffset = offset;
   }
 
   /** Records that things may have been dated by this clock until now. */
