@@ -414,7 +414,13 @@ public final class Reconfiguration {
       committed = Math.max(committed, reply.answer.committedSerial());
       switch (reply.answer.certainty()) {
         case CERTAIN -> certain.add(reply);
-        case UNCERTAIN -> uncertain.add(reply);
+        case UNCERTAIN -> {
+          if (isCutOff(member.server(), servers)) {
+            silent.add(member.server());
+          } else {
+            uncertain.add(reply);
+          }
+        }
         case DAMAGED, UNKNOWN_CHUNK -> {
           // Never treated as empty, and never the seed.
         }
@@ -486,8 +492,19 @@ public final class Reconfiguration {
             chunk, new Seed(best.server, best.incarnation), eligible, pending, servers, settings));
   }
 
-  /** Whether all silent members are dead, and an uncertain one has what is known to be stored. */
-  private static boolean canRecoverWithout(
+  /**
+   * Whether the member answers the master, but can neither be reached by its peers nor, as the
+   * seed, reach them. Its data is then as unavailable as that of a dead member.
+   */
+  private boolean isCutOff(ServerId server, Servers servers) {
+    return failedSeeds.contains(server) && isUnreachable(server, servers);
+  }
+
+  /**
+   * Whether all silent members are dead or cut off, and an uncertain one has what is known to be
+   * stored.
+   */
+  private boolean canRecoverWithout(
       List<ServerId> silent,
       ChunkEntry chunk,
       List<Reply> uncertain,
@@ -496,7 +513,8 @@ public final class Reconfiguration {
     // The start of a version can be lost together with unsynced appends before it.
     long stored = chunk.isSealed() ? Math.max(committed, chunk.committedSerial()) : committed;
     return !silent.isEmpty()
-        && silent.stream().allMatch(server -> servers.incarnation(server).isEmpty())
+        && silent.stream()
+            .allMatch(server -> servers.incarnation(server).isEmpty() || isCutOff(server, servers))
         && uncertain.stream().anyMatch(reply -> reply.answer.lastSerial() >= stored);
   }
 
@@ -520,8 +538,8 @@ public final class Reconfiguration {
   private static Waiting deadMemberWait(ServerId server) {
     return new Waiting(
         server
-            + ", which is down and may have writes that the other replicas lost in a power cut:"
-            + " start it, or give those writes up with 'leasefs node drain "
+            + ", which is down or unreachable and may have writes that the other replicas lost in a"
+            + " power cut: bring it back, or give those writes up with 'leasefs node drain "
             + server
             + "'",
         Optional.of(server),

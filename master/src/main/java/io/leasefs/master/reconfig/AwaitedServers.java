@@ -12,7 +12,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The dead servers that open chunks wait for after a power cut (protocol, section 6).
+ * The dead or unreachable servers that open chunks wait for after a power cut (protocol, section
+ * 6).
  *
  * <p>An operator gives such a server up by draining it while it is awaited. The logged draining
  * state alone is not enough, because an ordinary drain may have begun before the power cut, with no
@@ -56,7 +57,7 @@ public final class AwaitedServers {
     Server server = servers.find(id);
     if (server == null || !servers.status(server).isDraining()) {
       givenUp.remove(id);
-    } else if (byServer.containsKey(id) && servers.session(id).isEmpty()) {
+    } else if (byServer.containsKey(id) && servers.status(server).isOutOfReach()) {
       givenUp.put(id, server.incarnation());
     }
   }
@@ -82,7 +83,9 @@ public final class AwaitedServers {
         (chunks.size() == 1 ? "1 open chunk waits" : chunks.size() + " open chunks wait")
             + " for "
             + server
-            + ", which is down and may have writes that the other replicas lost in a power cut"
+            + ", which is "
+            + (servers.status(server).isUnreachable() ? "unreachable" : "down")
+            + " and may have writes that the other replicas lost in a power cut"
             + " ('leasefs fsck' lists the files)";
     return new Awaited(server, chunks.size(), cause, "leasefs node drain " + server);
   }

@@ -186,7 +186,9 @@ final class LearnerTracker {
 
   private boolean needsRebuild(ChunkEntry entry) {
     return metadata.stripe(entry.handle()).isPresent()
-        && entry.active().members().stream().noneMatch(member -> health.isUsable(entry, member));
+        && entry.active().members().stream()
+            .noneMatch(
+                member -> health.isUsable(entry, member) && !health.shouldBypass(member.server()));
   }
 
   /**

@@ -45,7 +45,11 @@ class LivenessRunTest {
     "1158, servers are stopped while one of three is draining",
     "1210, a drain waits for a server that was stopped",
     "1391, one of the two reachable servers is in maintenance",
-    "1484, an idle open chunk can be repaired only on the server whose disk failed"
+    "1484, an idle open chunk can be repaired only on the server whose disk failed",
+    "87000158, a follower with a clock that is behind becomes the leader",
+    "87000748, the best replica after a power cut is on an unreachable server",
+    "87001448, a leader fails just after its clock has jumped backwards",
+    "87001542, an unreachable server with a member of a stripe is drained"
   })
   void rareCombinationRecovers(long seed, String combination) {
     assertThat(LivenessRun.run(seed).violation()).as(combination).isEmpty();
