@@ -197,10 +197,10 @@ groups:
 
       # Only servers in secure mode have this metric.
       - alert: LeaseFsCertificateExpiring
-        expr: leasefs_tls_certificate_expiry_seconds - time() < 14 * 86400
+        expr: leasefs_tls_certificate_expiry_seconds - time() < 30 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "The certificate chain of {{ $labels.instance }} expires within 14 days."
+          summary: "The certificate chain of {{ $labels.instance }} expires within 30 days."
           description: "Renew the certificate or its CA. The log reports a refused renewal."
           runbook: "docs/operating/runbooks.md#certificates-expire"
 

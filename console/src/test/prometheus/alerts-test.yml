@@ -356,11 +356,11 @@ tests:
               description: "See 'leasefs status'. 'leasefs node ok-to-stop' names a file at risk."
               runbook: "docs/operating/runbooks.md#the-cluster-cannot-lose-another-server"
 
-  # The test's clock starts at 0. The first certificate expires after 14 days and 20 minutes.
+  # The test's clock starts at 0. The first certificate expires after 30 days and 20 minutes.
   - interval: 1m
     input_series:
       - series: leasefs_tls_certificate_expiry_seconds{job="leasefs",instance="cs1"}
-        values: 1210800+0x40
+        values: 2593200+0x40
       - series: leasefs_tls_certificate_expiry_seconds{job="leasefs",instance="cs2"}
         values: 31536000+0x40
     alert_rule_test:
@@ -370,6 +370,6 @@ tests:
         exp_alerts:
           - exp_labels: { job: leasefs, severity: warning, instance: cs1 }
             exp_annotations:
-              summary: "The certificate chain of cs1 expires within 14 days."
+              summary: "The certificate chain of cs1 expires within 30 days."
               description: "Renew the certificate or its CA. The log reports a refused renewal."
               runbook: "docs/operating/runbooks.md#certificates-expire"

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Judges the certificates, file systems and limits that servers report. */
 final class HostRules {
-  private static final long RENEW_MILLIS = TimeUnit.DAYS.toMillis(14);
+  private static final long RENEW_MILLIS = TimeUnit.DAYS.toMillis(30);
   private static final Set<String> DURABLE_TYPES = Set.of("ext4", "xfs", "btrfs", "zfs");
   private static final Set<String> UNSAFE_OPTIONS =
       Set.of("nobarrier", "barrier=0", "volatile", "fsync=volatile");
@@ -76,7 +76,7 @@ final class HostRules {
                 + (expired ? "expired" : "expires")
                 + " at "
                 + Quantities.instant(expiryMillis),
-            "renew it with 'leasefs certs issue' and replace the files; no restart is needed"));
+            "run 'leasefs certs renew', or first 'leasefs certs renew-ca', and replace the files; no restart is needed"));
   }
 
   static List<Finding> limits(String name, Limits limits) {

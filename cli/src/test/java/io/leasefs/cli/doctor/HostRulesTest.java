@@ -56,8 +56,8 @@ class HostRulesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "114, '',",
-    "113, '', WARNING",
+    "130, '',",
+    "129, '', WARNING",
     "99, '', ERROR",
     "0, '', WARNING",
     "200, wrong key, ERROR"

@@ -29,10 +29,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs certs init|issue}. */
+/** {@code leasefs certs init|issue|renew|renew-ca|trust}. */
 @Command(
     description = "Create a CA and issue certificates for a secure cluster.",
-    subcommands = {CertsCommand.Init.class, CertsCommand.Issue.class},
+    subcommands = {
+      CertsCommand.Init.class,
+      CertsCommand.Issue.class,
+      CertsCommand.Renew.class,
+      CertsCommand.RenewCa.class,
+      CertsCommand.Trust.class
+    },
     footer =
         """
         These commands work on local files and do not contact a cluster.
@@ -41,6 +47,8 @@ import picocli.CommandLine.Parameters;
           leasefs certs issue etl --dir lab-ca
         """)
 public final class CertsCommand extends CommandGroup {
+  private static final Instant LATEST_X509_DATE = Instant.parse("9999-12-31T23:59:59Z");
+
   abstract static class InDirectory extends BaseCommand {
     @Option(
         names = "--dir",
@@ -134,9 +142,7 @@ public final class CertsCommand extends CommandGroup {
     void runIn(Path directory) {
       Identity identity = new Identity(name, Role.parse(role), groups);
       List<String> names = hostsOf(identity);
-      if (days < 1) {
-        throw invalid("--days must be at least 1, not " + days);
-      }
+      Instant wanted = inDays(days);
       CertificateAuthority authority = CertificateAuthority.open(directory);
       Path into = target == null ? directory : localPath(target);
       Credentials files = Credentials.in(into, name);
@@ -146,14 +152,9 @@ public final class CertsCommand extends CommandGroup {
             into + " already has a certificate or key for " + name,
             "renew it with -f");
       }
-      Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-      Instant expiry = Comparators.min(now.plus(Duration.ofDays(days)), authority.expiry());
-      if (expiry.isBefore(now)) {
-        throw invalid(
-            "the CA in " + directory + " expired at " + expiry,
-            "create a new one with 'leasefs certs init'");
-      }
-      authority.issue(identity, names, now.minus(CertificateAuthority.BACKDATING), expiry, into);
+      Instant expiry = limited(wanted, authority, directory);
+      authority.issue(
+          identity, names, Instant.now().minus(CertificateAuthority.BACKDATING), expiry, into);
       out()
           .answer(
               Json.object(
@@ -188,5 +189,120 @@ public final class CertsCommand extends CommandGroup {
       }
       return server && hosts.isEmpty() ? CertificateAuthority.LOOPBACK : hosts;
     }
+  }
+
+  @Command(
+      name = "renew",
+      description = "Extend the certificate of a user or a server.",
+      footer =
+          """
+          Replaces FILE. The key, name, role, groups and hosts stay, and the key is not needed.
+          Examples:
+            leasefs certs init --dir a && leasefs certs issue al --dir a && leasefs certs renew a/al.crt --dir a
+            leasefs certs renew a/al.crt --dir a --days 90
+          """)
+  static final class Renew extends InDirectory {
+    @Parameters(paramLabel = "FILE", description = "The certificate, such as etl.crt.")
+    private String file = "";
+
+    @Option(
+        names = "--days",
+        paramLabel = "N",
+        description = "Validity, at most that of the CA. Default: 365.")
+    private int days = 365;
+
+    @Override
+    void runIn(Path directory) {
+      CertificateAuthority authority = CertificateAuthority.open(directory);
+      Instant expiry = limited(inDays(days), authority, directory);
+      Identity identity = authority.renew(localPath(file), expiry);
+      out()
+          .answer(
+              Json.object(
+                  "name",
+                  identity.name(),
+                  "cert",
+                  localPath(file).toString(),
+                  "expires",
+                  expiry.toString()),
+              "renewed the certificate of " + identity + ", valid until " + expiry);
+    }
+  }
+
+  @Command(
+      name = "renew-ca",
+      description = "Extend the certificate of a CA.",
+      footer =
+          """
+          Replaces ca.crt and keeps the key, so all issued certificates stay valid.
+          Afterwards, copy ca.crt to all servers and clients.
+          Examples:
+            leasefs certs init --dir old-ca && leasefs certs renew-ca --dir old-ca
+            leasefs certs renew-ca --dir old-ca --days 7300
+          """)
+  static final class RenewCa extends InDirectory {
+    @Option(names = "--days", paramLabel = "N", description = "Validity. Default: 3650.")
+    private int days = 3650;
+
+    @Override
+    void runIn(Path directory) {
+      Instant expiry = inDays(days);
+      CertificateAuthority.open(directory).renewSelf(expiry);
+      out()
+          .answer(
+              Json.object(
+                  "ca", directory.resolve("ca.crt").toString(), "expires", expiry.toString()),
+              Printable.of("renewed the CA in " + directory + ", valid until " + expiry));
+    }
+  }
+
+  @Command(
+      name = "trust",
+      description = "Add a CA to a file of trusted CAs.",
+      footer =
+          """
+          Replaces an earlier certificate of the same CA, and removes other CAs that have expired.
+          Examples:
+            leasefs certs init --dir new-ca && leasefs certs trust --dir new-ca --out fs1
+            leasefs certs trust --dir new-ca --out fs2
+          """)
+  static final class Trust extends InDirectory {
+    @Option(
+        names = "--out",
+        paramLabel = "DIR",
+        required = true,
+        description = "Directory whose ca.crt is created or extended.")
+    private String target = "";
+
+    @Override
+    void runIn(Path directory) {
+      Path file = localPath(target).resolve("ca.crt");
+      if (Files.exists(file.resolveSibling("ca.key"))) {
+        throw invalid(
+            target + " is the directory of a CA", "name a server's or a user's directory");
+      }
+      int count = CertificateAuthority.open(directory).addTo(file);
+      out()
+          .answer(
+              Json.object("ca", file.toString(), "trusted", count),
+              Printable.of("trusted CAs in " + file + ": " + count));
+    }
+  }
+
+  private static Instant inDays(int days) {
+    if (days < 1) {
+      throw invalid("--days must be at least 1, not " + days);
+    }
+    Instant end = Instant.now().truncatedTo(ChronoUnit.SECONDS).plus(Duration.ofDays(days));
+    return Comparators.min(end, LATEST_X509_DATE);
+  }
+
+  private static Instant limited(Instant wanted, CertificateAuthority authority, Path directory) {
+    if (authority.expiry().isBefore(Instant.now())) {
+      throw invalid(
+          "the CA in " + directory + " expired at " + authority.expiry(),
+          "renew it with 'leasefs certs renew-ca'");
+    }
+    return Comparators.min(wanted, authority.expiry());
   }
 }

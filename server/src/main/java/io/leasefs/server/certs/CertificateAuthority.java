@@ -21,19 +21,25 @@ import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Date;
 import java.util.List;
 import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.Extensions;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
@@ -165,10 +171,7 @@ public final class CertificateAuthority {
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
               .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
               .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
-              .addExtension(
-                  Extension.authorityKeyIdentifier,
-                  false,
-                  new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(certificate));
+              .addExtension(Extension.authorityKeyIdentifier, false, keyIdentifier());
       if (!hosts.isEmpty()) {
         GeneralName[] names =
             hosts.stream()
@@ -179,17 +182,137 @@ public final class CertificateAuthority {
       }
       signAndSave(draft, key, pair, files);
       if (Files.notExists(files.ca())) {
-        StringBuilder trusted = new StringBuilder();
-        for (X509Certificate authority : bundle.certificates()) {
-          trusted.append(pem("CERTIFICATE", authority.getEncoded()));
-        }
-        AtomicFiles.replace(files.ca(), trusted.toString(), "rw-r--r--");
+        save(files.ca(), bundle.certificates());
       }
       return files;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (GeneralSecurityException | OperatorCreationException e) {
       throw new IllegalStateException("cannot issue a certificate for " + identity, e);
+    }
+  }
+
+  /**
+   * Extends the certificate of a root CA in ca.crt. This object keeps the old one. The serial
+   * number stays too, because certificates from release 0.5 name their issuer by it.
+   */
+  public void renewSelf(Instant notAfter) {
+    if (!hasSigned(certificate)) {
+      throw invalid(
+          bundle.file() + " is an intermediate CA", "have the CA that issued it renew it");
+    }
+    if (notAfter.isBefore(expiry())) {
+      throw invalid(bundle.file() + " is already valid until " + expiry(), "pass more --days");
+    }
+    extend(bundle, certificate.getSerialNumber(), notAfter);
+  }
+
+  /** Extends a certificate of this CA in its file, for the same key, identity and hosts. */
+  public Identity renew(Path file, Instant notAfter) {
+    Pem chain = Pem.read(file);
+    X509Certificate old = chain.certificates().getFirst();
+    if (old.getBasicConstraints() >= 0) {
+      throw invalid(file + " is the certificate of a CA", "use 'leasefs certs renew-ca'");
+    }
+    if (!hasSigned(old)) {
+      throw invalid(
+          file + " was not issued by the CA in " + directory,
+          "pass that CA's --dir, or create a new certificate with 'leasefs certs issue'");
+    }
+    Identity identity = Identity.of(old);
+    extend(chain, new BigInteger(127, RANDOM), notAfter);
+    return identity;
+  }
+
+  /**
+   * Puts the certificates of ca.crt into a file of trusted CAs, in place of earlier ones for the
+   * same name and key. Other CAs stay until they expire. Returns how many the file then holds.
+   */
+  public int addTo(Path file) {
+    List<X509Certificate> trusted = new ArrayList<>(bundle.certificates());
+    if (Files.exists(file)) {
+      for (X509Certificate old : Pem.read(file).certificates()) {
+        if (old.getNotAfter().toInstant().isAfter(Instant.now())
+            && trusted.stream().noneMatch(other -> isSameAuthority(old, other))) {
+          trusted.add(old);
+        }
+      }
+    }
+    save(file, trusted);
+    return trusted.size();
+  }
+
+  private static boolean isSameAuthority(X509Certificate one, X509Certificate other) {
+    return one.getPublicKey().equals(other.getPublicKey())
+        && one.getSubjectX500Principal().equals(other.getSubjectX500Principal());
+  }
+
+  private boolean hasSigned(X509Certificate other) {
+    try {
+      other.verify(certificate.getPublicKey());
+      return true;
+    } catch (GeneralSecurityException e) {
+      return false;
+    }
+  }
+
+  /** Replaces the first certificate of a file. */
+  private void extend(Pem file, BigInteger serial, Instant notAfter) {
+    List<X509Certificate> all = new ArrayList<>(file.certificates());
+    if (file.text().contains("PRIVATE KEY")) {
+      throw invalid(file + " also holds a private key", "move the key to a file of its own");
+    }
+    X509Certificate old = all.getFirst();
+    try {
+      X509v3CertificateBuilder draft =
+          new JcaX509v3CertificateBuilder(
+              certificate.getSubjectX500Principal(),
+              serial,
+              Date.from(Instant.now().minus(BACKDATING)),
+              Date.from(notAfter),
+              old.getSubjectX500Principal(),
+              old.getPublicKey());
+      Extensions extensions = new JcaX509CertificateHolder(old).getExtensions();
+      if (extensions != null) {
+        for (var id : extensions.getExtensionOIDs()) {
+          if (id.equals(Extension.authorityKeyIdentifier)) {
+            draft.addExtension(id, false, keyIdentifier());
+          } else {
+            draft.addExtension(extensions.getExtension(id));
+          }
+        }
+      }
+      all.set(0, new JcaX509CertificateConverter().getCertificate(sign(draft, key)));
+    } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
+      throw new IllegalStateException("cannot renew " + file, e);
+    }
+    save(file.file(), all);
+  }
+
+  /** Names this CA by its key alone, because other tools change its serial number at a renewal. */
+  private AuthorityKeyIdentifier keyIdentifier() throws GeneralSecurityException {
+    return new AuthorityKeyIdentifier(
+        new JcaX509ExtensionUtils()
+            .createAuthorityKeyIdentifier(certificate)
+            .getKeyIdentifierOctets());
+  }
+
+  private static X509CertificateHolder sign(X509v3CertificateBuilder draft, PrivateKey signer)
+      throws OperatorCreationException {
+    return draft.build(new JcaContentSignerBuilder(Pem.signatureAlgorithm(signer)).build(signer));
+  }
+
+  private static void save(Path file, List<X509Certificate> certificates) {
+    try {
+      StringBuilder text = new StringBuilder();
+      for (X509Certificate one : certificates) {
+        text.append(pem("CERTIFICATE", one.getEncoded()));
+      }
+      AtomicFiles.replace(file, text.toString(), "rw-r--r--");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("cannot encode a certificate for " + file, e);
     }
   }
 
@@ -234,10 +357,7 @@ public final class CertificateAuthority {
   private static void signAndSave(
       X509v3CertificateBuilder draft, PrivateKey signer, KeyPair pair, Credentials files)
       throws IOException, OperatorCreationException {
-    byte[] signed =
-        draft
-            .build(new JcaContentSignerBuilder(Pem.signatureAlgorithm(signer)).build(signer))
-            .getEncoded();
+    byte[] signed = sign(draft, signer).getEncoded();
     AtomicFiles.replace(
         files.key(), pem("PRIVATE KEY", pair.getPrivate().getEncoded()), "rw-------");
     AtomicFiles.replace(files.cert(), pem("CERTIFICATE", signed), "rw-r--r--");

@@ -141,6 +141,57 @@ class MutualTlsTest {
   }
 
   @Test
+  void certificatesSurviveARenewalOfTheirCaByAnotherTool() throws Exception {
+    openssl("req -x509 -key ca.key -subj /CN=root -set_serial 1 -out ca.crt");
+    Credentials files = CertificateAuthority.open(directory).issue(MASTER);
+    openssl("req -x509 -key ca.key -subj /CN=root -set_serial 2 -out ca.crt");
+    assertThat(CertificateAuthority.open(directory).addTo(files.ca())).isEqualTo(1);
+    assertThat(Tls.load(files).problem()).isEmpty();
+  }
+
+  @Test
+  void renewalsKeepKeysAndHosts() {
+    Tls master = expired(MASTER);
+    Tls userWithOldFiles = tls(ETL);
+    ServerAddress server = listen(master);
+    ca.renewSelf(FUTURE);
+    CertificateAuthority renewed = CertificateAuthority.open(directory);
+    renewed.addTo(master.credentials().ca());
+    assertThat(renewed.renew(master.credentials().cert(), FUTURE)).isEqualTo(MASTER);
+    master.reload();
+    assertThat(master.expiry()).isEqualTo(FUTURE);
+    assertThat(call(client(userWithOldFiles), server)).contains(ADMITTED);
+    assertThatThrownBy(() -> otherAuthority().renew(master.credentials().cert(), FUTURE))
+        .hasMessageContaining("was not issued by");
+    assertThatThrownBy(() -> renewed.renewSelf(PAST)).hasMessageContaining("already valid");
+  }
+
+  /** Kubernetes replaces a link to a directory, and cert-manager keeps the name of a CA. */
+  @Test
+  void aNewCaKeyIsTrustedAfterALinkIsReplaced() throws Exception {
+    String create =
+        "req -x509 -noenc -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=root -keyout ca.key -out ca.crt";
+    openssl(create);
+    CertificateAuthority old = CertificateAuthority.open(directory);
+    Path link =
+        Files.createSymbolicLink(directory.resolve("..data"), old.issue(MASTER).ca().getParent());
+    Tls master = Tls.load(Credentials.in(link, MASTER.name()));
+    ServerAddress server = listen(master);
+    openssl(create);
+    CertificateAuthority next = CertificateAuthority.open(directory);
+    Path bundle = next.issue(MASTER).ca();
+    assertThat(old.addTo(bundle)).isEqualTo(2);
+    Files.delete(link);
+    Files.createSymbolicLink(link, bundle.getParent());
+    master.reload();
+    for (CertificateAuthority issuer : List.of(old, next)) {
+      Credentials user = issuer.issue(ETL);
+      next.addTo(user.ca());
+      assertThat(call(client(Tls.load(user)), server)).contains(ADMITTED);
+    }
+  }
+
+  @Test
   void unusableReplacementsAreIgnored() throws Exception {
     Tls master = tls(MASTER);
     Files.copy(
