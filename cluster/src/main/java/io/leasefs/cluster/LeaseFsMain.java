@@ -5,9 +5,11 @@ import io.leasefs.cli.CommandCatalogue;
 import io.leasefs.cli.CommandCatalogue.Group;
 import io.leasefs.cli.ProcessArguments;
 import io.leasefs.cli.command.Streams;
+import io.leasefs.server.start.InstalledFiles;
 import java.lang.reflect.InvocationTargetException;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Set;
 
 /** The entry point of {@code leasefs}, which runs one command. */
 public final class LeaseFsMain {
@@ -20,9 +22,13 @@ public final class LeaseFsMain {
           "master", "io.leasefs.master.MasterMain",
           "chunkserver", "io.leasefs.chunkserver.ChunkServerMain");
 
+  private static final Set<String> LONG_RUNNING =
+      Set.of("master", "chunkserver", "mount", "s3", "csi", "mini");
+
   private LeaseFsMain() {}
 
   public static void main(String[] arguments) throws Exception {
+    prepareForUpgrades(arguments);
     String service = arguments.length == 0 ? null : SERVICES.get(arguments[0]);
     if (service != null) {
       runService(service, Arrays.copyOfRange(arguments, 1, arguments.length));
@@ -48,6 +54,23 @@ public final class LeaseFsMain {
     catalogue.add(Group.TOOLS, "torture", "io.leasefs.tools.cli.TortureCommand");
     catalogue.add(Group.TOOLS, "bench", "io.leasefs.tools.cli.BenchCommand");
     return new Cli(catalogue, streams);
+  }
+
+  /** After leading flags, any word may be the command. A wrong guess only costs time. */
+  private static void prepareForUpgrades(String[] arguments) {
+    for (String word : arguments) {
+      if (LONG_RUNNING.contains(word)) {
+        InstalledFiles.holdOpen();
+        if (word.equals("mount") || word.equals("csi")) {
+          // A mount runs fusermount3 when it ends. By default, Java starts a program through the
+          // runtime's jspawnhelper, which refuses a JVM of another version.
+          System.getProperties().putIfAbsent("jdk.lang.Process.launchMechanism", "FORK");
+        }
+      }
+      if (!arguments[0].startsWith("-")) {
+        return;
+      }
+    }
   }
 
   private static void runService(String main, String[] arguments) throws Exception {
