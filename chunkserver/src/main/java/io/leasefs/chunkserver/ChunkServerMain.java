@@ -49,6 +49,7 @@ import io.leasefs.common.rpc.data.DataLoops;
 import io.leasefs.common.rpc.data.PayloadPool;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
+import io.leasefs.server.admin.UsedChunkServers;
 import io.leasefs.server.clock.SystemClock;
 import io.leasefs.server.config.Config;
 import io.leasefs.server.config.ConfigKey;
@@ -70,6 +71,7 @@ import io.leasefs.server.rpc.direct.DirectReadSecurity;
 import io.leasefs.server.security.TokenVerifier;
 import io.leasefs.server.start.Advertised;
 import io.leasefs.server.start.CloneMark;
+import io.leasefs.server.start.ClusterFile;
 import io.leasefs.server.start.DataDirectory;
 import io.leasefs.server.start.DirectoryWatchdog;
 import io.leasefs.server.start.Reachability;
@@ -228,6 +230,7 @@ public final class ChunkServerMain {
         ServerKeys.ADVERTISE_EXTERNAL,
         ServerKeys.ADMIN,
         ServerKeys.CLUSTER_ID,
+        ClusterFile.KEY,
         ServerKeys.ALLOW_FAULTS,
         ServerKeys.FAULT_DRIFT,
         ServerKeys.FAULT_WALL);
@@ -268,6 +271,8 @@ public final class ChunkServerMain {
     for (int i = 1; i < paths.size(); i++) {
       requireNoOverlap(paths.get(i), paths.subList(0, i));
     }
+    ClusterFile clusterFile = new ClusterFile(config.find(ClusterFile.KEY));
+    clusterFile.requireDataDisks(paths);
     // An added directory may have a newer list than the configured ones.
     KnownDisks known =
         readKnownDisks(withAdded(paths, readKnownDisks(paths, configured), watchdog), configured);
@@ -298,6 +303,7 @@ public final class ChunkServerMain {
             host,
             directories,
             known);
+    clusterFile.create();
     EventLog events = openEvents(process, host, storage.directories().getFirst());
     process.startAudit(storage.directories().getFirst().lock().path());
 
@@ -657,7 +663,7 @@ public final class ChunkServerMain {
       AdminServer admin,
       Endpoints endpoints)
       throws IOException {
-    process.reportHealth(() -> health(server, storage.volumes(), endpoints));
+    process.reportHealth(() -> health(server, storage, endpoints));
     admin.failLivenessWhen(storage.volumes()::needsRestart);
     process.onStop(
         "chunkserver",
@@ -896,13 +902,14 @@ public final class ChunkServerMain {
     return record;
   }
 
-  private static Health health(ChunkServer server, VolumeSet volumes, Endpoints endpoints) {
+  private static Health health(ChunkServer server, Storage storage, Endpoints endpoints) {
     ChunkServer.Standing standing = server.standing();
     Map<String, Object> facts = new LinkedHashMap<>();
     facts.put("listen", endpoints.internal());
     facts.put("chunks", standing.chunks());
     facts.put("leases", standing.leases());
-    if (!standing.stopping() && volumes.working().isEmpty()) {
+    facts.put(UsedChunkServers.JOINED, storage.record().term() > 0);
+    if (!standing.stopping() && storage.volumes().working().isEmpty()) {
       return new Health(false, "diskless", facts);
     }
     String state =

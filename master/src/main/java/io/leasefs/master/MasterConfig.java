@@ -17,6 +17,7 @@ import io.leasefs.master.term.RepairDelays;
 import io.leasefs.server.admin.ConsoleAccess;
 import io.leasefs.server.config.Config;
 import io.leasefs.server.config.ConfigKey;
+import io.leasefs.server.start.ClusterFile;
 import io.leasefs.server.start.ServerKeys;
 import java.time.Duration;
 import java.util.HashSet;
@@ -94,6 +95,18 @@ record MasterConfig(
           .withDefault("24");
   static final ConfigKey<String> RESTORE =
       ConfigKey.text("restore", "backup file to load into an empty data directory").optional();
+  static final ConfigKey<Long> RESTORE_MASTER =
+      ConfigKey.number(
+              "restore.master",
+              "id of the master that restores a group, from --restore or else from its own log",
+              1,
+              99)
+          .optional();
+  static final ConfigKey<List<ServerAddress>> NEW_CLUSTER_ASK =
+      ConfigKey.addresses(
+              "new-cluster.ask",
+              "admin addresses of chunkservers that must be new before a group begins a cluster")
+          .optional();
   static final ConfigKey<Long> INITIAL_FEATURE_LEVEL =
       ConfigKey.number(
               "initial-feature-level",
@@ -115,6 +128,8 @@ record MasterConfig(
         ADVERTISE_ADMIN,
         ConsoleAccess.KEY,
         ServerKeys.CLUSTER_ID,
+        ClusterFile.KEY,
+        NEW_CLUSTER_ASK,
         ServerKeys.LEASE_TTL,
         CHUNK_SIZE,
         REPLICATION,
@@ -131,6 +146,7 @@ record MasterConfig(
         BACKUP_INTERVAL,
         BACKUP_KEEP,
         RESTORE,
+        RESTORE_MASTER,
         INITIAL_FEATURE_LEVEL,
         ServerKeys.ALLOW_FAULTS,
         ServerKeys.FAULT_DRIFT,
@@ -156,11 +172,7 @@ record MasterConfig(
           "--election-timeout " + electionMillis + "ms is not between 200ms and 10s",
           "3s suits a busy machine");
     }
-    if (config.find(RESTORE).isPresent() && config.find(PEERS).isPresent()) {
-      throw invalid(
-          "--restore cannot be combined with --peers",
-          "restore a single master; then remove --restore, set --peers and add the others");
-    }
+    checkGroupSettings(config);
     LeaseTerms terms = LeaseTerms.ofTtl(config.get(ServerKeys.LEASE_TTL).toNanos());
     return new MasterConfig(
         name(config.get(ID)),
@@ -178,6 +190,26 @@ record MasterConfig(
         Copies.Rate.configured(config.get(COPY_RATE).bytes()),
         backups(config),
         config.find(PEERS).map(MasterConfig::peers));
+  }
+
+  private static void checkGroupSettings(Config config) {
+    var peers = config.find(PEERS).map(MasterConfig::peers).orElseGet(TreeMap::new);
+    Optional<Long> restorer = config.find(RESTORE_MASTER);
+    if (config.find(RESTORE).isPresent() && !peers.isEmpty() && restorer.isEmpty()) {
+      throw invalid(
+          "--restore cannot be combined with --peers unless --restore-master is set",
+          "give all masters --restore-master with the id of the one that has the file");
+    }
+    if (restorer.isPresent() && (peers.size() < 2 || !peers.containsKey(name(restorer.get())))) {
+      throw invalid(
+          "--restore-master " + restorer.get() + " is not one of several masters in --peers",
+          "name a master of the group; a single master needs only --restore");
+    }
+    if (config.find(NEW_CLUSTER_ASK).isPresent() && peers.size() < 2) {
+      throw invalid(
+          "--new-cluster-ask needs several masters in --peers",
+          "give a single master --cluster-file");
+    }
   }
 
   /** By default, a silent leader is replaced before the leases that it has granted expire. */

@@ -17,7 +17,6 @@ import io.leasefs.master.leader.HeapLimit;
 import io.leasefs.master.lock.LockMetrics;
 import io.leasefs.master.log.OperationLog.Role;
 import io.leasefs.master.log.ratis.BackupSchedule;
-import io.leasefs.master.log.ratis.Backups;
 import io.leasefs.master.log.ratis.FormerMasters;
 import io.leasefs.master.log.ratis.LogDirectory;
 import io.leasefs.master.log.ratis.MasterGroup;
@@ -47,6 +46,7 @@ import io.leasefs.server.rpc.RpcService;
 import io.leasefs.server.rpc.Servers;
 import io.leasefs.server.security.TokenSigner;
 import io.leasefs.server.start.Advertised;
+import io.leasefs.server.start.ClusterFile;
 import io.leasefs.server.start.DataDirectory;
 import io.leasefs.server.start.Reachability;
 import io.leasefs.server.start.ServerKeys;
@@ -109,7 +109,9 @@ public final class MasterMain {
     RatisSettings raft = ratis(config, mine, LogDirectory.in(data)).withTls(process.tls());
     AdminServer admin = process.startAdmin(Advertised.hosts(config, MasterConfig.LISTEN));
     checkReachability(config, mine, raft);
-    DataDirectory directory = openDirectory(process, mine, raft);
+    ClusterFile clusterFile = new ClusterFile(config.find(ClusterFile.KEY));
+    LogOrigin origin = new LogOrigin(config, raft, clusterFile);
+    DataDirectory directory = openDirectory(process, mine, raft, origin);
     // Used only if this master becomes the first leader of a new cluster.
     String proposedCluster = directory.cluster().orElseGet(DataDirectory::newClusterId);
 
@@ -124,7 +126,7 @@ public final class MasterMain {
         () ->
             state.read(
                 view -> view.clusterId().orElse(mine.peers().isEmpty() ? proposedCluster : ""));
-    RatisOperationLog log = RatisOperationLog.open(raft, state, process::halt);
+    RatisOperationLog log = RatisOperationLog.open(raft, origin.founding(), state, process::halt);
     process.onStop("log", log);
     MasterGroup group = log.group();
     group.reportClock(clock::wallMillis);
@@ -168,6 +170,8 @@ public final class MasterMain {
     if (directory.cluster().isEmpty() && isServed(master.role()) && !cluster.get().isEmpty()) {
       directory.joinCluster(cluster.get());
     }
+    process.monitor(
+        () -> state.read(view -> view.clusterId()).ifPresent(_ -> clusterFile.create()));
     process.ready(facts(mine, cluster.get(), endpoints, admin.address()));
   }
 
@@ -193,11 +197,13 @@ public final class MasterMain {
 
   /** Checks the certificate, locks the data directory and makes its log ready to open. */
   private static DataDirectory openDirectory(
-      ServerProcess process, MasterConfig mine, RatisSettings raft) throws IOException {
+      ServerProcess process, MasterConfig mine, RatisSettings raft, LogOrigin origin)
+      throws IOException {
     Config config = process.config();
     List<String> hosts = new ArrayList<>(Advertised.hosts(config, MasterConfig.LISTEN));
     mine.peers().map(peers -> peers.get(mine.self())).ifPresent(own -> hosts.add(own.host()));
     process.checkTls(mine.self(), List.of(config.get(MasterConfig.LISTEN), raft.listen()), hosts);
+    origin.requireExpectedLog();
     DataDirectory directory =
         DataDirectory.open(
             config.get(ServerKeys.DATA),
@@ -206,10 +212,7 @@ public final class MasterMain {
             config.find(ServerKeys.CLUSTER_ID));
     process.onStop("directory", directory);
 
-    Optional<Path> backup = config.find(MasterConfig.RESTORE).map(Path::of);
-    if (backup.isPresent()) {
-      Backups.restore(backup.get(), mine.self(), raft.folder());
-    }
+    origin.restoreIfAsked();
     checkLogExists(directory, raft);
     RatisOperationLog.recover(raft);
     return directory;

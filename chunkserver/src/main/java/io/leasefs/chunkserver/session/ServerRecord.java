@@ -56,7 +56,7 @@ public final class ServerRecord {
   private List<FileReplacer> disks;
   private List<DirectoryFormat> formats = List.of();
   private volatile FeatureLevel featureLevel = FeatureLevel.INITIAL;
-  private long term;
+  private volatile long term;
   private volatile String clusterId = "";
   private long ordinal;
   private boolean onAllDisks;

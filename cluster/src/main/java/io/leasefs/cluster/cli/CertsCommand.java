@@ -198,7 +198,8 @@ public final class CertsCommand extends CommandGroup {
           """
           Replaces FILE. The key, name, role, groups and hosts stay, and the key is not needed.
           Examples:
-            leasefs certs init --dir a && leasefs certs issue al --dir a && leasefs certs renew a/al.crt --dir a
+            leasefs certs init --dir a && leasefs certs issue al --dir a
+            leasefs certs renew a/al.crt --dir a
             leasefs certs renew a/al.crt --dir a --days 90
           """)
   static final class Renew extends InDirectory {

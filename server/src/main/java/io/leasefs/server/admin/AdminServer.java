@@ -284,9 +284,13 @@ public final class AdminServer implements AutoCloseable {
   }
 
   private Health visibleTo(AdminRequest request, Health health) {
-    return guard.isPresent() && request.caller().isEmpty()
-        ? new Health(health.serving(), health.state(), Map.of())
-        : health;
+    if (guard.isEmpty() || request.caller().isPresent()) {
+      return health;
+    }
+    // A chunkserver without a master knows no revocations, so even masters are anonymous to it.
+    Map<String, Object> facts = new LinkedHashMap<>(health.facts());
+    facts.keySet().removeIf(key -> health.serving() || !key.equals(UsedChunkServers.JOINED));
+    return new Health(health.serving(), health.state(), facts);
   }
 
   /** Replaces the page for all paths that have none of their own. Anyone may call it. */

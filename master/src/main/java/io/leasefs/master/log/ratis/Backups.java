@@ -22,6 +22,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -177,7 +178,7 @@ public final class Backups {
   }
 
   /** Recognizes the backup by its header or, once it has been deleted, by its path. */
-  private static boolean isRestoredFrom(Path file, Path logDirectory) throws IOException {
+  static boolean isRestoredFrom(Path file, Path logDirectory) throws IOException {
     Path record = LogDirectory.group(logDirectory).resolve(ORIGIN);
     if (!Files.exists(record)) {
       return false;
@@ -221,7 +222,7 @@ public final class Backups {
     // Ratis' record of term and vote; terms must continue above the checkpoint's.
     Files.writeString(
         Files.createDirectories(LogDirectory.current(folder)).resolve("raft-meta"),
-        "term=" + (backup.term() + FormerMasters.SKIPPED_TERMS) + "\nvotedFor=\n");
+        "term=" + FormerMasters.termAfterRestore(backup.term(), Instant.now()) + "\nvotedFor=\n");
     Files.write(LogDirectory.group(folder).resolve(ORIGIN), origin(backup.header(), file));
   }
 

@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.thirdparty.io.grpc.Server;
@@ -25,8 +25,9 @@ import org.slf4j.LoggerFactory;
  * Decides how a master enters its group, before Ratis starts.
  *
  * <p>A master without a log may have lost one, and with it its votes and the entries it
- * acknowledged. It therefore starts as a voter only if no peer has a log. Otherwise it waits until
- * the leader has removed it, and gets a vote again after it has caught up.
+ * acknowledged. It therefore starts as a voter only if no peer has a log, and {@link Founding} has
+ * no objection. Otherwise it waits until the leader has removed it, and gets a vote again after it
+ * has caught up.
  *
  * @param founders the initial configuration; empty if it comes from the log or the leader
  * @param addresses the Raft addresses to use, whatever old log entries say
@@ -37,15 +38,15 @@ record Bootstrap(
     Map<ServerId, ServerAddress> addresses,
     boolean rejoining) {
   private static final Logger logger = LoggerFactory.getLogger(Bootstrap.class);
-  private static final Duration POLL = Duration.ofMillis(100);
-  private static final int POLLS_PER_WARNING = 100;
+  private static final Duration PAUSE_AFTER_OBJECTION = Duration.ofSeconds(1);
 
   /** Blocks until the peers' answers allow a decision. */
-  static Bootstrap decide(RatisSettings settings, boolean hasLog) throws IOException {
+  static Bootstrap decide(RatisSettings settings, boolean hasLog, Founding founding)
+      throws IOException {
     if (settings.isAlone()) {
       return new Bootstrap(settings.peers(), settings.peers(), false);
     }
-    AtomicBoolean lost = new AtomicBoolean();
+    AtomicBoolean lost = new AtomicBoolean(!hasLog && founding.expectedCluster().isPresent());
     PeerService service =
         new PeerService(
             settings.self(),
@@ -69,7 +70,9 @@ record Bootstrap(
       // Binding also finds a port in use, for which Ratis would end the JVM.
       Server server = service.addTo(RaftTls.server(builder, settings.tls())).build().start();
       try {
-        return hasLog ? new Bootstrap(Map.of(), settings.peers(), false) : askPeers(settings, lost);
+        return hasLog
+            ? new Bootstrap(Map.of(), settings.peers(), founding.restoring())
+            : askPeers(settings, founding, lost);
       } finally {
         server.shutdownNow();
       }
@@ -81,41 +84,25 @@ record Bootstrap(
     }
   }
 
-  private static Bootstrap askPeers(RatisSettings settings, AtomicBoolean lost)
+  private static Bootstrap askPeers(RatisSettings settings, Founding founding, AtomicBoolean lost)
       throws InterruptedException {
-    Map<ServerId, PeerLink> links = new TreeMap<>();
-    settings
-        .peers()
-        .forEach(
-            (id, address) -> {
-              if (!id.equals(settings.self())) {
-                links.put(id, new PeerLink(id, address, settings.tls()));
-              }
-            });
-    Map<ServerId, PeerStatus> answers = new ConcurrentHashMap<>();
-    Map<PeerLink, String> failures = new ConcurrentHashMap<>();
-    try {
-      for (long polls = 1; ; polls++) {
-        for (PeerLink link : links.values()) {
-          link.expire(POLL);
-          var _ =
-              link.ask(true)
-                  .whenComplete(
-                      (status, failure) -> {
-                        if (failure == null) {
-                          answers.put(status.id(), status);
-                          failures.remove(link);
-                        } else {
-                          failures.put(link, String.valueOf(failure.getMessage()));
-                        }
-                      });
-        }
-        Thread.sleep(POLL);
-        List<PeerStatus> known = List.copyOf(answers.values());
-        if (!lost.get()
-            && known.size() == links.size()
-            && known.stream().noneMatch(PeerStatus::hasLog)) {
-          return new Bootstrap(settings.peers(), settings.peers(), false);
+    try (PeerSurvey survey = new PeerSurvey(settings)) {
+      String reported = "";
+      while (true) {
+        List<PeerStatus> known = survey.poll();
+        if (survey.allLackLogs(known)) {
+          Optional<String> objection = objection(founding, lost.get(), known);
+          if (objection.isEmpty()) {
+            return new Bootstrap(settings.peers(), settings.peers(), false);
+          }
+          if (!objection.get().equals(reported) || survey.shouldWarn()) {
+            reported = objection.get();
+            logger.warn(
+                "no master has a log, and this one will not begin a new cluster; if there was one, mount its disks or restore a backup reason=\"{}\"",
+                reported);
+          }
+          Thread.sleep(PAUSE_AFTER_OBJECTION);
+          continue;
         }
         Map<ServerId, ServerAddress> members =
             new TreeMap<>(
@@ -130,21 +117,30 @@ record Bootstrap(
           members.putAll(settings.peers());
           return new Bootstrap(Map.of(), members, lost.get());
         }
-        if (polls % POLLS_PER_WARNING == 0) {
+        if (survey.shouldWarn()) {
           logger.warn(
-              "this master has no log; waiting for a leader, or for all peers of a new cluster peers={} answered={} failures={}",
-              links.keySet(),
-              answers.keySet(),
-              failures.values());
+              "this master has no log; waiting for a leader, or for all peers of a new cluster {}",
+              survey);
           if (members.isEmpty() && known.stream().anyMatch(PeerStatus::hasLog)) {
             logger.warn(
-                "if a majority of the masters has lost its log, stop one that has not, run {} there, and restore that file",
+                "if a majority of the masters has lost its log, set 'restore.master' on all to the id of one that has not, or stop that one, run {} there, and restore that file",
                 Backups.FROM_DIRECTORY);
           }
         }
       }
-    } finally {
-      links.values().forEach(PeerLink::close);
     }
+  }
+
+  /** One master that knows of a cluster stops all, because the others could form a majority. */
+  private static Optional<String> objection(
+      Founding founding, boolean lost, List<PeerStatus> peers) {
+    if (lost) {
+      return Optional.of(founding.expectedCluster().orElse("it has seen the leader of a cluster"));
+    }
+    return peers.stream()
+        .filter(peer -> peer.phase() == PeerStatus.Phase.LOST)
+        .findFirst()
+        .map(peer -> peer.id() + " knows of an existing cluster")
+        .or(founding.objection());
   }
 }

@@ -9,6 +9,8 @@ import io.leasefs.common.model.ServerId;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -26,10 +28,20 @@ import org.jspecify.annotations.Nullable;
  * reply, because its sender would adopt the term in the reply.
  */
 public final class FormerMasters {
-  /** The 48 bits of a term have room for this many in every generation. */
-  static final long SKIPPED_TERMS = 1_000_000_000;
+  private static final long SKIPPED_TERMS = 1_000_000;
+  private static final long TERMS_PER_SECOND = 50_000;
+  private static final Instant EPOCH = Instant.parse("2025-01-01T00:00:00Z");
+
+  /** Lasts for 89 years, and leaves half of a term's 48 bits free however wrong the clock is. */
+  private static final long MAX_SECONDS = (1L << 47) / TERMS_PER_SECOND;
 
   private FormerMasters() {}
+
+  /** A backup does not know of earlier restores from it, so the clock puts them in order. */
+  static long termAfterRestore(long backupTerm, Instant now) {
+    long seconds = Math.clamp(Duration.between(EPOCH, now).toSeconds(), 0, MAX_SECONDS);
+    return Math.max(backupTerm + SKIPPED_TERMS, seconds * TERMS_PER_SECOND);
+  }
 
   /** The reason why this master must stop, if another member of its group has been restored. */
   public static Optional<LeaseFsException> refusal(ServerId self, List<MasterStatus> masters) {
@@ -81,7 +93,7 @@ public final class FormerMasters {
     }
   }
 
-  private static boolean isBeforeRestore(long term, long otherTerm) {
+  static boolean isBeforeRestore(long term, long otherTerm) {
     return otherTerm - term > SKIPPED_TERMS / 2;
   }
 }

@@ -84,6 +84,12 @@ public final class RatisOperationLog implements OperationLog {
    */
   public static RatisOperationLog open(
       RatisSettings settings, ReplicatedState state, FatalListener fatal) {
+    return open(settings, Founding.ALLOWED, state, fatal);
+  }
+
+  /** Opens the log likewise, but begins a new group only if {@code founding} allows it. */
+  public static RatisOperationLog open(
+      RatisSettings settings, Founding founding, ReplicatedState state, FatalListener fatal) {
     Roles roles = new Roles(settings.self());
     CheckpointReceiver receiver = new CheckpointReceiver(LogDirectory.staging(settings.folder()));
     LogStateMachine machine = new LogStateMachine(state, settings, receiver, fatal, roles);
@@ -92,7 +98,7 @@ public final class RatisOperationLog implements OperationLog {
       boolean formatted = LogDirectory.hasLog(settings.folder());
       Files.createDirectories(settings.folder());
       boolean hasLog = StartupChecks.checkComplete(settings);
-      Bootstrap bootstrap = Bootstrap.decide(settings, hasLog);
+      Bootstrap bootstrap = Bootstrap.decide(settings, hasLog, founding);
       PeerService service =
           new PeerService(
               settings.self(),

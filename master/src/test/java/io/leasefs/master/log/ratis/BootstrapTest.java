@@ -43,7 +43,7 @@ class BootstrapTest {
     Thread peer = Thread.ofPlatform().daemon().start(() -> connectUntilInterrupted(port));
     try {
       for (int start = 0; start < 100; start++) {
-        assertThat(Bootstrap.decide(settings, true).addresses()).isEqualTo(peers);
+        assertThat(Bootstrap.decide(settings, true, Founding.ALLOWED).addresses()).isEqualTo(peers);
         for (Socket open; (open = connections.poll()) != null; ) {
           open.close();
         }

@@ -8,6 +8,7 @@ import io.leasefs.common.api.MastersApi.Backup;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
@@ -26,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -34,6 +36,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.FileUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,6 +54,7 @@ class RatisGroupTest {
   private final TreeMap<ServerId, ServerAddress> peers = new TreeMap<>();
   private final List<RatisOperationLog> logs = new CopyOnWriteArrayList<>();
   private final List<String> fatal = new CopyOnWriteArrayList<>();
+  private Founding founding = Founding.ALLOWED;
   private int port = 18_000;
   private Duration electionTimeout = RatisSettings.DEFAULT_ELECTION_TIMEOUT;
   private long checkpointEvery = 10;
@@ -77,6 +81,33 @@ class RatisGroupTest {
         assertThat(port).isLessThan(20_000);
       }
     }
+  }
+
+  @Test
+  void survivorRestoresOnceAndTheOthersJoinIt() throws Exception {
+    ReplicatedState before = new ReplicatedState();
+    before.apply(1, 3, new Operation.FoundCluster("c1", 0, FeatureLevel.NEWEST));
+    Path backup = directory.resolve("backup");
+    Backups.write(before, TermIndex.valueOf(3, 1), backup);
+    RatisSettings survivor = settings("c");
+    Backups.restore(backup, survivor.self(), survivor.folder());
+    founding = new Founding(Optional.empty(), true, Optional::empty);
+    var others = List.of(openLater("a"), openLater("b"));
+    GroupRestore.fromOwnLog(survivor);
+    long restored = OfflineReplay.of(survivor.folder()).index();
+    GroupRestore.fromOwnLog(survivor);
+    GroupRestore.fromFile(survivor, backup);
+    assertThat(OfflineReplay.of(survivor.folder()).index()).isEqualTo(restored);
+    assertThat(survivor.folder()).isDirectoryContaining("glob:**/before-restore-*");
+    open("c");
+    others.forEach(CompletableFuture::join);
+    awaitThreeVoters();
+
+    // The same master, after it has lost its disk while the setting was still present.
+    Path empty = directory.resolve("empty");
+    GroupRestore.fromFile(
+        new RatisSettings(survivor.self(), empty, peers, checkpointEvery), backup);
+    assertThat(LogDirectory.hasLog(empty)).isFalse();
   }
 
   @Test
@@ -324,12 +355,15 @@ class RatisGroupTest {
     return CompletableFuture.supplyAsync(() -> open(name), Thread::startVirtualThread);
   }
 
+  private RatisSettings settings(String name) {
+    return new RatisSettings(new ServerId(name), directory.resolve(name), peers, checkpointEvery)
+        .withElectionTimeout(electionTimeout);
+  }
+
   private ReplicatedState open(String name) {
     ReplicatedState state = new ReplicatedState();
-    RatisSettings settings =
-        new RatisSettings(new ServerId(name), directory.resolve(name), peers, checkpointEvery)
-            .withElectionTimeout(electionTimeout);
-    logs.add(RatisOperationLog.open(settings, state, (line, cause) -> fatal.add(line)));
+    logs.add(
+        RatisOperationLog.open(settings(name), founding, state, (line, cause) -> fatal.add(line)));
     return state;
   }
 
