@@ -47,16 +47,24 @@ public final class TextFiles {
     return read(file, CodingErrorAction.REPORT);
   }
 
-  /** Like {@link #read}, but replaces invalid bytes, for formats that use only ASCII. */
+  /** Like {@link #read(Path)}, for a stream, which stays open. */
+  public static String read(InputStream in) throws IOException {
+    return decode(in, CodingErrorAction.REPORT);
+  }
+
+  /** Like {@link #read(Path)}, but replaces invalid bytes, for formats that use only ASCII. */
   public static String readLeniently(Path file) throws IOException {
     return read(file, CodingErrorAction.REPLACE);
   }
 
   private static String read(Path file, CodingErrorAction onMalformed) throws IOException {
-    byte[] bytes;
     try (InputStream in = Files.newInputStream(file)) {
-      bytes = in.readNBytes(MAX_BYTES + 1);
+      return decode(in, onMalformed);
     }
+  }
+
+  private static String decode(InputStream in, CodingErrorAction onMalformed) throws IOException {
+    byte[] bytes = in.readNBytes(MAX_BYTES + 1);
     if (bytes.length > MAX_BYTES) {
       throw new IOException("it is larger than 1 MiB");
     }
