@@ -2,10 +2,10 @@ package io.leasefs.cluster.init;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import com.google.common.collect.Comparators;
 import io.leasefs.cli.context.ContextFile;
 import io.leasefs.cluster.init.Inventory.Host;
 import io.leasefs.common.config.Credentials;
+import io.leasefs.common.config.TextFiles;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.s3.AccessKey;
@@ -16,11 +16,12 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Instant;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
- * The directory that {@code leasefs init} fills. No key or setting in it is ever replaced.
+ * The directory that {@code leasefs init} fills. The operator's edits in it are kept.
  *
  * <pre>
  * inventory        the hosts
@@ -28,6 +29,8 @@ import java.util.List;
  * admin/           the administrator's certificate
  * s3.keys, s3.env  the gateways' keys; the first of them as variables for clients
  * hosts/HOST/      that host's /etc/leasefs
+ * users/           the users' certificates and exported contexts
+ * removed/         the files of former hosts
  * </pre>
  */
 final class ClusterDirectory {
@@ -69,52 +72,83 @@ final class ClusterDirectory {
 
   /** Corrects the only absolute path in the directory. */
   void movedFrom(Credentials former) throws IOException {
+    replaceInVariables(quoted(former.ca()), quoted(administrator().ca()));
+  }
+
+  private void replaceInVariables(String old, String replacement) throws IOException {
     Path variables = root.resolve("s3.env");
     if (Files.exists(variables)) {
-      String text = Files.readString(variables);
-      AtomicFiles.replace(
-          variables, text.replace(quoted(former.ca()), quoted(administrator().ca())), "rw-------");
+      String text = TextFiles.read(variables);
+      AtomicFiles.replace(variables, text.replace(old, replacement), "rw-------");
     }
+  }
+
+  UserDirectory users() {
+    return new UserDirectory(root.resolve("users"));
   }
 
   Path of(Host host) {
     return root.resolve("hosts").resolve(host.name());
   }
 
-  /** Saves the inventory, and writes the files that are missing. */
-  void complete(Inventory inventory) throws IOException {
+  /** Opens the CA, or creates it with the directory of a new cluster. */
+  ClusterCertificates certificates(ClusterCertificates.Renewal renewal, Consumer<String> warnings)
+      throws IOException {
     Path ca = root.resolve("ca");
     if (Files.exists(inventoryFile) && !CertificateAuthority.existsIn(ca)) {
       throw invalid(ca + " contains no CA", "restore it; the cluster would not trust a new one");
     }
     Files.createDirectories(
         root, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-    CertificateAuthority authority = CertificateAuthority.openOrCreate(ca);
-    if (authority.expiry().isBefore(Instant.now())) {
-      throw invalid(
-          "the CA in " + ca + " expired at " + authority.expiry(),
-          "create a new one with 'leasefs certs init'");
+    return new ClusterCertificates(ca, renewal, warnings);
+  }
+
+  /** Updates the files that name hosts. The inventory is last, so a failed run can be repeated. */
+  void change(Inventory before, Inventory after) throws IOException {
+    ListChange peers = ListChange.between(HostSettings.peers(before), HostSettings.peers(after));
+    ListChange masters = HostSettings.changeOfMasters(before, after);
+    for (Host host : before.hosts()) {
+      if (after.hosts().stream().anyMatch(kept -> kept.number() == host.number())) {
+        peers.applyTo(of(host).resolve("master.conf"), "peers");
+        masters.applyTo(of(host).resolve("chunkserver.conf"), "master");
+        masters.applyTo(of(host).resolve("s3.conf"), "master");
+      } else {
+        replaceInVariables(endpoint(host), endpoint(after.masters().getFirst()));
+        if (Files.exists(of(host))) {
+          Path removed = Files.createDirectories(root.resolve("removed"));
+          Files.move(of(host), removed.resolve(host.number() + "-" + host.name()));
+        }
+      }
     }
-    AtomicFiles.replace(inventoryFile, inventory.text(), "rw-r--r--");
-    issue(authority, new Identity(ADMIN, Role.ADMIN), List.of(), root.resolve(ADMIN));
-    createAccessKey(inventory.masters().getFirst());
-    for (Host host : inventory.hosts()) {
-      completeHost(authority, new HostSettings(inventory, host));
+    if (!after.equals(before)) {
+      AtomicFiles.replace(inventoryFile, after.text(), "rw-r--r--");
     }
   }
 
-  private void completeHost(CertificateAuthority authority, HostSettings settings)
+  /** Writes the files that are missing. */
+  void complete(
+      Inventory inventory, Function<Host, DiskOptions> disks, ClusterCertificates certificates)
+      throws IOException {
+    certificates.provide(new Identity(ADMIN, Role.ADMIN), List.of(), root.resolve(ADMIN));
+    createAccessKey(inventory.masters().getFirst());
+    for (Host host : inventory.hosts()) {
+      completeHost(certificates, new HostSettings(inventory, host, disks.apply(host)));
+    }
+  }
+
+  private void completeHost(ClusterCertificates certificates, HostSettings settings)
       throws IOException {
     Host host = settings.host();
     Path tls = of(host).resolve("tls");
     List<String> names = List.of(host.name());
-    issue(authority, new Identity(host.chunkServer(), Role.CHUNKSERVER), names, tls);
+    certificates.provide(new Identity(host.chunkServer(), Role.CHUNKSERVER), names, tls);
     create(of(host).resolve("chunkserver.conf"), settings.chunkServer());
+    settings.disks().addTo(of(host).resolve("chunkserver.conf"));
     if (host.hasMaster()) {
-      issue(authority, new Identity(host.master(), Role.MASTER), names, tls);
+      certificates.provide(new Identity(host.master(), Role.MASTER), names, tls);
       create(of(host).resolve("master.conf"), settings.master());
       // A gateway is an administrator, so it runs only where a master's key gives as much access.
-      issue(authority, new Identity(HostSettings.GATEWAY, Role.ADMIN), names, tls);
+      certificates.provide(new Identity(HostSettings.GATEWAY, Role.ADMIN), names, tls);
       create(of(host).resolve("s3.conf"), settings.gateway());
       Path keys = of(host).resolve("s3.keys");
       if (Files.notExists(keys, LinkOption.NOFOLLOW_LINKS)) {
@@ -137,37 +171,21 @@ final class ClusterDirectory {
     create(
         variables,
         """
-        export AWS_ENDPOINT_URL='https://%s'
+        export AWS_ENDPOINT_URL='%s'
         export AWS_CA_BUNDLE=%s
         export AWS_DEFAULT_REGION=us-east-1
         export AWS_ACCESS_KEY_ID=%s
         export AWS_SECRET_ACCESS_KEY=%s
         """
-            .formatted(
-                gateway.address(HostSettings.S3_PORT),
-                quoted(administrator().ca()),
-                key.id(),
-                key.secret()));
+            .formatted(endpoint(gateway), quoted(administrator().ca()), key.id(), key.secret()));
   }
 
   private static String quoted(Path path) {
     return "'" + path.toString().replace("'", "'\\''") + "'";
   }
 
-  private static void issue(
-      CertificateAuthority authority, Identity identity, List<String> hosts, Path directory) {
-    Credentials files = Credentials.in(directory, identity.name());
-    if (Files.exists(files.cert()) != Files.exists(files.key())) {
-      throw invalid(
-          "only one of " + files.cert() + " and its key exists",
-          "restore the other, or delete both for a new certificate");
-    }
-    if (!Files.exists(files.key())) {
-      Instant now = Instant.now();
-      Instant expiry = Comparators.min(now.plus(CertificateAuthority.VALIDITY), authority.expiry());
-      authority.issue(
-          identity, hosts, now.minus(CertificateAuthority.BACKDATING), expiry, directory);
-    }
+  private static String endpoint(Host gateway) {
+    return "https://" + gateway.address(HostSettings.S3_PORT);
   }
 
   private static void create(Path file, String text) throws IOException {

@@ -4,12 +4,12 @@ import com.google.common.net.InetAddresses;
 import io.leasefs.cluster.init.Inventory.Host;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.server.config.ConfigEditor;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** The configuration files of one host, with the paths of the Debian package. */
-record HostSettings(Inventory inventory, Host host) {
+record HostSettings(Inventory inventory, Host host, DiskOptions disks) {
   static final int S3_PORT = 9000;
 
   /** All gateways have this identity, so that each can continue the uploads of another. */
@@ -25,26 +25,24 @@ record HostSettings(Inventory inventory, Host host) {
   private static final Path CERTIFICATES = Path.of("/etc/leasefs/tls");
 
   String master() {
-    String peers =
-        inventory.masters().stream()
-            .map(peer -> peer.number() + "=" + peer.address(RAFT_PORT))
-            .collect(Collectors.joining(","));
     return line("id", host.number())
-        + line("data", "/var/lib/leasefs/master")
-        + line("peers", peers)
+        + line("data", disks.master())
+        + line("peers", String.join(",", peers(inventory)))
         + line("listen", everywhere(MASTER_PORT))
         + line("advertise", host.address(MASTER_PORT))
         + line("listen.raft", everywhere(RAFT_PORT))
         + line("admin", everywhere(MASTER_ADMIN_PORT))
         + line("advertise.admin", host.address(MASTER_ADMIN_PORT))
-        + line("backup.dir", "/var/backups/leasefs")
+        + line("backup.dir", disks.backups())
         + (inventory.hosts().size() == 1 ? line("replication", 1) : "")
         + tls(host.master());
   }
 
   String chunkServer() {
+    List<String> extra = disks.chunks().stream().skip(1).toList();
     return line("name", host.chunkServer())
-        + line("data", "/var/lib/leasefs/chunkserver")
+        + line("data", disks.chunks().getFirst())
+        + (extra.isEmpty() ? "" : line("extra-data", String.join(",", extra)))
         + masters()
         + line("listen", everywhere(CHUNKSERVER_PORT))
         + line("advertise", host.address(CHUNKSERVER_PORT))
@@ -71,6 +69,16 @@ record HostSettings(Inventory inventory, Host host) {
     return inventory.masters().stream().map(master -> master.address(MASTER_PORT)).toList();
   }
 
+  static ListChange changeOfMasters(Inventory before, Inventory after) {
+    return ListChange.between(masterAddresses(before), masterAddresses(after));
+  }
+
+  static List<String> peers(Inventory inventory) {
+    return inventory.masters().stream()
+        .map(peer -> peer.number() + "=" + peer.address(RAFT_PORT))
+        .toList();
+  }
+
   private String masters() {
     return line("master", String.join(",", masterAddresses(inventory)));
   }
@@ -86,8 +94,7 @@ record HostSettings(Inventory inventory, Host host) {
         + line("tls.ca", files.ca());
   }
 
-  /** Quotes an IPv6 address, which would look like a list. */
   private static String line(String key, Object value) {
-    return key + ": " + (value.toString().startsWith("[") ? "'" + value + "'" : value) + "\n";
+    return ConfigEditor.line(key, value.toString()) + "\n";
   }
 }

@@ -5,6 +5,8 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import com.google.common.net.InetAddresses;
 import com.google.common.net.InternetDomainName;
 import io.leasefs.common.config.TextFiles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,10 +19,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The hosts of a cluster. In its file, each is a line of {@code NUMBER HOST [master]}. */
-record Inventory(List<Host> hosts) {
-  static final Inventory EMPTY = new Inventory(List.of());
+/**
+ * The hosts of a cluster. In its file, each is a line of {@code NUMBER HOST [master]}.
+ *
+ * @param lastNumber the highest number ever used, because a removed server may be revoked or return
+ */
+record Inventory(List<Host> hosts, int lastNumber) {
+  static final Inventory EMPTY = new Inventory(List.of(), 0);
 
+  /** A comment, so that release 0.5 can read the file. */
+  private static final String LAST_NUMBER = "# last number used: ";
+
+  private static final int MAX_MASTER_ID = 99;
   private static final int MASTERS = 3;
   private static final Pattern LINE = Pattern.compile("([1-9][0-9]{0,5}) +(\\S+)( +master)?");
 
@@ -52,6 +62,23 @@ record Inventory(List<Host> hosts) {
       return "cs" + number;
     }
 
+    /** Fails if one of this host's servers is among those of the cluster. */
+    void checkHasLeft(Set<String> servers) {
+      if (servers.contains(chunkServer())) {
+        throw new LeaseFsException(
+            ErrorCode.NOT_EMPTY,
+            name + ": " + chunkServer() + " is still in the cluster",
+            "run 'leasefs node drain %s --wait', stop it, and run 'leasefs node rm %s'"
+                .formatted(chunkServer(), chunkServer()));
+      }
+      if (hasMaster && servers.contains(master())) {
+        throw new LeaseFsException(
+            ErrorCode.NOT_EMPTY,
+            name + ": " + master() + " is still in the cluster",
+            "run 'leasefs masters rm " + number + "', and stop it");
+      }
+    }
+
     String address(int port) {
       return new ServerAddress(name, port).toString();
     }
@@ -59,11 +86,15 @@ record Inventory(List<Host> hosts) {
 
   static Inventory read(Path file) throws IOException {
     List<Host> hosts = new ArrayList<>();
+    int last = 0;
     for (String line : TextFiles.read(file).lines().map(String::strip).toList()) {
       Matcher fields = LINE.matcher(line);
       if (fields.matches()) {
         hosts.add(
             new Host(Integer.parseInt(fields.group(1)), fields.group(2), fields.group(3) != null));
+        last = Math.max(last, hosts.getLast().number());
+      } else if (line.matches(LAST_NUMBER + "[0-9]{1,6}")) {
+        last = Math.max(last, Integer.parseInt(line.substring(LAST_NUMBER.length())));
       } else if (!line.isEmpty() && !line.startsWith("#")) {
         throw invalid(file + ": cannot read the line '" + line + "'", "write NUMBER HOST [master]");
       }
@@ -71,7 +102,7 @@ record Inventory(List<Host> hosts) {
     if (hosts.stream().noneMatch(Host::hasMaster)) {
       throw invalid(file + ": lists no master", "restore that file");
     }
-    return new Inventory(hosts);
+    return new Inventory(hosts, last);
   }
 
   /**
@@ -79,7 +110,7 @@ record Inventory(List<Host> hosts) {
    */
   Inventory with(List<String> names) {
     int masters = names.size() >= MASTERS ? MASTERS : 1;
-    int number = hosts.stream().mapToInt(Host::number).max().orElse(0);
+    int number = lastNumber;
     List<Host> all = new ArrayList<>(hosts);
     Set<String> seen = new HashSet<>();
     for (String typed : names) {
@@ -98,7 +129,48 @@ record Inventory(List<Host> hosts) {
           "the other hosts cannot reach " + loopback.getFirst().name(),
           "a cluster of several machines needs each one's name or address on the network");
     }
-    return new Inventory(all);
+    return new Inventory(all, number);
+  }
+
+  /** Gives these known hosts a master. */
+  Inventory withMasters(List<String> names) {
+    List<Host> all = new ArrayList<>(hosts);
+    for (Host host : named(names)) {
+      if (host.number() > MAX_MASTER_ID) {
+        throw invalid(
+            "%s has the number %d, but a master's id is at most %d"
+                .formatted(host.name(), host.number(), MAX_MASTER_ID),
+            "choose a host with a lower number in the file 'inventory'");
+      }
+      all.set(hosts.indexOf(host), new Host(host.number(), host.name(), true));
+    }
+    return new Inventory(all, lastNumber);
+  }
+
+  Inventory without(List<String> names) {
+    List<Host> rest = new ArrayList<>(hosts);
+    rest.removeAll(named(names));
+    if (rest.stream().noneMatch(Host::hasMaster)) {
+      throw invalid(
+          "no master would remain", "first add one with 'leasefs init --with-master HOST'");
+    }
+    return new Inventory(rest, lastNumber);
+  }
+
+  List<Host> named(List<String> names) {
+    return names.stream().map(this::named).toList();
+  }
+
+  private Host named(String name) {
+    return hosts.stream()
+        .filter(host -> host.name().equalsIgnoreCase(name))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new LeaseFsException(
+                    ErrorCode.NOT_FOUND,
+                    "no host named '" + name + "'",
+                    "'leasefs init' lists the hosts"));
   }
 
   List<Host> masters() {
@@ -108,6 +180,8 @@ record Inventory(List<Host> hosts) {
   String text() {
     return hosts.stream()
         .map(host -> host.number() + " " + host.name() + (host.hasMaster() ? " master\n" : "\n"))
-        .collect(Collectors.joining("", "# The hosts that 'leasefs init' knows.\n", ""));
+        .collect(
+            Collectors.joining(
+                "", "# The hosts that 'leasefs init' knows.\n", LAST_NUMBER + lastNumber + "\n"));
   }
 }

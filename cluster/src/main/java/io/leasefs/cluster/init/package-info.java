@@ -1,4 +1,4 @@
-/** {@code leasefs init}: the certificates and settings of a new cluster's hosts. */
+/** {@code leasefs init}: the certificates and settings of a cluster's hosts. */
 @NullMarked
 package io.leasefs.cluster.init;
 

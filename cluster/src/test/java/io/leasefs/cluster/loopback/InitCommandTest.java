@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.cli.context.ContextFile;
 import io.leasefs.common.config.Credentials;
+import io.leasefs.common.rpc.tls.Pem;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.Role;
 import java.io.IOException;
@@ -11,10 +12,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -182,6 +191,181 @@ class InitCommandTest {
   @Test
   void aNewClusterNeedsAHost() {
     init().mustFail(2, "no host is given");
+  }
+
+  @Test
+  void disksApplyToTheNamedHostsAndAreNeverDropped() {
+    init("a", "b", "--disk", "/d1/x,/d2/x", "--master-data", "/m/x", "--backup-dir", "/b/x")
+        .mustBe(0);
+    init("a", "--disk", "/d1/x/,/d3/x").mustBe(0);
+
+    assertThat(file("hosts/a/master.conf"))
+        .content()
+        .contains("data: /m/x\n", "backup.dir: /b/x\n");
+    assertThat(file("hosts/a/chunkserver.conf"))
+        .content()
+        .contains("\ndata: /d1/x\nextra-data: /d2/x,/d3/x\n");
+    assertThat(file("hosts/b/chunkserver.conf")).content().contains("extra-data: /d2/x\n");
+    init("a", "--master-data", "/other").mustFail(2, "exists already");
+    init("a", "--disk", "/m/x/chunks").mustFail(2, "/m/x is used twice");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "a --disk d",
+        "a --disk /",
+        "a --disk /d,/d",
+        "a --disk /var/lib",
+        "a --master-data /a#b",
+        "--disk /d",
+        "a -f",
+        "a --group g",
+        "a --renew",
+        "--renew-ca",
+        "a --remove --with-master",
+        "--user etl"
+      })
+  void badOptionsAreRefusedBeforeAnythingIsWritten(String arguments) {
+    init(arguments.split(" ")).mustBe(2);
+    assertThat(home).isEmptyDirectory();
+  }
+
+  @Test
+  void everyFileFollowsAReplacedMasterAndKeepsItsEdits() throws IOException {
+    init("a", "b", "c").mustBe(0);
+    init("--user", "etl").mustBe(0);
+    // The inventory of release 0.5.
+    Files.writeString(file("inventory"), "1 a master\n2 b master\n3 c master\n");
+    Files.writeString(
+        file("hosts/b/chunkserver.conf"),
+        "master: # all\n  - a:9800\n  # fast\n  - b-fast:9800\nscrub:\n  rate: 0\n");
+
+    assertThat(init("d", "--with-master").mustBe(0).err()).contains("masters add 4=d:9803");
+    init("--remove", "-f", "a").mustBe(0);
+
+    assertThat(file("hosts/b/chunkserver.conf"))
+        .hasContent("master: b-fast:9800,d:9800 # all\n  # fast\nscrub:\n  rate: 0\n");
+    for (String host : List.of("b", "c", "d")) {
+      assertThat(file("hosts/" + host + "/master.conf"))
+          .content()
+          .contains("peers: 2=b:9803,3=c:9803,4=d:9803\n");
+      assertThat(file("hosts/" + host + "/s3.conf"))
+          .content()
+          .contains("master: b:9800,c:9800,d:9800\n");
+    }
+    assertThat(file("s3.env")).content().contains("'https://b:9000'");
+    assertThat(file("hosts/a")).doesNotExist();
+    assertThat(file("removed/1-a/master.conf")).exists();
+    leasefs("context", "import", "etl", file("users/etl.context").toString()).mustBe(0);
+    assertThat(contexts().contexts().values())
+        .hasSize(2)
+        .map(ContextFile.Context::masters)
+        .containsOnly(List.of("b:9800", "c:9800", "d:9800"));
+  }
+
+  @Test
+  void theNumberOfARemovedHostIsNotUsedAgain() {
+    init("a", "b").mustBe(0);
+    init("--remove", "-f", "a").mustFail(2, "no master would remain");
+    init("--remove", "-f", "b").mustBe(0);
+    init("--remove", "-f", "b").mustFail(3, "no host named");
+    assertThat(init("b").mustBe(0).out()).contains("cs3");
+  }
+
+  @Test
+  void renewalExtendsEveryCertificateAndKeepsWhatTheOperatorChose() throws Exception {
+    init("a").mustBe(0);
+    letTheCaExpireTomorrow();
+    String ca = " --dir leasefs-cluster/ca --days 2";
+    for (String command :
+        List.of(
+            "certs issue cs1 -f --role chunkserver --host a,alias --out leasefs-cluster/hosts/a/tls"
+                + ca,
+            "init --user etl --group data",
+            "context import etl leasefs-cluster/users/etl.context",
+            "certs init --dir other",
+            "certs issue s3 -f --dir other --out leasefs-cluster/hosts/a/tls")) {
+      leasefs(command.split(" ")).mustBe(0);
+    }
+    String foreign = Files.readString(file("hosts/a/tls/s3.crt"));
+    Credentials user = contexts().contexts().get("etl").credentials().orElseThrow();
+    Credentials server = Credentials.in(file("hosts/a/tls"), "cs1");
+    Instant later = Instant.now().plus(Duration.ofDays(360));
+    assertThat(init("--renew").mustBe(0).err()).contains("--renew-ca");
+    assertThat(Tls.load(user).expiry()).isBefore(later);
+
+    assertThat(init("--renew-ca").mustBe(0).err()).contains("s3.crt is from another CA");
+    leasefs("context", "import", "-f", "etl", "leasefs-cluster/users/etl.context").mustBe(0);
+
+    for (Credentials files : List.of(user, server, Credentials.in(file("admin"), "admin"))) {
+      assertThat(Tls.load(files).expiry()).isAfter(later);
+    }
+    assertThat(Tls.load(user).identity().groups()).containsExactly("data");
+    assertThat(Tls.load(server).serveAt(List.of("a", "alias"))).isEmpty();
+    assertThat(file("hosts/a/tls/s3.crt")).hasContent(foreign);
+  }
+
+  @Test
+  void aUserKeepsTheKeyUnlessTheGroupsChange() throws IOException {
+    init("a").mustBe(0);
+    init("--user", "cs7").mustFail(2, "reserved");
+    init("--user", "etl", "--group", "b,a").mustBe(0);
+    Map<Path, String> before = contents("users");
+    init("--user", "etl").mustBe(0);
+    init("--user", "etl", "--group", "a,b").mustBe(0);
+    assertThat(contents("users")).isEqualTo(before);
+
+    init("--user", "etl", "--group", "c").mustBe(0);
+    assertThat(Tls.load(Credentials.in(file("users"), "etl")).identity().groups())
+        .containsExactly("c");
+  }
+
+  @Test
+  void anUnusableFileDoesNotReplaceAnImportedContext() throws IOException {
+    init("a").mustBe(0);
+    String exported = leasefs("context", "export").mustBe(0).out();
+    Files.writeString(home.resolve("exported"), exported);
+    leasefs("context", "import", "../copy", "exported").mustBe(0);
+    leasefs("context", "import", "../copy", "exported").mustFail(4, "exists already");
+
+    for (String bad :
+        List.of(
+            "",
+            "[]",
+            "{}",
+            "{\"masters\": [null]}",
+            exported.substring(0, 900),
+            exported.replace("PRIVATE KEY", "X"))) {
+      Files.writeString(home.resolve("bad"), bad);
+      leasefs("context", "import", "-f", "../copy", "bad").mustFail(2, "bad: ");
+    }
+
+    assertThat(leasefs("--context", "../copy", "context", "export").mustBe(0).out())
+        .isEqualTo(exported);
+    Path key = contexts().contexts().get("../copy").credentials().orElseThrow().key();
+    assertThat(key).startsWith(home.resolve(".config/leasefs"));
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(key)))
+        .isEqualTo("rw-------");
+  }
+
+  private void letTheCaExpireTomorrow() throws Exception {
+    X509Certificate old = Pem.read(file("ca/ca.crt")).certificates().getFirst();
+    var draft =
+        new JcaX509v3CertificateBuilder(
+                old,
+                old.getSerialNumber(),
+                old.getNotBefore(),
+                Date.from(Instant.now().plus(Duration.ofDays(1))),
+                old.getSubjectX500Principal(),
+                old.getPublicKey())
+            .copyAndAddExtension(Extension.basicConstraints, true, old);
+    var signer =
+        new JcaContentSignerBuilder(old.getSigAlgName())
+            .build(Pem.read(file("ca/ca.key")).privateKey(old));
+    try (var out = new JcaPEMWriter(Files.newBufferedWriter(file("ca/ca.crt")))) {
+      out.writeObject(draft.build(signer));
+    }
   }
 
   private CommandLineRun init(String... arguments) {
