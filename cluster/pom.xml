@@ -198,6 +198,14 @@
                       <mapper><type>perm</type><filemode>755</filemode></mapper>
                     </data>
                     <data>
+                      <type>file</type><src>${project.basedir}/../deploy/debian/settings.sh</src>
+                      <dst>/usr/share/leasefs/settings.sh</dst>
+                    </data>
+                    <data>
+                      <type>file</type><src>${project.basedir}/../deploy/debian/merge-settings.awk</src>
+                      <dst>/usr/share/leasefs/merge-settings.awk</dst>
+                    </data>
+                    <data>
                       <type>link</type><linkName>/usr/bin/leasefs</linkName>
                       <linkTarget>/opt/leasefs/bin/leasefs</linkTarget>
                     </data>
