@@ -128,7 +128,7 @@ final class EcCommand extends CommandGroup {
             path,
             json(one.directory(), one.policy()),
             one.policy().scheme().toString(),
-            Quantities.duration(one.policy().afterMillis() * 1_000_000),
+            Quantities.exactDuration(one.policy().afterMillis()),
             path);
       }
       listing.finish();

@@ -55,7 +55,7 @@ final class NodeMaintenanceCommand extends BaseCommand {
             String.join(", ", names)
                 + (end
                     ? ": maintenance ended"
-                    : ": in maintenance for " + Quantities.duration(nanos)));
+                    : ": in maintenance for " + Quantities.exactDuration(nanos / 1_000_000)));
     return ExitCode.DONE;
   }
 }

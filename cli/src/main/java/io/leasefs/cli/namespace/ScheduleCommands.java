@@ -139,8 +139,8 @@ final class ScheduleCommands {
       listing.add(
           path,
           object,
-          Quantities.duration(schedule.intervalMillis() * 1_000_000),
-          Quantities.duration(schedule.expiryMillis() * 1_000_000),
+          Quantities.exactDuration(schedule.intervalMillis()),
+          Quantities.exactDuration(schedule.expiryMillis()),
           Integer.toString(status.snapshots()),
           status.lastMillis() == 0 ? "never" : Quantities.minute(status.lastMillis()),
           path);
