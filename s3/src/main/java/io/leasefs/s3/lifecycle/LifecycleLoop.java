@@ -4,8 +4,6 @@ import com.google.common.collect.Comparators;
 import com.google.common.collect.Sets;
 import io.leasefs.client.FencedLock;
 import io.leasefs.client.LeaseFs;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.access.Account;
@@ -95,9 +93,10 @@ public final class LifecycleLoop implements AutoCloseable {
         long pollAt = System.nanoTime() + pollInterval.toNanos();
         logFailure("", this::elect);
         Set<FileId> failed = new HashSet<>();
+        ExpiryTime time = new ExpiryTime();
         do {
           Thread.sleep(STEP_PAUSE);
-        } while (stepAll(failed) && wakeUps.isEmpty() && System.nanoTime() - pollAt < 0);
+        } while (stepAll(failed, time) && wakeUps.isEmpty() && System.nanoTime() - pollAt < 0);
         var _ = wakeUps.poll(pollAt - System.nanoTime(), TimeUnit.NANOSECONDS);
       }
     } catch (InterruptedException stopping) {
@@ -160,7 +159,7 @@ public final class LifecycleLoop implements AutoCloseable {
   }
 
   /** Returns whether there was work. A job that has failed waits for the next poll. */
-  private boolean stepAll(Set<FileId> failed) {
+  private boolean stepAll(Set<FileId> failed, ExpiryTime time) {
     boolean worked = false;
     for (Job job : jobs.values()) {
       FileStatus directory = job.directory();
@@ -169,7 +168,7 @@ public final class LifecycleLoop implements AutoCloseable {
           && job.lock().isHeld()
           && !failed.contains(directory.id())) {
         worked = true;
-        if (!logFailure(directory.path().name(), () -> step(job))) {
+        if (!logFailure(directory.path().name(), () -> step(job, time))) {
           failed.add(directory.id());
         }
       }
@@ -177,7 +176,7 @@ public final class LifecycleLoop implements AutoCloseable {
     return worked;
   }
 
-  private void step(Job job) {
+  private void step(Job job, ExpiryTime time) {
     Bucket bucket = new Bucket(job.directory().path().name());
     if (settings
         .get()
@@ -189,11 +188,11 @@ public final class LifecycleLoop implements AutoCloseable {
       return;
     }
     long now =
-        LeaseFs.join(job.client().admin().status()).timeForExpiry(System.currentTimeMillis());
-    if (now == 0) {
-      // A step would pass over objects that have expired. The next poll continues the pass.
-      throw new LeaseFsException(ErrorCode.STARTING, "the master has not compared the clocks yet");
-    }
+        time.get(
+            System.nanoTime(),
+            () ->
+                LeaseFs.join(job.client().admin().status())
+                    .timeForExpiry(System.currentTimeMillis()));
     ExpiryPass.Deleted deleted = job.pass().step(now);
     expiredObjects.increment(deleted.objects());
     expiredUploads.increment(deleted.uploads());
