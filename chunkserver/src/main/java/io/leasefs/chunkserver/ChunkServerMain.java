@@ -29,7 +29,6 @@ import io.leasefs.common.config.DurationText;
 import io.leasefs.common.config.LocalPaths;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
-import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DiskId;
@@ -573,16 +572,15 @@ public final class ChunkServerMain {
         DataLoop.stayOnLoop(threads));
   }
 
-  private static EventLog openEvents(ServerProcess process, Host host, Directory directory)
-      throws IOException {
-    DiskFile file = untilStop(process, "events", directory.local().open("events.jsonl", true));
+  private static EventLog openEvents(ServerProcess process, Host host, Directory directory) {
+    EventLines lines = untilStop(process, "events", new EventLines(directory.local()));
     ThreadPool writer = untilStop(process, "event writer", new ThreadPool("events", 1));
     return new EventLog(
         host.name(),
         System::nanoTime,
         host.clock()::wallMillis,
         EventLog.DEFAULT_CAPACITY,
-        new EventQueue(new EventLines(file), writer, EventLog.DEFAULT_CAPACITY));
+        new EventQueue(lines, writer, EventLog.DEFAULT_CAPACITY));
   }
 
   /** Opens the channels to the masters and to other chunkservers. */

@@ -81,7 +81,6 @@ import java.util.stream.Collectors;
 public final class MasterMain {
   private static final int NETWORK_THREADS = 2;
 
-  private static final String EVENTS = "events.jsonl";
   private static final long LEADER_NANOS = 10_000_000_000L;
   private static final long LOOK_NANOS = 10_000_000;
   private static final int MAX_PENDING = 10_000;
@@ -116,7 +115,7 @@ public final class MasterMain {
     String proposedCluster = directory.cluster().orElseGet(DataDirectory::newClusterId);
 
     Clock clock = ServerKeys.clock(config, SystemClock.grantor());
-    EventLines lines = new EventLines(new LocalDisk(data).open(EVENTS, true));
+    EventLines lines = new EventLines(new LocalDisk(data));
 
     ReplicatedState state = new ReplicatedState();
     state.listen(new DirectoryFormatListener(state, directory));
@@ -219,7 +218,8 @@ public final class MasterMain {
   }
 
   private static EventLog eventLog(
-      MasterConfig mine, Clock clock, EventLines lines, MasterGroup group) throws IOException {
+      MasterConfig mine, Clock clock, EventLines lines, MasterGroup group) {
+    group.reportEventFailure(lines::stillFails);
     List<ClusterEvent> earlier = lines.recent();
     Consumer<ClusterEvent> eventWriter = lines.andThen(new ReassignmentLog(earlier));
     EventLog events =
@@ -402,7 +402,7 @@ public final class MasterMain {
    */
   private static void checkLogExists(DataDirectory folder, RatisSettings raft) throws IOException {
     Path logDirectory = raft.folder();
-    Path events = folder.path().resolve(EVENTS);
+    Path events = folder.path().resolve(EventLines.FILE);
     if (LogDirectory.hasLog(logDirectory)) {
       return;
     }

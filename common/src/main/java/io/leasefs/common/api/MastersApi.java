@@ -151,9 +151,12 @@ public interface MastersApi {
     }
   }
 
-  /** The space on the disk of a master's log, and the elections that the master has seen. */
-  record Vitals(long freeBytes, long totalBytes, int electionsLastHour) {
-    public static final Vitals UNKNOWN = new Vitals(0, 0, 0);
+  /**
+   * The space on the disk of a master's log, the elections that the master has seen, and whether it
+   * fails to write its event file.
+   */
+  record Vitals(long freeBytes, long totalBytes, int electionsLastHour, boolean eventsFailing) {
+    public static final Vitals UNKNOWN = new Vitals(0, 0, 0, false);
 
     /** Whether less than a twentieth of the disk is free, and also less than 1 GiB. */
     public boolean isDiskAlmostFull() {

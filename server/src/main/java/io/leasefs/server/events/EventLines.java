@@ -2,6 +2,7 @@ package io.leasefs.server.events;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
@@ -29,9 +30,11 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * Empty {@code subject}, {@code chunk}, {@code version} and {@code fields} are omitted. When the
- * file reaches its size limit it is truncated, and the old events are discarded. Not thread-safe.
+ * file reaches its size limit it is truncated, and the old events are discarded.
+ *
+ * <p>A server works without this file, so no method fails because of it. Thread-safe.
  */
-public final class EventLines implements Consumer<ClusterEvent> {
+public final class EventLines implements Consumer<ClusterEvent>, AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(EventLines.class);
 
   /** The size limit of the file. */
@@ -40,47 +43,108 @@ public final class EventLines implements Consumer<ClusterEvent> {
   /** Enough for {@link EventLog#DEFAULT_CAPACITY} typical events. */
   private static final int RECENT_BYTES = 4 << 20;
 
-  private final DiskFile file;
+  public static final String FILE = "events.jsonl";
+
+  private final Disk disk;
+
+  // Volatile, so that closing need not wait for a write that hangs.
+  private volatile @Nullable DiskFile file;
+  private volatile boolean closed;
+
+  /** The newest event, if it could not be written. */
+  private @Nullable ClusterEvent unwritten;
+
   private long length;
   private boolean failed;
 
   /** Whether a crash left the last line incomplete. */
   private boolean torn;
 
-  /** Appends to the end of the file. */
-  public EventLines(DiskFile file) throws IOException {
-    this.file = file;
-    this.length = file.size();
-    this.torn = length > 0 && !tail(1).equals("\n");
+  /** Appends to the end of the file, which it creates if necessary. */
+  public EventLines(Disk disk) {
+    this.disk = disk;
+    flush();
   }
 
-  /** The last events in the file, oldest first. */
-  public List<ClusterEvent> recent() throws IOException {
-    return tail(RECENT_BYTES).lines().flatMap(line -> parse(line).stream()).toList();
+  /** The last events in the file, oldest first; none if it cannot be read. */
+  public synchronized List<ClusterEvent> recent() {
+    try {
+      return tail(open(), RECENT_BYTES).lines().flatMap(line -> parse(line).stream()).toList();
+    } catch (IOException e) {
+      logger.warn("earlier events cannot be read reason=\"{}\"", e.toString());
+      return List.of();
+    }
   }
 
-  private String tail(int maxBytes) throws IOException {
+  @Override
+  public synchronized void accept(ClusterEvent event) {
+    unwritten = event;
+    flush();
+  }
+
+  /** Repeats what has failed, if anything, and returns whether it still fails. May block. */
+  public synchronized boolean stillFails() {
+    flush();
+    return failed;
+  }
+
+  @Override
+  public void close() throws IOException {
+    closed = true;
+    DiskFile opened = file;
+    if (opened != null) {
+      opened.close();
+    }
+  }
+
+  private DiskFile open() throws IOException {
+    DiskFile opened = file;
+    if (opened == null) {
+      opened = disk.open(FILE, true);
+      try {
+        length = opened.size();
+        torn = length > 0 && !tail(opened, 1).equals("\n");
+      } catch (IOException e) {
+        opened.close();
+        throw e;
+      }
+      file = opened;
+    }
+    return opened;
+  }
+
+  private String tail(DiskFile from, int maxBytes) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(maxBytes, length));
     while (bytes.hasRemaining()) {
-      if (file.read(bytes, length - bytes.remaining()) < 0) {
+      if (from.read(bytes, length - bytes.remaining()) < 0) {
         break;
       }
     }
     return StandardCharsets.UTF_8.decode(bytes.flip()).toString();
   }
 
-  @Override
-  public void accept(ClusterEvent event) {
+  private void append(DiskFile to, ClusterEvent event) throws IOException {
     byte[] line = ((torn ? "\n" : "") + toJson(event) + "\n").getBytes(StandardCharsets.UTF_8);
+    if (length + line.length > MAX_BYTES) {
+      to.truncate(0);
+      length = 0;
+    }
+    to.write(ByteBuffer.wrap(line), length);
+    length += line.length;
+    torn = false;
+  }
+
+  private void flush() {
+    if (closed) {
+      return;
+    }
     try {
-      if (length + line.length > MAX_BYTES) {
-        file.truncate(0);
-        length = 0;
+      DiskFile opened = open();
+      if (unwritten != null) {
+        append(opened, unwritten);
+        unwritten = null;
       }
-      file.write(ByteBuffer.wrap(line), length);
-      length += line.length;
       failed = false;
-      torn = false;
     } catch (IOException e) {
       if (!failed) {
         logger.warn("events cannot be written reason=\"{}\"", e.toString());

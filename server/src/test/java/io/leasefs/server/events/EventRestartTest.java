@@ -2,7 +2,6 @@ package io.leasefs.server.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.EventKind;
@@ -34,12 +33,26 @@ class EventRestartTest {
 
   /** One run of a master that grants one lease; returns its history. */
   private List<ClusterEvent> run(boolean restores, long version) throws IOException {
-    try (DiskFile file = new LocalDisk(directory).open("events.jsonl", true)) {
-      EventLines lines = new EventLines(file);
+    try (EventLines lines = new EventLines(new LocalDisk(directory))) {
       EventLog log = new EventLog(new ServerId("m1"), () -> 0, () -> 0, 10, lines);
       log.restore(restores ? lines.recent() : List.of());
       record(log, EventKind.LEASE_GRANTED, "cs1", version);
       return log.after(0, 10);
+    }
+  }
+
+  @Test
+  void unusableFileStopsNothingAndIsTriedAgain() throws IOException {
+    Path obstacle = Files.createDirectory(directory.resolve("events.jsonl"));
+    try (EventLines lines = new EventLines(new LocalDisk(directory))) {
+      assertThat(lines.recent()).isEmpty();
+      lines.accept(run(true, 1).getFirst());
+      assertThat(lines.stillFails()).isTrue();
+
+      Files.delete(obstacle);
+
+      assertThat(lines.stillFails()).isFalse();
+      assertThat(lines.recent()).extracting(ClusterEvent::version).containsExactly(1L);
     }
   }
 

@@ -487,6 +487,7 @@ public final class ProtoCodec {
         .setFreeBytes(vitals.freeBytes())
         .setTotalBytes(vitals.totalBytes())
         .setElectionsLastHour(vitals.electionsLastHour())
+        .setEventsFailing(vitals.eventsFailing())
         .build();
   }
 
@@ -499,6 +500,10 @@ public final class ProtoCodec {
   }
 
   public static Vitals toModel(MasterVitalsProto from) {
-    return new Vitals(from.getFreeBytes(), from.getTotalBytes(), from.getElectionsLastHour());
+    return new Vitals(
+        from.getFreeBytes(),
+        from.getTotalBytes(),
+        from.getElectionsLastHour(),
+        from.getEventsFailing());
   }
 }

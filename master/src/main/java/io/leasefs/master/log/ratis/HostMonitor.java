@@ -23,7 +23,8 @@ final class HostMonitor implements AutoCloseable {
                 new Vitals(
                     log.getUsableSpace(),
                     log.getTotalSpace(),
-                    elections.sample(self.term(), System.nanoTime())));
+                    elections.sample(self.term(), System.nanoTime()),
+                    self.eventsFail().getAsBoolean()));
     var _ = timer.scheduleWithFixedDelay(sample, 0, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
   }
 

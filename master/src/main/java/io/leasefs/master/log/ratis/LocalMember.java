@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftConfiguration;
@@ -37,6 +38,7 @@ final class LocalMember {
   private volatile boolean rejoining;
   private volatile Vitals vitals = Vitals.UNKNOWN;
   private volatile LongSupplier wallMillis = () -> 0;
+  private volatile BooleanSupplier eventsFail = () -> false;
   private volatile BackupStatus backups = BackupStatus.NONE;
   private volatile Optional<Endpoints> endpoints = Optional.empty();
   private volatile Optional<ServerAddress> admin = Optional.empty();
@@ -65,6 +67,14 @@ final class LocalMember {
 
   void reportClock(LongSupplier clock) {
     wallMillis = clock;
+  }
+
+  void reportEventFailure(BooleanSupplier fails) {
+    eventsFail = fails;
+  }
+
+  BooleanSupplier eventsFail() {
+    return eventsFail;
   }
 
   void reportBackups(BackupStatus status) {

@@ -30,6 +30,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -112,6 +113,11 @@ public final class MasterGroup {
   /** Sets the wall clock that this master reports to the others. */
   public void reportClock(LongSupplier wallMillis) {
     self.reportClock(wallMillis);
+  }
+
+  /** Sets the check of this master's event file, which runs regularly and may block. */
+  public void reportEventFailure(BooleanSupplier fails) {
+    self.reportEventFailure(fails);
   }
 
   Map<ServerId, Long> peerWallMillis() {
