@@ -120,6 +120,14 @@ public record ClusterHealth(State state, List<Problem> problems, int electionsLa
                   .formatted(name, master.vitals().freeBytes() >> 20),
               "leasefs doctor"));
     }
+    if (master.vitals().eventsFailing()) {
+      to.add(
+          new Problem(
+              Kind.EVENTS_FAILING,
+              name,
+              name + " cannot write events.jsonl in its data directory; its log says why",
+              ""));
+    }
     if (!master.backups().failure().isEmpty()) {
       to.add(
           new Problem(

@@ -27,12 +27,17 @@ public record Problem(Kind kind, String subject, String cause, String command) {
     MASTER_DISK_FULL(ClusterHealth.State.DEGRADED, "a master's disk is almost full"),
     FREQUENT_ELECTIONS(ClusterHealth.State.DEGRADED, "frequent elections"),
     LEADER_CLOCK_WRONG(ClusterHealth.State.DEGRADED, "clocks disagree"),
-    SNAPSHOTS_FAILING(ClusterHealth.State.DEGRADED, "scheduled snapshots fail"),
     BACKUPS_FAILING(ClusterHealth.State.DEGRADED, "scheduled backups fail"),
+    EVENTS_FAILING(ClusterHealth.State.DEGRADED, "events are not saved"),
     /** A kind that only a newer release knows. */
     OTHER(ClusterHealth.State.DEGRADED, "other problems"),
     CLOCK_WRONG(ClusterHealth.State.HEALTHY, "wrong clocks"),
     DISKS_FAILED(ClusterHealth.State.HEALTHY, "failed disks"),
+    DISK_FORGOTTEN(ClusterHealth.State.HEALTHY, "forgotten disks"),
+    /** Only a warning, because any user can cause it. */
+    SNAPSHOTS_FAILING(ClusterHealth.State.HEALTHY, "scheduled snapshots fail"),
+    /** Only a warning, because the fault may be the client's. */
+    CLIENT_WRITES_FAILING(ClusterHealth.State.HEALTHY, "clients report failed writes"),
     DATA_MISPLACED(ClusterHealth.State.HEALTHY, "misplaced data"),
     NO_SERVERS(ClusterHealth.State.HEALTHY, "no nodes yet"),
     SINGLE_SERVER(ClusterHealth.State.HEALTHY, "only one node");

@@ -7,23 +7,50 @@ import java.util.Map;
 
 /**
  * When each logged maintenance ends, on this leader's monotonic clock. The wall clock only tells a
- * new leader how much has passed, so a wrong one can at worst restart or end the period.
+ * new leader how much has passed. It uses its own until it knows the time of most servers.
  */
 public final class MaintenanceTimers {
   private record Deadline(MaintenanceTable.Window window, long endNanos) {}
 
   private final Map<ServerId, Deadline> deadlines = new HashMap<>();
 
+  /** The windows of earlier terms that only this leader's wall clock has measured. */
+  private final Map<ServerId, MaintenanceTable.Window> unconfirmed = new HashMap<>();
+
+  private boolean started;
+
+  /**
+   * The first call takes over the windows of earlier terms. A window that is new later starts now.
+   */
   public void sync(Map<ServerId, MaintenanceTable.Window> logged, long wallMillis, long now) {
+    if (!started) {
+      started = true;
+      unconfirmed.putAll(logged);
+      measureUnconfirmed(wallMillis, now);
+    }
+    unconfirmed.entrySet().retainAll(logged.entrySet());
     deadlines
         .entrySet()
         .removeIf(known -> !known.getValue().window().equals(logged.get(known.getKey())));
     logged.forEach(
-        (server, window) -> {
-          long passed = Math.clamp(wallMillis - window.startMillis(), 0, window.durationMillis());
-          deadlines.putIfAbsent(
-              server, new Deadline(window, now + (window.durationMillis() - passed) * 1_000_000));
-        });
+        (server, window) ->
+            deadlines.putIfAbsent(server, deadline(window, window.startMillis(), now)));
+  }
+
+  /** Measures the windows of earlier terms again, once, by the time of most servers. */
+  public void confirm(long majorityMillis, long now) {
+    measureUnconfirmed(majorityMillis, now);
+    unconfirmed.clear();
+  }
+
+  private void measureUnconfirmed(long wallMillis, long now) {
+    unconfirmed.forEach(
+        (server, window) -> deadlines.put(server, deadline(window, wallMillis, now)));
+  }
+
+  private static Deadline deadline(MaintenanceTable.Window window, long wallMillis, long now) {
+    long passed = Math.clamp(wallMillis - window.startMillis(), 0, window.durationMillis());
+    return new Deadline(window, now + (window.durationMillis() - passed) * 1_000_000);
   }
 
   /** Zero unless the server is in maintenance. */

@@ -43,6 +43,8 @@ public final class ServerRegistry {
   private static final int MAX_COMPETITORS = 16;
 
   public static final class Server {
+    private final ClientComplaints complaints = new ClientComplaints();
+    private final ForgottenDisks forgottenDisks = new ForgottenDisks();
     private ServerEntry logged;
     private long lastContactNanos;
     private long disconnectedNanos;
@@ -106,6 +108,14 @@ public final class ServerRegistry {
 
     public List<DiskReport> disks() {
       return disks;
+    }
+
+    public ForgottenDisks forgottenDisks() {
+      return forgottenDisks;
+    }
+
+    public ClientComplaints complaints() {
+      return complaints;
     }
 
     public long lastContactNanos() {
@@ -381,6 +391,7 @@ public final class ServerRegistry {
     if (server != null) {
       server.lastContactNanos = Math.max(server.lastContactNanos, receivedNanos);
       if (!disks.isEmpty()) {
+        server.forgottenDisks.update(server.disks, disks, receivedNanos);
         server.disks = List.copyOf(disks);
         server.reportedDiskIds =
             disks.stream()

@@ -458,6 +458,7 @@ public final class LeaderState {
     tasks.after(MAINTENANCE_NANOS, this::maintain);
     long now = clock.nanos();
     expiry.tick(now);
+    expiry.majorityMillis().ifPresent(servers::confirmMaintenance);
     if (reconfigurator.restored().tick(now)) {
       replication.recheckAll();
     }

@@ -183,6 +183,7 @@ public final class FailureReports {
       requests.needPrimary(chunk);
       return;
     }
+    servers.clientComplained(entry.lease().get().server());
     silentFor.put(chunk, version);
     noteSilence(
         entry, connectionReset && !servers.status(entry.lease().get().server()).isResponsive());

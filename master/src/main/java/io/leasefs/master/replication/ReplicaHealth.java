@@ -254,8 +254,10 @@ public final class ReplicaHealth {
                 ? 1
                 : 0;
       } else if (report.state() == ReplicaState.DAMAGED) {
-        damaged++;
-        repairable += report.mendable() ? 1 : 0;
+        if (!isOnFailedDisk(member, report)) {
+          damaged++;
+          repairable += report.mendable() ? 1 : 0;
+        }
       } else if (live && !ReplicaFacts.hasDiverged(entry, report)) {
         good++;
       }
@@ -274,6 +276,12 @@ public final class ReplicaHealth {
     int requested = reconstructible ? 1 : requested(entry);
     return new ReplicaCount(
         requested, attainable(entry, requested), good, damaged, repairable, stale, reconstructible);
+  }
+
+  /** Such a replica is missing rather than corrupt: it may be intact when its disk returns. */
+  private boolean isOnFailedDisk(Member member, ReplicaReport report) {
+    Server server = servers.find(member.server());
+    return server != null && !server.diskUsable(report.disk());
   }
 
   /** A new replica may be logged up to a heartbeat before its server reports it. */

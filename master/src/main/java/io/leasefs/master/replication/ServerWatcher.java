@@ -1,5 +1,6 @@
 package io.leasefs.master.replication;
 
+import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry;
@@ -25,7 +26,8 @@ final class ServerWatcher {
    */
   private record Outage(long noticedNanos, boolean clean) {}
 
-  private record Condition(boolean live, boolean draining, boolean lost, boolean hasRoom) {}
+  private record Condition(
+      boolean live, boolean draining, boolean lost, boolean hasRoom, long failedDisks) {}
 
   private final Map<ServerId, Condition> conditions = new HashMap<>();
   private final Map<ServerId, Outage> outages = new HashMap<>();
@@ -66,7 +68,8 @@ final class ServerWatcher {
               trackOutage(id, now),
               servers.status(server).isDraining(),
               nanosUntilLost(id, now) == 0,
-              server.nextDisk() != null);
+              server.nextDisk() != null,
+              server.disks().stream().filter(DiskReport::failed).count());
       Condition before = conditions.put(id, current);
       changed |= !current.equals(before);
       // Other changes reach healthy chunks as events of the replica map.

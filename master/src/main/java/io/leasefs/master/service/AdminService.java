@@ -119,7 +119,7 @@ public final class AdminService implements AdminApi {
           Operation operation =
               new Operation.SetMaintenance(
                   servers.stream().distinct().toList(),
-                  leader.clock().wallMillis(),
+                  leader.expiry().majorityMillis().orElseGet(leader.clock()::wallMillis),
                   durationMillis);
           propose(
               leader.log(),

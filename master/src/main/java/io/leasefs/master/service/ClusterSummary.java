@@ -58,7 +58,7 @@ final class ClusterSummary {
 
     for (Server server : leader.servers().all()) {
       NodeState state = state(leader.metadata(), leader.servers(), server);
-      ofServers.add(server, state);
+      ofServers.add(server, state, leader.clock().nanos());
       switch (state) {
         case LIVE -> live++;
         case SILENT -> silent++;

@@ -11,6 +11,7 @@ import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * Collects the problems of the chunkservers for one status: which are down, and whether the rest
@@ -19,7 +20,11 @@ import java.util.List;
 final class ServerProblems {
   private static final int MAX_NAMED = 100;
 
+  /** A path that is safe to paste into a shell. */
+  private static final Pattern PLAIN_PATH = Pattern.compile("/[\\w./-]*");
+
   private final List<Problem> named = new ArrayList<>();
+  private final List<Problem> warnings = new ArrayList<>();
   private final ControlSettings settings;
   private final ServerView servers;
   private final ReplicaPlacer placer;
@@ -32,8 +37,11 @@ final class ServerProblems {
     this.placer = placer;
   }
 
-  void add(Server server, NodeState state) {
+  void add(Server server, NodeState state, long now) {
     if (state == NodeState.LIVE) {
+      if (warnings.size() < MAX_NAMED) {
+        addWarnings(server, now);
+      }
       working +=
           server.disks().stream().anyMatch(disk -> !disk.failed() && !disk.details().unresponsive())
               ? 1
@@ -41,6 +49,30 @@ final class ServerProblems {
       withRoom += server.disks().stream().anyMatch(disk -> hasRoom(server, disk)) ? 1 : 0;
     } else if ((state == NodeState.DEAD || state == NodeState.SILENT) && named.size() < MAX_NAMED) {
       named.add(down(server, state));
+    }
+  }
+
+  private void addWarnings(Server server, long now) {
+    String name = server.id().name();
+    if (server.complaints().areSustained(now)) {
+      warnings.add(
+          new Problem(
+              Kind.CLIENT_WRITES_FAILING,
+              name,
+              "clients keep reporting failed writes to " + name + "; check it from a client's host",
+              "leasefs doctor"));
+    }
+    for (String path : server.forgottenDisks().paths(now)) {
+      warnings.add(
+          new Problem(
+              Kind.DISK_FORGOTTEN,
+              name,
+              "%s started without %s, which had replicas; add it again if it still exists"
+                  .formatted(name, path),
+              "leasefs disk add "
+                  + name
+                  + " "
+                  + (PLAIN_PATH.matcher(path).matches() ? path : "DISK")));
     }
   }
 
@@ -77,6 +109,7 @@ final class ServerProblems {
           new Problem(Kind.NO_SERVERS, "", "no chunkserver has registered yet; start some", ""));
     }
     List<Problem> problems = new ArrayList<>(named);
+    problems.addAll(warnings);
     int needed = ControlSettings.minReplicas(settings.replication());
     if (needed > 1 && servers.all().size() == 1) {
       needed = 1;

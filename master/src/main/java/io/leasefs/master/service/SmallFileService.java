@@ -58,9 +58,11 @@ final class SmallFileService {
       RequestId id, int count, int replication, List<ServerId> avoid, Locality writer) {
     return loop.mutate(
         id,
-        (leader, call) ->
-            new Operation.ReserveChunks(
-                call, count, place(leader.placer(), replication, avoid, writer)),
+        (leader, call) -> {
+          avoid.stream().distinct().forEach(leader.servers()::clientComplained);
+          return new Operation.ReserveChunks(
+              call, count, place(leader.placer(), replication, avoid, writer));
+        },
         (leader, value) ->
             leader
                 .metadata()

@@ -32,6 +32,7 @@ public final class ExpiryClock {
   private List<Reading> masters = List.of();
   private int cursor;
   private Optional<Long> offset = Optional.empty();
+  private Optional<Long> majorityOffset = Optional.empty();
   private long comparedNanos;
 
   public ExpiryClock(
@@ -60,7 +61,8 @@ public final class ExpiryClock {
     }
     masters = readings;
     ClockVote result = vote(refreshSample());
-    clock.update(own, result.majorityOffset(), now);
+    majorityOffset = result.majorityOffset();
+    clock.update(own, majorityOffset, now);
     offset = result.expiryOffset();
     comparedNanos = now;
   }
@@ -103,6 +105,13 @@ public final class ExpiryClock {
     }
     long former = clock.lowestOffsetWithin(retentionMillis, comparedNanos);
     return offset.map(agreed -> comparedNanos / 1_000_000 + Math.min(agreed, former)).orElse(0L);
+  }
+
+  /**
+   * The Unix time on which most servers agree, for periods that must end neither early nor late.
+   */
+  public Optional<Long> majorityMillis() {
+    return majorityOffset.map(agreed -> clock.nanos() / 1_000_000 + agreed);
   }
 
   /** Compares the clocks of all servers, and not only the sample. */

@@ -67,6 +67,11 @@ public final class ServerView implements Reconfiguration.Servers {
     maintenance.sync(state.read(StateView::maintenance), clock.wallMillis(), clock.nanos());
   }
 
+  /** Corrects the maintenance periods by the Unix time on which most servers agree. */
+  public void confirmMaintenance(long majorityMillis) {
+    maintenance.confirm(majorityMillis, clock.nanos());
+  }
+
   @Override
   public ServerStatus status(ServerId server) {
     return new ServerStatus(registry.find(server), sources);
@@ -136,6 +141,14 @@ public final class ServerView implements Reconfiguration.Servers {
   @Override
   public int leases(ServerId server) {
     return leaseCounts.getOrDefault(server, 0);
+  }
+
+  /** Records a client's report of a failed write, unless the server is known to be down. */
+  public void clientComplained(ServerId about) {
+    Server server = registry.find(about);
+    if (server != null && status(server).isResponsive()) {
+      server.complaints().add(clock.nanos());
+    }
   }
 
   /** Adjusts the number of leases that the log gives a server. */

@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.ClusterHealth;
+import io.leasefs.common.api.DiskDetails;
+import io.leasefs.common.api.Heartbeat.DiskReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.api.Problem;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SnapshotSchedule;
@@ -114,14 +119,76 @@ class HealthTest {
   }
 
   @Test
-  void failingScheduleIsAProblemUntilItWorks() {
+  void failingScheduleIsAWarningUntilItWorks() {
     scheduleSnapshots(120_000);
     world.heapNearlyFull = true;
     world.pass(12 * SECOND);
     assertThat(problems()).singleElement().asString().startsWith("snapshots_failing");
+    assertHealthy();
     world.heapNearlyFull = false;
     world.pass(12 * SECOND);
     assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void clientThatKeepsComplainingCausesOnlyAWarning() {
+    ServerId a = new ServerId("a");
+    for (int i = 0; i < 3; i++) {
+      assertThat(problems()).isEmpty();
+      world.get(
+          world.client.reserveChunks(world.request(), 1, 2, List.of(a, new ServerId("unknown"))));
+      world.pass(11 * SECOND);
+    }
+
+    assertThat(problems()).containsExactly("client_writes_failing a");
+    assertHealthy();
+    assertThat(world.chunk(world.closed("/f")).active().memberAt(a)).isPresent();
+    world.pass(60 * SECOND);
+    assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void replicaOnAFailedDiskIsMissingAndNotCorrupt() {
+    world.closed("/f");
+    World.FakeServer a = world.server("a");
+    a.diskReports = Optional.of(List.of(new DiskReport(a.disk, 0, 0, true, false)));
+    a.copies.values().forEach(copy -> copy.state = ReplicaState.DAMAGED);
+
+    world.pass(2 * SECOND);
+
+    assertThat(problems()).containsExactly("under_replicated", "disks_failed");
+  }
+
+  @Test
+  void addedDiskIsNamedAfterTheFirstOneWasReplaced() {
+    reportDisks(disk("old", "/first"), disk("added", "/second"), disk("removed", "/third"));
+    reportDisks(disk("old", "/first"), disk("added", "/second"));
+    assertThat(problems()).isEmpty();
+
+    world.server("a").kill();
+    world.server("a").start();
+    reportDisks(disk("new", "/first"));
+    assertThat(status().leaderProblems())
+        .extracting(Problem::command)
+        .containsExactly("leasefs disk add a /second");
+
+    reportDisks(disk("new", "/first"), disk("added", "/second"));
+    assertThat(problems()).isEmpty();
+  }
+
+  private void reportDisks(DiskReport... disks) {
+    world.server("a").diskReports = Optional.of(List.of(disks));
+    world.pass(3 * SECOND);
+  }
+
+  private static DiskReport disk(String id, String path) {
+    var details = new DiskDetails(path, "", false, 1, 0, false, 0, false, false, false);
+    return new DiskReport(new DiskId(id), 1L << 40, 1L << 41, false, false, details);
+  }
+
+  private void assertHealthy() {
+    assertThat(ClusterHealth.of(status(), List.of()).state())
+        .isEqualTo(ClusterHealth.State.HEALTHY);
   }
 
   private void assertTrashLastsSixHours() {

@@ -14,6 +14,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MaintenanceTest {
   private static final ServerId CS1 = new ServerId("cs1");
@@ -63,6 +65,24 @@ class MaintenanceTest {
     world.pass(20 * SECOND);
     assertThat(holders(chunk)).hasSize(3).doesNotContain(away);
     assertThat(world.get(world.operator.status()).nodesInMaintenance()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 1", "0, -1", "1, 0", "-1, 0"})
+  void wrongClockOfEitherLeaderDoesNotMoveTheEnd(long firstErrorDays, long secondErrorDays) {
+    ChunkHandle chunk = world.closed("/f");
+    world.wallErrorMillis = firstErrorDays * 86_400_000;
+    world.pass(2 * SECOND);
+    ServerId away = stopOne(chunk);
+    world.pass(100 * SECOND);
+
+    world.wallErrorMillis = secondErrorDays * 86_400_000;
+    world.log.lead();
+
+    world.pass(90 * SECOND);
+    assertThat(holders(chunk)).hasSize(3).contains(away);
+    world.pass(20 * SECOND);
+    assertThat(holders(chunk)).hasSize(3).doesNotContain(away);
   }
 
   @Test

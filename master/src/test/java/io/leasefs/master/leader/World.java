@@ -530,6 +530,7 @@ final class World {
     final List<Response> responses = new ArrayList<>();
     final List<Command> commands = new ArrayList<>();
     String rack;
+    Optional<List<Heartbeat.DiskReport>> diskReports = Optional.empty();
     long freeBytes = 1L << 40;
     Release release = Release.CURRENT;
     boolean running;
@@ -734,7 +735,8 @@ final class World {
               sendFull,
               reports,
               List.copyOf(gone),
-              List.of(new Heartbeat.DiskReport(disk, freeBytes, 1L << 41, false, false)),
+              diskReports.orElse(
+                  List.of(new Heartbeat.DiskReport(disk, freeBytes, 1L << 41, false, false))),
               copies.size(),
               0,
               highestOrdinal,
