@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
@@ -12,6 +13,7 @@ import io.leasefs.csi.volume.RefusedException;
 import io.leasefs.csi.volume.SizeRange;
 import io.leasefs.csi.volume.VolumeLayout;
 import io.leasefs.csi.volume.VolumeParameters;
+import io.leasefs.csi.volume.VolumeRoots;
 import io.leasefs.csi.volume.VolumeStore;
 import io.leasefs.csi.volume.VolumeStore.ContentSource;
 import io.leasefs.csi.volume.VolumeStore.StoredVolume;
@@ -25,6 +27,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -90,7 +93,7 @@ class VolumeStoreTest {
     assertThat(store.findSnapshot("s")).isEmpty();
     fs.setQuota("/v/.snapshots", Quota.NONE);
     store.deleteVolume("a");
-    assertThat(newStore().createSnapshot("s", "a").sizeBytes()).isEqualTo(50);
+    assertThat(newStore().createSnapshot("s", "a").sizeBytes()).isEqualTo(100);
   }
 
   @Test
@@ -105,7 +108,7 @@ class VolumeStoreTest {
     assertThat(fs.entries("/v/.drafts")).isEmpty();
 
     fs.setQuota("/v/.snapshots", Quota.NONE);
-    assertThat(store.createSnapshot("s", "a").sizeBytes()).isEqualTo(50);
+    assertThat(store.createSnapshot("s", "a").sizeBytes()).isEqualTo(100);
   }
 
   @Test
@@ -153,6 +156,69 @@ class VolumeStoreTest {
     assertThatThrownBy(() -> store.expandVolume("a", new SizeRange(200, 200)))
         .isInstanceOf(RefusedException.class);
     assertThat(fs.quota("/v/a").quota()).isEqualTo(new Quota(300, 5, 1000));
+  }
+
+  @Test
+  void snapshotWithoutARecordedCapacityHasTheSizeOfItsContent() {
+    store.createSnapshot("s", "a");
+    fs.removeXattr("/v/.snapshots/s", "csi.capacity");
+    assertThat(store.findSnapshot("s").orElseThrow().sizeBytes()).isEqualTo(50);
+  }
+
+  @Test
+  void trashNamesTheClaimOfAVolumeButNotOfItsCopy() {
+    fs.emptyTrash(0);
+    createFor("shop/orders");
+    copy("c", 7, "b", false);
+    fs.snapshots().create("/v/b", "one");
+    assertThatThrownBy(() -> store.deleteVolume("b")).hasMessageContaining("snapshot");
+    fs.snapshots().delete("/v/b", "one");
+    List.of("c", "b", "b").forEach(store::deleteVolume);
+    assertThat(fs.trash())
+        .extracting(entry -> entry.path().text())
+        .containsExactlyInAnyOrder("/v/.deleted/b,bytes=7,claim=shop:orders", "/v/b", "/v/c");
+  }
+
+  @Test
+  void neitherALongClaimNorAFullQuotaPreventsADeletion() {
+    createFor("shop/" + "x".repeat(253));
+    fs.setQuota("/v", new Quota(Quota.UNLIMITED, 1));
+    store.deleteVolume("b");
+    assertThat(fs.exists("/v/b")).isFalse();
+  }
+
+  @Test
+  void fsGroupChangesExistingFilesOnceAndFollowsNoLink() {
+    FileStatus outside = fs.mkdirs("/v/outside");
+    fs.createSymlink("/v/a/link", "/v/outside");
+    fs.setMode("/v/a/f", 04700);
+    FilePath db = fs.mkdirs("/v/a/db").path();
+    fs.apply(
+        IntStream.range(0, 210)
+            .mapToObj(i -> new PathChange.Mkdir(false, 0700).at(db.child("d" + i)))
+            .toList());
+    VolumeRoots roots = new VolumeRoots(fs);
+
+    roots.shareWith("/v/a", "2000");
+    assertThat(fs.entries(db.text()))
+        .hasSize(210)
+        .allMatch(entry -> entry.group().equals("2000") && entry.mode() == 02770);
+    assertThat(fs.stat("/v/a/f"))
+        .extracting(FileStatus::group, FileStatus::mode)
+        .containsExactly("2000", 0760);
+    assertThat(fs.stat("/v/outside").group()).isEqualTo(outside.group());
+
+    fs.setMode("/v/a/f", 0600);
+    roots.shareWith("/v/a", "2000");
+    assertThat(fs.stat("/v/a/f").mode()).isEqualTo(0600);
+  }
+
+  private void createFor(String claim) {
+    store.createVolume(
+        "b",
+        new SizeRange(7, 0),
+        new VolumeParameters(0777, Quota.UNLIMITED, claim),
+        Optional.empty());
   }
 
   private static VolumeStore newStore() {

@@ -13,6 +13,9 @@ public interface HostMounts {
     /** Sends the buffered changes, and fails if any were lost. */
     void flush();
 
+    /** Frees the mount point. Its bind mounts keep working. */
+    void unmount();
+
     /** Unmounts and flushes. Its bind mounts stay, and fail every call. */
     void close();
   }
@@ -23,7 +26,7 @@ public interface HostMounts {
   Optional<String> deviceAt(Path path);
 
   /**
-   * Mounts the source at the target in place of any dead mount. It has its flags from the start.
+   * Mounts the source at the target in place of any earlier one. It has its flags from the start.
    */
   void bind(Path source, Path target, MountFlags flags) throws IOException;
 

@@ -46,6 +46,11 @@ public final class LinuxMounts implements HostMounts {
       }
 
       @Override
+      public void unmount() {
+        mount.unmount();
+      }
+
+      @Override
       public void close() {
         mount.close();
       }

@@ -23,4 +23,13 @@ public record MountFlags(boolean readOnly, boolean noExec, boolean writeBack) {
     return new MountFlags(
         readOnly || words.contains("ro"), words.contains("noexec"), words.contains("write-back"));
   }
+
+  MountFlags asReadOnly() {
+    return new MountFlags(true, noExec, writeBack);
+  }
+
+  /** Whether one FUSE session can serve both. Only noexec is left to the bind mounts. */
+  boolean sharesSessionWith(MountFlags other) {
+    return readOnly == other.readOnly && writeBack == other.writeBack;
+  }
 }

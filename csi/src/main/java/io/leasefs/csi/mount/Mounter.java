@@ -10,6 +10,8 @@ import io.leasefs.csi.volume.RefusedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -27,11 +29,15 @@ import org.slf4j.LoggerFactory;
  * restarted mounter finds them all. A dead one stays until it can be replaced, because a container
  * that started without it would write to the node's disk.
  *
+ * <p>A session cannot change its options, and a running container cannot change its session. New
+ * options therefore get a new session, and the replaced one stays until its pods are gone.
+ *
  * <p>No mounted path is ever accessed: that would fail if its session is dead, and block during an
  * outage.
  */
 public final class Mounter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Mounter.class);
+  private static final int MAX_REPLACED_PER_VOLUME = 3;
 
   private final StagedTable table;
   private final HostMounts host;
@@ -42,10 +48,20 @@ public final class Mounter implements AutoCloseable {
   /** The volumes whose targets may still belong to an earlier session. */
   private final Set<String> stale = ConcurrentHashMap.newKeySet();
 
+  private final Set<Replaced> replaced = ConcurrentHashMap.newKeySet();
+
+  /** A session with earlier options, and the targets whose containers may still use it. */
+  private record Replaced(
+      String id, HostMounts.FuseMount session, Optional<String> device, Set<String> targets) {}
+
   public Mounter(StagedTable table, HostMounts host, int maxVolumes) {
     this.table = table;
     this.host = host;
     this.maxVolumes = maxVolumes;
+  }
+
+  public int maxVolumes() {
+    return maxVolumes;
   }
 
   /** Mounts a directory of the cluster at the staging path. */
@@ -62,10 +78,10 @@ public final class Mounter implements AutoCloseable {
               known.map(StagedVolume::targets).orElse(Map.of()));
       if (known.isEmpty()) {
         stageNew(wanted);
-      } else if (known.get().equals(wanted)) {
-        serve(wanted);
+      } else if (known.get().withFlags(flags).equals(wanted)) {
+        serve(changeFlags(known.get(), flags));
       } else {
-        throw conflict(staging, id + " is staged with another path or other options");
+        throw conflict(staging, id + " is staged with another path");
       }
     }
   }
@@ -90,8 +106,16 @@ public final class Mounter implements AutoCloseable {
     }
   }
 
-  /** Makes a staged volume appear at the target, which is created. */
-  public void publish(String id, Path staging, Path target, MountFlags flags) throws IOException {
+  /**
+   * Makes a staged volume appear at the target, which is created.
+   *
+   * @param volumeFlags the present options, which may have changed since the volume was staged
+   * @param readOnly whether this pod may only read, whatever the options are
+   */
+  public void publish(
+      String id, Path staging, Path target, MountFlags volumeFlags, boolean readOnly)
+      throws IOException {
+    MountFlags flags = readOnly ? volumeFlags.asReadOnly() : volumeFlags;
     try (var _ = locks.lock(id)) {
       StagedVolume volume =
           table
@@ -101,12 +125,14 @@ public final class Mounter implements AutoCloseable {
       MountFlags known = volume.targets().get(target.toString());
       if (known == null) {
         requireUnused(target);
-      } else if (!known.equals(flags)) {
-        throw conflict(target, "is published with other options");
       }
+      volume = changeFlags(volume, volumeFlags);
       serve(volume);
       if (!exists(target)) {
         Files.createDirectory(target);
+      }
+      if (known != null && !known.equals(flags)) {
+        host.bind(staging, target, flags);
       }
       table.put(volume.with(target, flags));
       bind(volume, target, flags);
@@ -125,6 +151,11 @@ public final class Mounter implements AutoCloseable {
       if (volume.isPresent() && session != null) {
         session.flush();
       }
+      for (Replaced old : replacedOf(id)) {
+        if (old.targets().contains(target.toString())) {
+          old.session().flush();
+        }
+      }
       host.detach(target);
       if (exists(target)) {
         Files.delete(target);
@@ -132,6 +163,7 @@ public final class Mounter implements AutoCloseable {
       if (volume.isPresent()) {
         table.put(volume.get().without(target));
         LOG.info("unpublished volume={} target={}", id, target);
+        endUnusedSessions(id);
       }
     }
   }
@@ -197,16 +229,37 @@ public final class Mounter implements AutoCloseable {
   public void close() {
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       for (String id : sessions.keySet()) {
-        threads.execute(
-            () -> {
-              try {
-                end(id);
-              } catch (LeaseFsException lost) {
-                LOG.error("cannot flush volume={} error={}", id, lost.getMessage());
-              }
-            });
+        threads.execute(() -> logLoss(id, () -> end(id)));
+      }
+      for (Replaced old : replaced) {
+        threads.execute(() -> end(old));
       }
     }
+  }
+
+  /** Records the options, and frees the staging path if they need another session. */
+  private StagedVolume changeFlags(StagedVolume volume, MountFlags flags) throws IOException {
+    if (volume.flags().equals(flags)) {
+      return volume;
+    }
+    String id = volume.id();
+    HostMounts.FuseMount session = sessions.get(id);
+    if (session != null && session.isServed() && !volume.flags().sharesSessionWith(flags)) {
+      if (replacedOf(id).size() >= MAX_REPLACED_PER_VOLUME) {
+        throw outOfOrder(
+            id
+                + " is in use with too many earlier mount options; delete its oldest pods on this node");
+      }
+      Optional<String> device = host.deviceAt(volume.stagingPath());
+      session.unmount();
+      replaced.add(new Replaced(id, session, device, volume.targets().keySet()));
+      sessions.remove(id);
+      endUnusedSessions(id);
+    }
+    StagedVolume changed = volume.withFlags(flags);
+    table.put(changed);
+    LOG.info("changed options volume={} options={}", id, flags);
+    return changed;
   }
 
   private void serve(StagedVolume volume) throws IOException {
@@ -228,12 +281,58 @@ public final class Mounter implements AutoCloseable {
       host.bind(volume.stagingPath(), target, flags);
       LOG.info("published volume={} target={}", volume.id(), target);
     }
+    detachDeadSubPaths(volume, target);
+  }
+
+  /**
+   * The kubelet fails at a dead subPath mount, but makes a missing one before it starts a
+   * container. Mounting it here would mean resolving a path in which a pod can place symbolic
+   * links.
+   */
+  private void detachDeadSubPaths(StagedVolume volume, Path target) throws IOException {
+    for (Path subPath : SubPaths.of(target)) {
+      Optional<String> device = host.deviceAt(subPath);
+      if (device.isPresent()
+          && host.deviceAt(target).filter(live -> !live.equals(device.get())).isPresent()
+          && replacedOf(volume.id()).stream().noneMatch(old -> old.device().equals(device))) {
+        host.detach(subPath);
+        LOG.info("removed a dead subPath mount volume={} path={}", volume.id(), subPath);
+      }
+    }
   }
 
   private void forget(String id) throws IOException {
     table.remove(id);
     stale.remove(id);
+    endUnusedSessions(id);
     end(id);
+  }
+
+  private List<Replaced> replacedOf(String id) {
+    return replaced.stream().filter(old -> old.id().equals(id)).toList();
+  }
+
+  private void endUnusedSessions(String id) {
+    Set<String> targets = table.find(id).map(one -> one.targets().keySet()).orElse(Set.of());
+    for (Replaced old : replacedOf(id)) {
+      if (Collections.disjoint(old.targets(), targets)) {
+        end(old);
+      }
+    }
+  }
+
+  private static void logLoss(String id, Runnable closing) {
+    try {
+      closing.run();
+    } catch (LeaseFsException lost) {
+      LOG.error("cannot flush volume={} error={}", id, lost.getMessage());
+    }
+  }
+
+  private void end(Replaced old) {
+    if (replaced.remove(old)) {
+      logLoss(old.id(), old.session()::close);
+    }
   }
 
   private void end(String id) {

@@ -37,6 +37,10 @@ record StagedVolume(
     return withTargets(changed);
   }
 
+  StagedVolume withFlags(MountFlags changed) {
+    return new StagedVolume(id, directory, staging, changed, targets);
+  }
+
   private StagedVolume withTargets(Map<String, MountFlags> changed) {
     return new StagedVolume(id, directory, staging, flags, changed);
   }

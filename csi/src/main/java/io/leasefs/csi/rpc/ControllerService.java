@@ -145,7 +145,7 @@ final class ControllerService extends ControllerGrpc.ControllerImplBase {
   private Volume.Builder create(CreateVolumeRequest request) {
     String name = required("name", request.getName());
     require("volume_capabilities", request.getVolumeCapabilitiesCount() > 0);
-    request.getVolumeCapabilitiesList().forEach(one -> RequestCodec.flags(one, false));
+    request.getVolumeCapabilitiesList().forEach(one -> RequestCodec.flags(one));
     Optional<VolumeContentSource> source =
         request.hasVolumeContentSource()
             ? Optional.of(request.getVolumeContentSource())
@@ -167,7 +167,7 @@ final class ControllerService extends ControllerGrpc.ControllerImplBase {
         required("volume_id", request.getVolumeId()), request.getVolumeContextMap());
     var response = ValidateVolumeCapabilitiesResponse.newBuilder();
     try {
-      request.getVolumeCapabilitiesList().forEach(one -> RequestCodec.flags(one, false));
+      request.getVolumeCapabilitiesList().forEach(one -> RequestCodec.flags(one));
       response.getConfirmedBuilder().addAllVolumeCapabilities(request.getVolumeCapabilitiesList());
     } catch (LeaseFsException unsupported) {
       response.setMessage(unsupported.getMessage());

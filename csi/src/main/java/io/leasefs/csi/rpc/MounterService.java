@@ -3,6 +3,8 @@ package io.leasefs.csi.rpc;
 import static io.leasefs.csi.rpc.RequestCodec.localPath;
 import static io.leasefs.csi.rpc.RequestCodec.required;
 
+import io.grpc.Context;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -65,7 +67,7 @@ final class MounterService extends NodeGrpc.NodeImplBase {
         () -> {
           String id = required("volume_id", request.getVolumeId());
           Path staging = localPath("staging_target_path", request.getStagingTargetPath());
-          MountFlags flags = RequestCodec.flags(request.getVolumeCapability(), false);
+          MountFlags flags = RequestCodec.flags(request.getVolumeCapability());
           mounter.stage(id, layout.directory(id, request.getVolumeContextMap()), staging, flags);
           return NodeStageVolumeResponse.getDefaultInstance();
         });
@@ -92,14 +94,13 @@ final class MounterService extends NodeGrpc.NodeImplBase {
         () -> {
           String id = required("volume_id", request.getVolumeId());
           Path target = localPath("target_path", request.getTargetPath());
-          MountFlags flags =
-              RequestCodec.flags(request.getVolumeCapability(), request.getReadonly());
+          MountFlags flags = RequestCodec.flags(request.getVolumeCapability());
           Path staging = localPath("staging_target_path", request.getStagingTargetPath());
           String group = request.getVolumeCapability().getMount().getVolumeMountGroup();
-          if (!group.isEmpty() && !flags.readOnly()) {
-            mounter.directoryAt(id, staging).ifPresent(root -> roots.shareWith(root, group));
+          if (!group.isEmpty() && !flags.readOnly() && !request.getReadonly()) {
+            mounter.directoryAt(id, staging).ifPresent(root -> share(root, group));
           }
-          mounter.publish(id, staging, target, flags);
+          mounter.publish(id, staging, target, flags, request.getReadonly());
           return NodePublishVolumeResponse.getDefaultInstance();
         });
   }
@@ -129,6 +130,17 @@ final class MounterService extends NodeGrpc.NodeImplBase {
               .addUsage(toProto(statistics.files()).setUnit(VolumeUsage.Unit.INODES))
               .build();
         });
+  }
+
+  /**
+   * A large volume takes longer than the kubelet waits. The work continues for its next call, but
+   * this call must then mount nothing, because the pod may be gone.
+   */
+  private void share(String root, String group) {
+    Context.current().fork().run(() -> roots.shareWith(root, group));
+    if (Context.current().isCancelled()) {
+      throw Status.CANCELLED.asRuntimeException();
+    }
   }
 
   private String directory(NodeGetVolumeStatsRequest request) throws IOException {

@@ -39,7 +39,7 @@ final class RequestCodec {
   }
 
   /** Fails with INVALID_ARGUMENT unless the driver has the capability. */
-  static MountFlags flags(VolumeCapability capability, boolean readOnly) {
+  static MountFlags flags(VolumeCapability capability) {
     if (!capability.hasMount()) {
       throw invalid("the volume capability must be a mount", "use volumeMode: Filesystem");
     }
@@ -50,7 +50,7 @@ final class RequestCodec {
           case UNKNOWN, UNRECOGNIZED ->
               throw invalid("the access mode is missing or not supported");
         };
-    return MountFlags.parse(capability.getMount().getMountFlagsList(), readOnly || reader);
+    return MountFlags.parse(capability.getMount().getMountFlagsList(), reader);
   }
 
   static SizeRange size(CapacityRange range) {

@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
  * ROOT/ID              a volume
  * ROOT/.snapshots/ID   a snapshot
  * ROOT/.drafts/DIGEST  either of them, while it is created
+ * ROOT/.deleted/LABEL  an empty directory that follows a volume to the trash, and names its claim
  * </pre>
  */
 public record VolumeLayout(FilePath root) {
@@ -60,6 +61,15 @@ public record VolumeLayout(FilePath root) {
 
   FilePath draft(String request) {
     return drafts().child(digest(request));
+  }
+
+  FilePath labels() {
+    return root.child(".deleted");
+  }
+
+  FilePath label(String id, long capacityBytes, String claim) {
+    String name = id + ",bytes=" + capacityBytes + ",claim=" + claim.replaceAll("[^\\w.-]", ":");
+    return labels().child(name.substring(0, Math.min(name.length(), FilePath.MAX_NAME_BYTES)));
   }
 
   private static String checked(String id) {

@@ -2,15 +2,13 @@ package io.leasefs.csi.volume;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.AdminApi;
-import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 
 /** What a node does with the root directory of a volume, without going through its mount. */
 public final class VolumeRoots {
-  private static final int SETGID_AND_GROUP_ACCESS = 02070;
-
   private final LeaseFs fs;
+  private final KeyedLocks locks = new KeyedLocks();
 
   /** A number of bytes or files. */
   public record Amount(long used, long available, long total) {
@@ -27,15 +25,10 @@ public final class VolumeRoots {
     this.fs = fs;
   }
 
-  /** Applies a pod's fsGroup to the directory alone. New entries inherit the group. */
+  /** Applies a pod's fsGroup to the whole volume, unless its root directory has it already. */
   public void shareWith(String directory, String group) {
-    FileStatus root = fs.stat(directory);
-    if (!root.group().equals(group)) {
-      fs.setOwner(directory, null, group);
-    }
-    int mode = root.mode() | SETGID_AND_GROUP_ACCESS;
-    if (mode != root.mode()) {
-      fs.setMode(directory, mode);
+    try (var _ = locks.lock(directory)) {
+      new GroupAccess(fs, group).grant(fs.stat(directory));
     }
   }
 

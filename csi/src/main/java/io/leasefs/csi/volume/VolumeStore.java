@@ -2,7 +2,9 @@ package io.leasefs.csi.volume;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.primitives.Longs;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -16,6 +18,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -42,6 +45,12 @@ public final class VolumeStore {
   /** What a directory was created from. Mounts expose only the attributes named user.*. */
   private static final String ORIGIN = "csi.origin";
 
+  /** The claim that a volume was created for. Empty or absent if that is unknown. */
+  private static final String CLAIM = "csi.claim";
+
+  /** The capacity of a snapshot's volume, in decimal. Snapshots of release 0.5 lack it. */
+  private static final String CAPACITY = "csi.capacity";
+
   /** Volumes are open to every user of a pod, so their parent must exclude the cluster's users. */
   private static final int PRIVATE = 0700;
 
@@ -52,7 +61,7 @@ public final class VolumeStore {
   /** A volume, whose capacity is 0 if it has no limit. */
   public record StoredVolume(String id, long capacityBytes) {}
 
-  /** A snapshot, with the capacity that its content needs. */
+  /** A snapshot, with the capacity that a volume restored from it should have. */
   public record StoredSnapshot(String id, String volumeId, long sizeBytes, long createdMillis) {}
 
   /** The volume or snapshot that a new volume is a copy of. */
@@ -74,6 +83,7 @@ public final class VolumeStore {
     create(
         path,
         origin,
+        Map.of(CLAIM, parameters.claim()),
         new Quota(size.quotaBytes(), parameters.maxFiles()),
         draft ->
             from.ifPresentOrElse(
@@ -110,7 +120,16 @@ public final class VolumeStore {
   /** Moves a volume to the trash. Fails with NOT_EMPTY if an operator has snapshots in it. */
   public void deleteVolume(String id) {
     if (VolumeLayout.isId(id)) {
-      delete(layout.volume(id));
+      FilePath path = layout.volume(id);
+      try (var _ = locks.lock(path.text())) {
+        if (!deleteWithLabel(path)) {
+          delete(path);
+        }
+      }
+      // This includes the labels of calls that were interrupted here.
+      for (FileStatus label : page(layout.labels(), "")) {
+        delete(label.path());
+      }
     }
   }
 
@@ -127,7 +146,11 @@ public final class VolumeStore {
   public StoredSnapshot createSnapshot(String name, String volumeId) {
     FilePath path = layout.snapshot(VolumeLayout.idOf(name));
     FilePath source = layout.volume(volumeId);
-    create(path, volumeId, Quota.NONE, draft -> copy(source, draft));
+    Map<String, String> attributes =
+        findDirectory(source)
+            .map(entry -> Map.of(CAPACITY, Long.toString(capacityBytes(entry))))
+            .orElse(Map.of());
+    create(path, volumeId, attributes, Quota.NONE, draft -> copy(source, draft));
     return findSnapshot(path.name()).orElseThrow(() -> interfered(path));
   }
 
@@ -166,7 +189,12 @@ public final class VolumeStore {
     }
   }
 
-  private void create(FilePath path, String origin, Quota quota, Consumer<String> begin) {
+  private void create(
+      FilePath path,
+      String origin,
+      Map<String, String> attributes,
+      Quota quota,
+      Consumer<String> begin) {
     FilePath draft =
         layout.draft(path + " " + origin + " " + quota.maxBytes() + " " + quota.maxFiles());
     try (var _ = locks.lock(path.text())) {
@@ -179,7 +207,7 @@ public final class VolumeStore {
         }
         // Another controller may complete the same draft, or create the directory first.
         Tolerated.run(
-            () -> complete(draft.text(), path, origin, quota),
+            () -> complete(draft.text(), path, origin, attributes, quota),
             ErrorCode.NOT_FOUND,
             ErrorCode.ALREADY_EXISTS);
       }
@@ -197,7 +225,8 @@ public final class VolumeStore {
     fs.clone(source.text(), draft, CloneMode.PRESERVE);
   }
 
-  private void complete(String draft, FilePath path, String origin, Quota quota) {
+  private void complete(
+      String draft, FilePath path, String origin, Map<String, String> attributes, Quota quota) {
     QuotaUsage content = fs.quota(draft);
     if (exceeds(content.usedBytes(), quota.maxBytes())
         || exceeds(content.usedFiles(), quota.maxFiles())) {
@@ -208,6 +237,7 @@ public final class VolumeStore {
               .formatted(path, content.usedBytes(), content.usedFiles()));
     }
     fs.setXattr(draft, ORIGIN, origin.getBytes(UTF_8));
+    attributes.forEach((name, value) -> fs.setXattr(draft, name, value.getBytes(UTF_8)));
     fs.setQuota(draft, quota);
     fs.rename(draft, path.text(), false);
     LOG.info("created path={} origin={}", path, origin);
@@ -215,6 +245,32 @@ public final class VolumeStore {
 
   private void discard(String draft) {
     Tolerated.run(() -> fs.delete(draft, true, true), ErrorCode.NOT_FOUND);
+  }
+
+  /**
+   * The trash lists only paths, so a label is created in the step that deletes the volume. Returns
+   * false if nothing was done: a lack of room for the label must not prevent a deletion.
+   */
+  private boolean deleteWithLabel(FilePath path) {
+    Optional<FileStatus> volume = findDirectory(path);
+    String claim = volume.map(entry -> attribute(entry, CLAIM)).orElse("");
+    if (claim.isEmpty()) {
+      return false;
+    }
+    FilePath label = layout.label(path.name(), capacityBytes(volume.orElseThrow()), claim);
+    return Tolerated.run(
+        () -> {
+          fs.mkdir(layout.labels().text(), true, PRIVATE);
+          fs.apply(
+              List.of(
+                  new PathChange.Mkdir(false, PRIVATE).at(label),
+                  new PathChange.Delete(true, false, false).at(path)));
+          LOG.info("moved to the trash path={} claim={}", path, claim);
+        },
+        ErrorCode.NOT_FOUND,
+        ErrorCode.ALREADY_EXISTS,
+        ErrorCode.QUOTA_EXCEEDED,
+        ErrorCode.NO_SPACE);
   }
 
   private void delete(FilePath path) {
@@ -261,11 +317,21 @@ public final class VolumeStore {
   }
 
   private Optional<StoredSnapshot> snapshot(FileStatus entry) {
+    long capacity = Objects.requireNonNullElse(Longs.tryParse(attribute(entry, CAPACITY)), 0L);
     return usage(entry)
         .map(
             usage ->
                 new StoredSnapshot(
-                    entry.path().name(), origin(entry), usage.usedBytes(), entry.createdMillis()));
+                    entry.path().name(),
+                    origin(entry),
+                    Math.max(capacity, usage.usedBytes()),
+                    entry.createdMillis()));
+  }
+
+  private long capacityBytes(FileStatus entry) {
+    return usage(entry)
+        .map(usage -> volume(entry.path(), usage.quota()).capacityBytes())
+        .orElse(0L);
   }
 
   private Optional<QuotaUsage> usage(FileStatus entry) {
@@ -277,7 +343,11 @@ public final class VolumeStore {
   }
 
   private static String origin(FileStatus entry) {
-    return entry.details().xattrs().get(ORIGIN).map(bytes -> new String(bytes, UTF_8)).orElse("");
+    return attribute(entry, ORIGIN);
+  }
+
+  private static String attribute(FileStatus entry, String name) {
+    return entry.details().xattrs().get(name).map(bytes -> new String(bytes, UTF_8)).orElse("");
   }
 
   private static boolean exceeds(long used, long limit) {

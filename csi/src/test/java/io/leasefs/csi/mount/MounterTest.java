@@ -36,10 +36,11 @@ class MounterTest {
   @BeforeEach
   void publishOneVolume() throws IOException {
     staging = Files.createDirectory(home.resolve("staging"));
-    target = home.resolve("target");
+    target =
+        Files.createDirectories(home.resolve("pod/volumes/kubernetes.io~csi/pv")).resolve("mount");
     start();
     mounter.stage("v", DIRECTORY, staging, PLAIN);
-    mounter.publish("v", staging, target, READ_ONLY);
+    mounter.publish("v", staging, target, PLAIN, true);
   }
 
   @AfterEach
@@ -50,7 +51,7 @@ class MounterTest {
   @Test
   void repeatedCallsTakeEffectOnce() throws IOException {
     mounter.stage("v", DIRECTORY, staging, PLAIN);
-    mounter.publish("v", staging, target, READ_ONLY);
+    mounter.publish("v", staging, target, PLAIN, true);
     mounter.remount();
     for (int i = 0; i < 2; i++) {
       mounter.unpublish("v", target);
@@ -102,13 +103,11 @@ class MounterTest {
 
   @Test
   void conflictingCallsChangeNothing() throws IOException {
-    assertThatThrownBy(() -> mounter.stage("v", DIRECTORY, staging, READ_ONLY))
-        .hasMessageContaining("other options");
-    assertThatThrownBy(() -> mounter.publish("v", staging, target, PLAIN))
-        .hasMessageContaining("other options");
+    assertThatThrownBy(() -> mounter.stage("v", FilePath.ROOT, staging, PLAIN))
+        .hasMessageContaining("another path");
     assertThatThrownBy(() -> mounter.stage("w", DIRECTORY, staging, PLAIN))
         .hasMessageContaining("another mount");
-    assertThatThrownBy(() -> mounter.publish("w", staging, target, PLAIN))
+    assertThatThrownBy(() -> mounter.publish("w", staging, target, PLAIN, false))
         .hasMessageContaining("not staged");
     mounter.unpublish("w", target);
     mounter.unstage("w", staging);
@@ -134,6 +133,56 @@ class MounterTest {
     assertThat(local).hasContent("local");
   }
 
+  @Test
+  void restartRemovesTheDeadSubPathsOfItsOwnVolume() throws IOException {
+    Path own = mountSubPath("pv");
+    Path other = mountSubPath("other");
+    mounter.remount();
+    assertThat(host.devices).containsKey(own);
+    restart();
+    assertThat(host.devices).containsOnlyKeys(staging, target, other);
+  }
+
+  @Test
+  void noexecNeedsOnlyAnotherBindMount() throws IOException {
+    MountFlags noExec = MountFlags.parse(List.of("noexec"), false);
+    mounter.stage("v", DIRECTORY, staging, noExec);
+    mounter.publish("v", staging, target, noExec, true);
+    restart();
+    assertThat(host.events)
+        .containsExactly("open", "bind ro", "bind ro noexec", "detach", "open", "bind ro noexec");
+  }
+
+  @Test
+  void replacedSessionStaysUntilItsPodsAreGone() throws IOException {
+    Path subPath = mountSubPath("pv");
+    mounter.publish("v", staging, home.resolve("new"), READ_ONLY, false);
+    mounter.remount();
+    assertThat(host.events).contains("open ro").doesNotContain("close");
+    assertThat(host.devices).containsKey(subPath);
+    mounter.unpublish("v", target);
+    assertThat(host.events).endsWith("flush", "flush", "detach", "close");
+    assertThat(host.devices).containsKey(staging);
+  }
+
+  @Test
+  void replacedSessionsAreBounded() throws IOException {
+    for (MountFlags flags : List.of(READ_ONLY, PLAIN, READ_ONLY)) {
+      mounter.stage("v", DIRECTORY, staging, flags);
+    }
+    assertThatThrownBy(() -> mounter.stage("v", DIRECTORY, staging, PLAIN))
+        .hasMessageContaining("oldest pods");
+    mounter.unpublish("v", target);
+    mounter.stage("v", DIRECTORY, staging, PLAIN);
+    assertThat(host.events).endsWith("close", "close", "close", "close", "open");
+  }
+
+  private Path mountSubPath(String volume) throws IOException {
+    Path path = Files.createDirectories(home.resolve("pod/volume-subpaths/" + volume + "/app/0"));
+    host.devices.put(path, host.devices.get(target));
+    return path;
+  }
+
   private void start() throws IOException {
     table = StagedTable.open(home.resolve("state"));
     mounter = new Mounter(table, host, 2);
@@ -152,12 +201,13 @@ class MounterTest {
 
     @Override
     public FuseMount open(String directory, Path mountPoint, MountFlags flags) {
-      callCluster("open");
-      devices.put(mountPoint, "0:" + events.size());
+      callCluster(flags.readOnly() ? "open ro" : "open");
+      String device = "0:" + events.size();
+      devices.put(mountPoint, device);
       return new FuseMount() {
         @Override
         public boolean isServed() {
-          return devices.containsKey(mountPoint);
+          return device.equals(devices.get(mountPoint));
         }
 
         @Override
@@ -166,8 +216,13 @@ class MounterTest {
         }
 
         @Override
+        public void unmount() {
+          devices.remove(mountPoint, device);
+        }
+
+        @Override
         public void close() {
-          devices.remove(mountPoint);
+          unmount();
           callCluster("close");
         }
       };
@@ -181,7 +236,7 @@ class MounterTest {
     @Override
     public void bind(Path source, Path target, MountFlags flags) {
       devices.put(target, devices.get(source));
-      events.add(flags.readOnly() ? "bind ro" : "bind");
+      events.add((flags.readOnly() ? "bind ro" : "bind") + (flags.noExec() ? " noexec" : ""));
     }
 
     @Override

@@ -11,11 +11,21 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class VolumeParametersTest {
   @Test
-  void keysOfTheSidecarsAreIgnored() {
+  void keysOfTheSidecarsNameTheClaim() {
     assertThat(
             VolumeParameters.parse(
-                Map.of("mode", "2770", "maxFiles", "5", "csi.storage.k8s.io/pvc/name", "x")))
-        .isEqualTo(new VolumeParameters(02770, 5));
+                Map.of(
+                    "mode",
+                    "2770",
+                    "maxFiles",
+                    "5",
+                    "csi.storage.k8s.io/pvc/name",
+                    "x",
+                    "csi.storage.k8s.io/pvc/namespace",
+                    "n",
+                    "csi.storage.k8s.io/pv/name",
+                    "v")))
+        .isEqualTo(new VolumeParameters(02770, 5, "n/x"));
   }
 
   @ParameterizedTest
