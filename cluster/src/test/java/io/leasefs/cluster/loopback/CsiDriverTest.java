@@ -12,6 +12,7 @@ import io.leasefs.csi.rpc.spec.ControllerExpandVolumeRequest;
 import io.leasefs.csi.rpc.spec.ControllerGrpc;
 import io.leasefs.csi.rpc.spec.CreateSnapshotRequest;
 import io.leasefs.csi.rpc.spec.CreateVolumeRequest;
+import io.leasefs.csi.rpc.spec.NodeGetInfoRequest;
 import io.leasefs.csi.rpc.spec.NodeGetVolumeStatsRequest;
 import io.leasefs.csi.rpc.spec.NodeGrpc;
 import io.leasefs.csi.rpc.spec.NodePublishVolumeRequest;
@@ -179,6 +180,12 @@ class CsiDriverTest {
     assertThat(runAs(restored, 4001, "grep old f")).isTrue();
     assertThat(Files.getAttribute(restored.resolve("f"), "unix:gid")).isEqualTo(4001);
     assertThat(fs.stat("/volumes").mode()).isEqualTo(0700);
+  }
+
+  @Test
+  void nodeReportsTheMountersLimit() {
+    assertThat(node().nodeGetInfo(NodeGetInfoRequest.getDefaultInstance()).getMaxVolumesPerNode())
+        .isPositive();
   }
 
   /** The kernel never caches the size of a file system. */

@@ -12,6 +12,8 @@ import io.leasefs.csi.mount.MountFlags;
 import io.leasefs.csi.mount.Mounter;
 import io.leasefs.csi.rpc.spec.NodeGetCapabilitiesRequest;
 import io.leasefs.csi.rpc.spec.NodeGetCapabilitiesResponse;
+import io.leasefs.csi.rpc.spec.NodeGetInfoRequest;
+import io.leasefs.csi.rpc.spec.NodeGetInfoResponse;
 import io.leasefs.csi.rpc.spec.NodeGetVolumeStatsRequest;
 import io.leasefs.csi.rpc.spec.NodeGetVolumeStatsResponse;
 import io.leasefs.csi.rpc.spec.NodeGrpc;
@@ -41,6 +43,13 @@ final class MounterService extends NodeGrpc.NodeImplBase {
     this.mounter = mounter;
     this.layout = layout;
     this.roots = roots;
+  }
+
+  @Override
+  public void nodeGetInfo(NodeGetInfoRequest request, StreamObserver<NodeGetInfoResponse> reply) {
+    Replies.send(
+        reply,
+        () -> NodeGetInfoResponse.newBuilder().setMaxVolumesPerNode(mounter.maxVolumes()).build());
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.leasefs.csi.rpc;
 
+import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
@@ -22,12 +24,17 @@ import io.leasefs.csi.rpc.spec.NodeUnstageVolumeRequest;
 import io.leasefs.csi.rpc.spec.NodeUnstageVolumeResponse;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Forwards the kubelet's calls to the mounter. It has no state, so its process may end at any time.
  */
 final class NodeService extends NodeGrpc.NodeImplBase {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeService.class);
+
   private final String nodeId;
   private final Path mounter;
 
@@ -38,7 +45,13 @@ final class NodeService extends NodeGrpc.NodeImplBase {
 
   @Override
   public void nodeGetInfo(NodeGetInfoRequest request, StreamObserver<NodeGetInfoResponse> reply) {
-    Replies.send(reply, () -> NodeGetInfoResponse.newBuilder().setNodeId(nodeId).build());
+    Replies.send(
+        reply,
+        () ->
+            NodeGetInfoResponse.newBuilder()
+                .setNodeId(nodeId)
+                .setMaxVolumesPerNode(maxVolumes(request))
+                .build());
   }
 
   @Override
@@ -75,6 +88,26 @@ final class NodeService extends NodeGrpc.NodeImplBase {
   public void nodeGetVolumeStats(
       NodeGetVolumeStatsRequest request, StreamObserver<NodeGetVolumeStatsResponse> reply) {
     Replies.send(reply, () -> forward(stub -> stub.nodeGetVolumeStats(request)));
+  }
+
+  /** Returns 0, which means no limit, if the mounter is absent or too old to tell. */
+  private long maxVolumes(NodeGetInfoRequest request) {
+    try {
+      return forward(stub -> awaitingStart(stub).nodeGetInfo(request)).getMaxVolumesPerNode();
+    } catch (StatusRuntimeException | LeaseFsException unknown) {
+      LOG.warn("reporting no volume limit error={}", unknown.getMessage());
+      return 0;
+    }
+  }
+
+  /** The kubelet asks only once, so a mounter that is starting gets half of the call's time. */
+  private static NodeGrpc.NodeBlockingStub awaitingStart(NodeGrpc.NodeBlockingStub stub) {
+    Deadline deadline = Context.current().getDeadline();
+    return deadline == null
+        ? stub
+        : stub.withWaitForReady()
+            .withDeadlineAfter(
+                deadline.timeRemaining(TimeUnit.MILLISECONDS) / 2, TimeUnit.MILLISECONDS);
   }
 
   /** The call inherits the kubelet's deadline. A new channel finds a restarted mounter at once. */

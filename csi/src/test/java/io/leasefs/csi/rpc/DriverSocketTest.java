@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.ManagedChannel;
+import io.grpc.Server;
 import io.leasefs.csi.rpc.spec.InfoRequest;
 import io.leasefs.csi.rpc.spec.NodeGetInfoRequest;
 import io.leasefs.csi.rpc.spec.NodeGrpc;
@@ -49,6 +50,20 @@ class DriverSocketTest {
           .hasMessageContainingAll("UNAVAILABLE", "the mounter does not answer");
     } finally {
       channel.shutdownNow();
+    }
+  }
+
+  @Test
+  void mounterThatCannotTellItsLimitHasNone() throws IOException {
+    Server old = UnixSockets.listen(home.resolve("mounter"), new NodeGrpc.NodeImplBase() {});
+    ManagedChannel channel = UnixSockets.connect(home.resolve("node"));
+    try (var _ = node(home.resolve("node"))) {
+      var node = NodeGrpc.newBlockingStub(channel).withDeadlineAfter(2, TimeUnit.MINUTES);
+      assertThat(node.nodeGetInfo(NodeGetInfoRequest.getDefaultInstance()).getMaxVolumesPerNode())
+          .isZero();
+    } finally {
+      channel.shutdownNow();
+      old.shutdownNow();
     }
   }
 
