@@ -80,7 +80,8 @@ class SharedBucketsTest {
     gateway =
         S3Gateway.start(
             new GatewayConfig(
-                cluster.clientConfig(),
+                // An administrator's identity could read the settings of every bucket.
+                cluster.clientConfig().withCredentials(accessKeys.get(1).identity().orElseThrow()),
                 accessKeys,
                 free,
                 free,
@@ -267,6 +268,23 @@ class SharedBucketsTest {
         "{'Effect': 'Deny', 'Principal': {'AWS': 'B'}, 'Action': 's3:PutObject', 'Resource': 'ARN/no/*'}");
     store(bob, Method.SMALL, "blind", "yes/a");
     assertFails("AccessDenied", () -> store(bob, Method.SMALL, "blind", "no/a"));
+  }
+
+  @Test
+  void aPolicyThatNoIdentityCanReadDeniesEverything() {
+    directory("/hidden", "alice", "data", 0730);
+    setPolicy(
+        alice,
+        "hidden",
+        "{'Effect': 'Deny', 'Principal': {'AWS': 'B'}, 'Action': 's3:PutObject', 'Resource': 'ARN/*'}");
+    admin.setMode("/hidden", 0330);
+
+    assertFails("AccessDenied", () -> store(bob, Method.SMALL, "hidden", "a"));
+    assertFails("AccessDenied", () -> store(alice, Method.SMALL, "hidden", "a"));
+    assertFails("AccessDenied", () -> alice.deleteBucketPolicy(it -> it.bucket("hidden")));
+
+    admin.setMode("/hidden", 0730);
+    store(alice, Method.SMALL, "hidden", "a");
   }
 
   @Test

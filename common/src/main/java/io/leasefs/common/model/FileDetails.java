@@ -19,6 +19,8 @@ import java.util.OptionalLong;
  *     more exactly than in milliseconds
  * @param holeBytes present for a sparse file: its bytes that are in no chunk. Its chunks may have
  *     further holes.
+ * @param xattrsHidden whether it is a directory with extended attributes that the caller may not
+ *     read; false in the reply to a change, and from an older master
  */
 public record FileDetails(
     long changedMillis,
@@ -27,7 +29,8 @@ public record FileDetails(
     Xattrs xattrs,
     int links,
     ExactTimes times,
-    OptionalLong holeBytes) {
+    OptionalLong holeBytes,
+    boolean xattrsHidden) {
   /** A content version that matches nothing. */
   public static final long UNSETTLED = -1;
 
@@ -46,6 +49,24 @@ public record FileDetails(
         1,
         ExactTimes.NONE,
         OptionalLong.empty());
+  }
+
+  /** Details of which nothing is hidden. */
+  public FileDetails(
+      long changedMillis,
+      long contentVersion,
+      Optional<String> linkTarget,
+      Xattrs xattrs,
+      int links,
+      ExactTimes times,
+      OptionalLong holeBytes) {
+    this(changedMillis, contentVersion, linkTarget, xattrs, links, times, holeBytes, false);
+  }
+
+  /** These details for a caller who may not read the extended attributes. */
+  public FileDetails withHiddenXattrs() {
+    return new FileDetails(
+        changedMillis, contentVersion, linkTarget, Xattrs.NONE, links, times, holeBytes, true);
   }
 
   public FileDetails withXattrs(Xattrs all) {

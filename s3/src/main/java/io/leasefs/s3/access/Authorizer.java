@@ -235,7 +235,7 @@ public final class Authorizer {
 
   private Permit control(Bucket bucket, PolicyRequest request) {
     Account account = caller();
-    if (!isWithinLimits(bucket, request)) {
+    if (!isWithinLimits(bucket, request) || view(bucket).hasHiddenSettings()) {
       return Permit.NONE;
     }
     Action action = request.action();
@@ -336,6 +336,13 @@ public final class Authorizer {
   }
 
   private S3Exception refusal() {
+    // A limited key must not learn that a bucket outside its limits exists.
+    if (!isAnonymous()
+        && limits().isEmpty()
+        && buckets.values().stream().anyMatch(BucketView::hasHiddenSettings)) {
+      return S3Error.ACCESS_DENIED.exception(
+          "The gateway needs an identity that may read the bucket's directory, to check its policy.");
+    }
     return isAnonymous()
         ? denied()
         : S3Error.ACCESS_DENIED.exception(

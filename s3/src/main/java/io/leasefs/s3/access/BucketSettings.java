@@ -43,6 +43,17 @@ public record BucketSettings(
           LifecycleRules.NONE,
           Optional.empty());
 
+  /** Stands for settings that this gateway may not read, since they could deny any request. */
+  static final BucketSettings HIDDEN =
+      new BucketSettings(
+          CorsRules.NONE,
+          PublicAccessBlock.ALL,
+          BucketPolicy.DENY_ALL,
+          "",
+          Optional.empty(),
+          LifecycleRules.NONE,
+          Optional.empty());
+
   /** The grantor, unless the public access block suspends what the policy allows. */
   Optional<Account> activeGrantor() {
     return grantor.filter(_ -> !publicAccess.restricts() || !policy.isPublic());

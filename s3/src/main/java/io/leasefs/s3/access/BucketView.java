@@ -10,4 +10,8 @@ import java.util.Optional;
  */
 public record BucketView(Optional<FileStatus> directory, BucketSettings settings) {
   static final BucketView MISSING = new BucketView(Optional.empty(), BucketSettings.NONE);
+
+  boolean hasHiddenSettings() {
+    return directory.filter(it -> it.details().xattrsHidden()).isPresent();
+  }
 }

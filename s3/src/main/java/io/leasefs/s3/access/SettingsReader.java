@@ -79,7 +79,7 @@ public final class SettingsReader {
     if (refusal != null) {
       throw refusal;
     }
-    return new BucketView(seen, BucketSettings.NONE);
+    return seen.map(this::view).orElse(BucketView.MISSING);
   }
 
   /** Returns the buckets with lifecycle rules that this gateway can apply. */
@@ -115,6 +115,9 @@ public final class SettingsReader {
   }
 
   private BucketView view(FileStatus bucket) {
+    if (bucket.details().xattrsHidden()) {
+      return new BucketView(Optional.of(bucket), BucketSettings.HIDDEN);
+    }
     Xattrs attributes = bucket.details().xattrs();
     if (attributes.isEmpty()) {
       return new BucketView(Optional.of(bucket), BucketSettings.NONE);

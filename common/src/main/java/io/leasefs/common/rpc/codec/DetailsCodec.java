@@ -26,6 +26,7 @@ public final class DetailsCodec {
         FileDetailsProto.newBuilder()
             .setChangedMillis(value.changedMillis())
             .setContentVersion(value.contentVersion())
+            .setXattrsHidden(value.xattrsHidden())
             .addAllXattrs(toProto(value.xattrs()));
     value.linkTarget().ifPresent(to::setLinkTarget);
     value.holeBytes().ifPresent(to::setHoleBytes);
@@ -46,7 +47,8 @@ public final class DetailsCodec {
         toModel(from.getXattrsList()),
         from.hasLinks() ? from.getLinks() : 1,
         from.hasTimes() ? toModel(from.getTimes()) : ExactTimes.NONE,
-        from.hasHoleBytes() ? OptionalLong.of(from.getHoleBytes()) : OptionalLong.empty());
+        from.hasHoleBytes() ? OptionalLong.of(from.getHoleBytes()) : OptionalLong.empty(),
+        from.getXattrsHidden());
   }
 
   static ExactTimesProto toProto(ExactTimes value) {

@@ -113,9 +113,13 @@ public final class FileAccess {
    */
   public FileStatus withXattrs(FileStatus status) {
     Inode inode = namespace.find(status.id());
-    return inode == null || inode.xattrs().isEmpty() || !permits(inode, FileMode.READ)
-        ? status
-        : status.withDetails(status.details().withXattrs(inode.xattrs()));
+    if (inode == null || inode.xattrs().isEmpty()) {
+      return status;
+    }
+    if (permits(inode, FileMode.READ)) {
+      return status.withDetails(status.details().withXattrs(inode.xattrs()));
+    }
+    return status.isDirectory() ? status.withDetails(status.details().withHiddenXattrs()) : status;
   }
 
   public FileLayout withXattrs(FileLayout layout) {
