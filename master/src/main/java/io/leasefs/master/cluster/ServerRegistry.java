@@ -158,7 +158,7 @@ public final class ServerRegistry {
     }
 
     /** When a peer last reached it or it last restarted, as far as this leader knows. */
-    long reachedNanos() {
+    public long reachedNanos() {
       return reachedNanos;
     }
 

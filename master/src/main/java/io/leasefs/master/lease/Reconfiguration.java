@@ -397,6 +397,7 @@ public final class Reconfiguration {
     List<ServerId> silent = new ArrayList<>();
     List<ServerId> awaited = new ArrayList<>();
     long committed = 0;
+    long cutOffCommitted = 0;
     for (Member member : chunk.active().members()) {
       if (chunk.isReplaced(member)) {
         continue; // it has already reported that it has no usable replica
@@ -411,16 +412,15 @@ public final class Reconfiguration {
         }
         continue;
       }
+      if (reply.answer.certainty() == Certainty.UNCERTAIN && isCutOff(member.server(), servers)) {
+        silent.add(member.server());
+        cutOffCommitted = Math.max(cutOffCommitted, reply.answer.committedSerial());
+        continue;
+      }
       committed = Math.max(committed, reply.answer.committedSerial());
       switch (reply.answer.certainty()) {
         case CERTAIN -> certain.add(reply);
-        case UNCERTAIN -> {
-          if (isCutOff(member.server(), servers)) {
-            silent.add(member.server());
-          } else {
-            uncertain.add(reply);
-          }
-        }
+        case UNCERTAIN -> uncertain.add(reply);
         case DAMAGED, UNKNOWN_CHUNK -> {
           // Never treated as empty, and never the seed.
         }
@@ -432,12 +432,15 @@ public final class Reconfiguration {
         deadSince = now;
       }
       boolean losesNothing =
-          now - deadSince >= DEAD_MEMBER_NANOS && haveAllAcknowledged(chunk, uncertain);
+          now - deadSince >= DEAD_MEMBER_NANOS
+              && haveAllAcknowledged(chunk, uncertain)
+              && anyHas(uncertain, cutOffCommitted);
       silent.removeIf(server -> losesNothing || givenUp.test(server));
       awaitedDead = List.copyOf(silent);
     }
     boolean useUncertain = certain.isEmpty() && silent.isEmpty();
     if (!useUncertain) {
+      committed = Math.max(committed, cutOffCommitted);
       // Every member has stored the logged seal or version start. One that claims to be certain but
       // has less has lost data without noticing.
       committed = Math.max(committed, chunk.committedSerial());
@@ -515,7 +518,11 @@ public final class Reconfiguration {
     return !silent.isEmpty()
         && silent.stream()
             .allMatch(server -> servers.incarnation(server).isEmpty() || isCutOff(server, servers))
-        && uncertain.stream().anyMatch(reply -> reply.answer.lastSerial() >= stored);
+        && anyHas(uncertain, stored);
+  }
+
+  private static boolean anyHas(List<Reply> replies, long serial) {
+    return replies.stream().anyMatch(reply -> reply.answer.lastSerial() >= serial);
   }
 
   /**

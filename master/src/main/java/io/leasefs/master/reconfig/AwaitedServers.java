@@ -32,8 +32,15 @@ public final class AwaitedServers {
   private final Map<ChunkHandle, List<ServerId>> byChunk = new HashMap<>();
   private final SetMultimap<ServerId, ChunkHandle> byServer = TreeMultimap.create();
 
-  /** The incarnation in which each server was given up. It counts again once it has returned. */
-  private final Map<ServerId, Long> givenUp = new HashMap<>();
+  /** Identifies one outage of a server, which ends when it restarts or a peer reaches it. */
+  private record Outage(long incarnation, long reachedNanos) {
+    static Outage of(Server server) {
+      return new Outage(server.incarnation(), server.reachedNanos());
+    }
+  }
+
+  /** The outage in which each server was given up. It counts again once it has returned. */
+  private final Map<ServerId, Outage> givenUp = new HashMap<>();
 
   private final ServerView servers;
 
@@ -58,14 +65,13 @@ public final class AwaitedServers {
     if (server == null || !servers.status(server).isDraining()) {
       givenUp.remove(id);
     } else if (byServer.containsKey(id) && servers.status(server).isOutOfReach()) {
-      givenUp.put(id, server.incarnation());
+      givenUp.put(id, Outage.of(server));
     }
   }
 
   boolean isGivenUp(ServerId id) {
-    Long incarnation = givenUp.get(id);
     Server server = servers.find(id);
-    return incarnation != null && server != null && incarnation == server.incarnation();
+    return server != null && Outage.of(server).equals(givenUp.get(id));
   }
 
   /** Replaces the servers that the chunk waits for. */
