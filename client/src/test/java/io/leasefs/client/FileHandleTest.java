@@ -78,6 +78,22 @@ class FileHandleTest extends ClientFixture {
   }
 
   @Test
+  void unreportedLossFailsTheSyncOfALaterOpening() {
+    FileHandle writer = client.handles().open(file);
+    refuse("addChunk", ErrorCode.QUOTA_EXCEEDED);
+    writer.write(FileHandle.APPEND, ByteBuffer.allocate(10));
+    client.handles().open(file).close(); // waits until the write has failed
+
+    try (FileHandle later = client.handles().open(file)) {
+      assertFails(ErrorCode.QUOTA_EXCEEDED, later::sync);
+    }
+    try (FileHandle afterTheReport = client.handles().open(file)) {
+      afterTheReport.sync();
+    }
+    assertFails(ErrorCode.QUOTA_EXCEEDED, writer::close);
+  }
+
+  @Test
   void refusedWriteThroughIsReportedOnlyOnce() throws IOException {
     try (FileHandle handle = client.handles().open(file)) {
       refuse("addChunk", ErrorCode.QUOTA_EXCEEDED);

@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>If bytes of this descriptor are lost, its next write or flush fails, and so does every
  *       close. Several processes may close one descriptor, and any of them may be the writer.
- *   <li>A sync fails if any bytes of the file were lost since the last sync or the opening.
+ *   <li>A sync fails if any bytes of the file were lost since the last sync or the opening. As on
+ *       Linux, it also fails for a loss that no call had reported at the opening. An NFS server
+ *       relies on that, because it opens the file again to sync it.
  * </ul>
  */
 public final class Descriptor {
@@ -39,7 +41,7 @@ public final class Descriptor {
   Descriptor(OpenFile file, boolean created, Supplier<CompletableFuture<Void>> leave) {
     this.file = file;
     this.leave = leave;
-    this.lossesAtSync = file.losses();
+    this.lossesAtSync = file.reportedLosses();
     this.writes = created ? 1 : 0;
   }
 
@@ -157,6 +159,7 @@ public final class Descriptor {
     synchronized (file) {
       if (loss != null && !lossReported) {
         lossReported = true;
+        file.reported(loss);
         throw loss;
       }
     }
@@ -175,6 +178,7 @@ public final class Descriptor {
     synchronized (file) {
       writesAtClose = Math.max(writesAtClose, count);
       if (loss != null) {
+        file.reported(loss);
         throw loss;
       }
     }

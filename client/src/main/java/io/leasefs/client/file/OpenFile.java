@@ -78,6 +78,7 @@ public final class OpenFile {
   private final DirtyExtents buffer;
   private @Nullable LeaseFsException lastLoss;
   private long losses;
+  private long reportedLosses;
 
   /** The descriptors that have written to a delegation's memory. */
   private final Set<Descriptor> memoryWriters = new LinkedHashSet<>();
@@ -457,9 +458,22 @@ public final class OpenFile {
     return losses;
   }
 
+  /** Returns how many losses there had been when a call last reported the newest one. */
+  synchronized long reportedLosses() {
+    return reportedLosses;
+  }
+
+  /** A call is about to fail with this loss. */
+  synchronized void reported(LeaseFsException loss) {
+    if (loss.equals(lastLoss)) {
+      reportedLosses = losses;
+    }
+  }
+
   /** Fails if there have been more than this many losses. */
   synchronized void throwLossAfter(long count) {
     if (lastLoss != null && losses > count) {
+      reportedLosses = losses;
       throw lastLoss;
     }
   }
