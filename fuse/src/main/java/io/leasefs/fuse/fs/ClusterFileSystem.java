@@ -35,7 +35,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(ClusterFileSystem.class);
   private static final int LIST_PAGE_ENTRIES = 1000;
-  private static final int KEPT_LIST_PAGES = 16;
+  private static final long LISTED_NAMES_BYTES = 4 << 20;
   private static final int EXECUTE_BY_ANYONE = 0111;
 
   private final LeaseFs fs;
@@ -56,6 +56,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   private final FileClones clones;
   private final Map<Long, DirectoryHandle> directories = new ConcurrentHashMap<>();
   private final AtomicLong directoryNumbers = new AtomicLong();
+  private final DirectoryOffsets directoryOffsets = new DirectoryOffsets(LISTED_NAMES_BYTES);
 
   /**
    * @param fs a client with a metadata cache, which the caller closes after this
@@ -309,7 +310,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
             inode,
             () -> directory.parentNumber,
             LIST_PAGE_ENTRIES,
-            KEPT_LIST_PAGES));
+            directoryOffsets));
     return number;
   }
 

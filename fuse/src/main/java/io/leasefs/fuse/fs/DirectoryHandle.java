@@ -1,26 +1,24 @@
 package io.leasefs.fuse.fs;
 
-import com.google.common.hash.Hasher;
-import com.google.common.hash.Hashing;
+import static io.leasefs.fuse.fs.DirectoryOffsets.AFTER_DOT;
+import static io.leasefs.fuse.fs.DirectoryOffsets.AFTER_DOTS;
+
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One opening of a directory. An offset names a position in a page that this handle has fetched, so
- * it keeps its meaning when entries are added or removed.
+ * One opening of a directory, which fetches its entries in pages.
  *
- * <p>Only the newest pages keep their entries. An older one is fetched again, and if it has changed
- * the listing continues at its start, which may repeat entries but skips none.
+ * <p>An ordinary listing continues at an offset of the last reply. For any other offset, the name
+ * comes from {@link DirectoryOffsets}, or else from a search of the directory. If that name has
+ * been both forgotten and removed, the listing starts again, which repeats entries but skips none.
  */
 final class DirectoryHandle {
-  /** The offset of the first entry after "." and "..". */
-  private static final int FIRST = 2;
-
   /** What a listing shows of a file. */
   record Entry(String name, long inode, int type) {}
 
@@ -30,117 +28,91 @@ final class DirectoryHandle {
   }
 
   private static final class Page {
-    final int number;
-    final String after;
-    final int namesHash;
-
-    /** The name after which the next page starts; null if this is the last. */
-    final @Nullable String last;
-
-    @Nullable List<Entry> entries;
+    final List<Entry> entries;
     @Nullable Page next;
 
-    Page(int number, String after, List<Entry> entries, boolean full) {
-      this.number = number;
-      this.after = after;
-      this.namesHash = hashOf(entries);
-      this.last = full ? entries.getLast().name() : null;
+    Page(List<Entry> entries) {
+      this.entries = entries;
     }
   }
+
+  private record Position(Page page, int index) {}
 
   private final Listing listing;
   private final long inode;
   private final LongSupplier parent;
   private final int pageEntries;
-  private final int keptPages;
-  private final List<Page> pages = new ArrayList<>();
-  private final ArrayDeque<Page> kept = new ArrayDeque<>();
+  private final DirectoryOffsets offsets;
+
+  /** The kernel may use any part of a reply, including none of it. */
+  private final Map<Long, Position> lastReply = new HashMap<>();
 
   DirectoryHandle(
-      Listing listing, long inode, LongSupplier parent, int pageEntries, int keptPages) {
+      Listing listing, long inode, LongSupplier parent, int pageEntries, DirectoryOffsets offsets) {
     this.listing = listing;
     this.inode = inode;
     this.parent = parent;
     this.pageEntries = pageEntries;
-    this.keptPages = keptPages;
+    this.offsets = offsets;
   }
 
   synchronized void read(long offset, Operations.Entries target) {
     if (offset == 0) {
-      pages.clear();
-      kept.clear();
+      lastReply.clear();
     }
-    if (offset == 0 && !target.add(".", inode, Stat.DIRECTORY, 1)) {
+    if (offset == 0 && !target.add(".", inode, Stat.DIRECTORY, AFTER_DOT)) {
       return;
     }
-    if (offset <= 1 && !target.add("..", parent.getAsLong(), Stat.DIRECTORY, FIRST)) {
+    if (offset <= AFTER_DOT && !target.add("..", parent.getAsLong(), Stat.DIRECTORY, AFTER_DOTS)) {
       return;
     }
-    long position = Math.max(offset, FIRST) - FIRST;
-    int index = (int) (position % stride());
-    for (Page page = pageAt(position / stride()); page != null; page = following(page), index = 0) {
-      List<Entry> entries = page.entries;
-      if (entries == null) {
-        entries = listing.after(page.after, pageEntries);
-        if (hashOf(entries) == page.namesHash) {
-          keep(page, entries);
-        } else {
-          page = add(page.after, entries);
-          index = 0;
-        }
-      }
-      for (; index < entries.size(); index++) {
-        Entry entry = entries.get(index);
-        long next = FIRST + page.number * stride() + index + 1;
+    readEntries(Math.max(offset, AFTER_DOTS), target);
+  }
+
+  private void readEntries(long offset, Operations.Entries target) {
+    Position start = lastReply.computeIfAbsent(offset, this::seek);
+    lastReply.clear();
+    lastReply.put(offset, start);
+    int index = start.index();
+    for (Page page = start.page(); page != null; page = following(page), index = 0) {
+      for (; index < page.entries.size(); index++) {
+        Entry entry = page.entries.get(index);
+        long next = DirectoryOffsets.after(entry.name());
         if (!target.add(entry.name(), entry.inode(), entry.type(), next)) {
           return;
         }
+        lastReply.put(next, new Position(page, index + 1));
+        offsets.remember(next, entry.name());
       }
     }
   }
 
-  /** A page also has a position after its last entry. */
-  private long stride() {
-    return pageEntries + 1L;
+  private Position seek(long offset) {
+    String after =
+        offset == AFTER_DOTS ? "" : offsets.nameBefore(offset).orElseGet(() -> search(offset));
+    return new Position(fetch(after), 0);
   }
 
-  /** An offset from before a rewind, or from another handle, is found by counting pages. */
-  private @Nullable Page pageAt(long number) {
-    if (number < pages.size()) {
-      return pages.get((int) number);
+  /** Returns the name that this offset follows, or the empty string if there is none. */
+  private String search(long offset) {
+    for (Page page = fetch(""); page != null; page = following(page)) {
+      for (Entry entry : page.entries) {
+        if (DirectoryOffsets.after(entry.name()) == offset) {
+          return entry.name();
+        }
+      }
     }
-    Page page = pages.isEmpty() ? add("", listing.after("", pageEntries)) : pages.getLast();
-    while (page != null && page.number < number) {
-      page = following(page);
-    }
-    return page;
+    return "";
   }
 
   private @Nullable Page following(Page page) {
-    if (page.next == null && page.last != null) {
-      page.next = add(page.last, listing.after(page.last, pageEntries));
+    if (page.next == null && page.entries.size() == pageEntries) {
+      page.next = fetch(page.entries.getLast().name());
     }
     return page.next;
   }
 
-  private Page add(String after, List<Entry> entries) {
-    Page page = new Page(pages.size(), after, entries, entries.size() == pageEntries);
-    pages.add(page);
-    keep(page, entries);
-    return page;
-  }
-
-  private void keep(Page page, List<Entry> entries) {
-    page.entries = entries;
-    kept.add(page);
-    if (kept.size() > keptPages) {
-      kept.remove().entries = null;
-    }
-  }
-
-  private static int hashOf(List<Entry> entries) {
-    Hasher hasher = Hashing.murmur3_32_fixed().newHasher();
-    entries.forEach(entry -> hasher.putUnencodedChars(entry.name()).putChar('/'));
-    return hasher.hash().asInt();
+  private Page fetch(String after) {
+    return new Page(listing.after(after, pageEntries));
   }
 }

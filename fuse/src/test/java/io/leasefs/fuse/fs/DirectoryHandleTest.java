@@ -8,12 +8,13 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Lists 50 names in pages of ten, two of which are kept. */
+/** Lists 50 names in pages of ten. Unless a test says otherwise, the mount remembers no name. */
 class DirectoryHandleTest {
   private record Seen(String name, long nextOffset) {}
 
   private final TreeSet<String> names = new TreeSet<>();
-  private final DirectoryHandle handle = new DirectoryHandle(this::list, 1, () -> 1, 10, 2);
+  private DirectoryHandle handle = open(new DirectoryOffsets(0));
+  private int fetches;
 
   DirectoryHandleTest() {
     for (int i = 10; i < 60; i++) {
@@ -21,7 +22,12 @@ class DirectoryHandleTest {
     }
   }
 
+  private DirectoryHandle open(DirectoryOffsets offsets) {
+    return new DirectoryHandle(this::list, 1, () -> 1, 10, offsets);
+  }
+
   private List<DirectoryHandle.Entry> list(String after, int limit) {
+    fetches++;
     return names.tailSet(after, false).stream()
         .limit(limit)
         .map(name -> new DirectoryHandle.Entry(name, 2, Stat.REGULAR))
@@ -43,6 +49,7 @@ class DirectoryHandleTest {
       reply = read(used.getLast().nextOffset(), 7);
     }
     assertThat(names).isEmpty();
+    assertThat(fetches).isEqualTo(6);
   }
 
   @Test
@@ -55,9 +62,30 @@ class DirectoryHandleTest {
   }
 
   @Test
-  void seekIntoAChangedPageThatWasNotKeptSkipsNothing() {
+  void anotherOpeningContinuesAfterARemovedEntryWithOneFetch() {
+    DirectoryOffsets offsets = new DirectoryOffsets(1 << 20);
+    handle = open(offsets);
+    Seen mark = read(2, 35).getLast();
+    names.subSet("n20", true, mark.name(), true).clear();
+    handle = open(offsets);
+    fetches = 0;
+    assertThat(read(mark.nextOffset(), 2)).extracting(Seen::name).containsExactly("n45", "n46");
+    assertThat(fetches).isEqualTo(1);
+  }
+
+  @Test
+  void anotherMountContinuesAfterTheSameName() {
+    Seen mark = read(2, 35).getLast();
+    names.remove("n10");
+    handle = open(new DirectoryOffsets(0));
+    assertThat(read(mark.nextOffset(), 2)).extracting(Seen::name).containsExactly("n45", "n46");
+  }
+
+  @Test
+  void seekToAForgottenAndRemovedEntrySkipsNothing() {
     Seen mark = read(2, 100).get(15);
-    names.headSet("n23").clear();
+    names.subSet("n20", "n30").clear();
+    handle = open(new DirectoryOffsets(0));
     assertThat(read(mark.nextOffset(), 100))
         .extracting(Seen::name)
         .containsAll(names.tailSet(mark.name(), false))
