@@ -217,7 +217,10 @@ public final class Mounter implements AutoCloseable {
     serve(volume);
     for (Map.Entry<String, MountFlags> target : volume.targets().entrySet()) {
       Path path = Path.of(target.getKey());
-      if (exists(path)) {
+      if (isReplaced(volume.id(), host.deviceAt(path))) {
+        // Binding again would expose the node's own directory for a moment.
+        detachDeadSubPaths(volume, path);
+      } else if (exists(path)) {
         bind(volume, path, target.getValue());
       }
     }
@@ -294,7 +297,7 @@ public final class Mounter implements AutoCloseable {
       Optional<String> device = host.deviceAt(subPath);
       if (device.isPresent()
           && host.deviceAt(target).filter(live -> !live.equals(device.get())).isPresent()
-          && replacedOf(volume.id()).stream().noneMatch(old -> old.device().equals(device))) {
+          && !isReplaced(volume.id(), device)) {
         host.detach(subPath);
         LOG.info("removed a dead subPath mount volume={} path={}", volume.id(), subPath);
       }
@@ -306,6 +309,11 @@ public final class Mounter implements AutoCloseable {
     stale.remove(id);
     endUnusedSessions(id);
     end(id);
+  }
+
+  private boolean isReplaced(String id, Optional<String> device) {
+    return device.isPresent()
+        && replacedOf(id).stream().anyMatch(old -> old.device().equals(device));
   }
 
   private List<Replaced> replacedOf(String id) {

@@ -166,6 +166,16 @@ class MounterTest {
   }
 
   @Test
+  void targetOfAReplacedSessionIsBoundAgainOnlyWhenItIsDead() throws IOException {
+    String first = host.devices.get(target);
+    mounter.stage("v", DIRECTORY, staging, READ_ONLY);
+    mounter.remount();
+    assertThat(host.devices).containsEntry(target, first);
+    restart();
+    assertThat(host.devices).containsEntry(target, host.devices.get(staging));
+  }
+
+  @Test
   void replacedSessionsAreBounded() throws IOException {
     for (MountFlags flags : List.of(READ_ONLY, PLAIN, READ_ONLY)) {
       mounter.stage("v", DIRECTORY, staging, flags);
