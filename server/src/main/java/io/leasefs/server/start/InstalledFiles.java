@@ -23,7 +23,7 @@ public final class InstalledFiles {
 
   private InstalledFiles() {}
 
-  /** The files stay open until the process ends. */
+  /** The files stay open until the process ends. Call it before starting other threads. */
   public static void holdOpen() {
     try {
       holdJars(ClassLoader.getSystemClassLoader());
@@ -31,7 +31,9 @@ public final class InstalledFiles {
       throw new UncheckedIOException(e);
     }
     holdRuntimeLibraries();
-    // ServiceLoader opens a jar anew, and gRPC uses it at the first connection.
+    Thread.currentThread()
+        .setContextClassLoader(new OpenJarLoader(ClassLoader.getSystemClassLoader()));
+    // gRPC looks for these at the first connection, and ignores the context class loader.
     var _ = LoadBalancerRegistry.getDefaultRegistry();
     var _ = NameResolverRegistry.getDefaultRegistry();
   }
