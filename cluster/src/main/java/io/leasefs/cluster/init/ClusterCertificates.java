@@ -18,6 +18,7 @@ import java.util.function.Consumer;
 /** Issues and renews the certificates of one run of {@code init}. */
 final class ClusterCertificates {
   private static final Duration CA_VALIDITY = Duration.ofDays(3650);
+  private static final Duration WARNING = Duration.ofDays(30);
 
   /** What is renewed. */
   enum Renewal {
@@ -72,6 +73,12 @@ final class ClusterCertificates {
         authority.renew(files.cert(), expiry());
       } else {
         warnings.accept(files.cert() + " is from another CA, and was not renewed");
+      }
+    } else {
+      Instant end = read(files.cert()).getNotAfter().toInstant();
+      if (end.isBefore(now.plus(WARNING))) {
+        warnings.accept(
+            files.cert() + " is valid only until " + end + "; run 'leasefs init --renew'");
       }
     }
   }

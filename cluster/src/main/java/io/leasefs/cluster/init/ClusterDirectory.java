@@ -17,6 +17,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -146,14 +147,27 @@ final class ClusterDirectory {
     settings.disks().addTo(of(host).resolve("chunkserver.conf"));
     if (host.hasMaster()) {
       certificates.provide(new Identity(host.master(), Role.MASTER), names, tls);
-      create(of(host).resolve("master.conf"), settings.master());
+      createLikeOthers(settings, "master.conf", settings.master());
       // A gateway is an administrator, so it runs only where a master's key gives as much access.
       certificates.provide(new Identity(HostSettings.GATEWAY, Role.ADMIN), names, tls);
-      create(of(host).resolve("s3.conf"), settings.gateway());
+      createLikeOthers(settings, "s3.conf", settings.gateway());
       Path keys = of(host).resolve("s3.keys");
       if (Files.notExists(keys, LinkOption.NOFOLLOW_LINKS)) {
         Files.createSymbolicLink(keys, Path.of("../../s3.keys"));
       }
+    }
+  }
+
+  private void createLikeOthers(HostSettings settings, String name, String text)
+      throws IOException {
+    Path file = of(settings.host()).resolve(name);
+    if (!Files.exists(file)) {
+      Optional<Path> model =
+          settings.inventory().masters().stream()
+              .map(host -> of(host).resolve(name))
+              .filter(Files::exists)
+              .findFirst();
+      create(file, model.map(other -> HostSettings.inherit(text, other)).orElse(text));
     }
   }
 

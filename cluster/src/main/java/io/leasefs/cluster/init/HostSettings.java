@@ -7,6 +7,8 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.server.config.ConfigEditor;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
 
 /** The configuration files of one host, with the paths of the Debian package. */
 record HostSettings(Inventory inventory, Host host, DiskOptions disks) {
@@ -23,6 +25,26 @@ record HostSettings(Inventory inventory, Host host, DiskOptions disks) {
   private static final int DIRECT_PORT = 9812;
   private static final int S3_ADMIN_PORT = 9001;
   private static final Path CERTIFICATES = Path.of("/etc/leasefs/tls");
+
+  /** Settings that a new server does not take from another host. */
+  private static final Pattern OWN =
+      Pattern.compile(
+          "id|data|peers|master|admin|domain|keys|.*\\.(dir|file)|cluster-file"
+              + "|(listen|advertise|tls|https|restore)(\\..*)?");
+
+  /** Adds the settings of another host's file, because any master or gateway may get a request. */
+  static String inherit(String text, Path other) {
+    Map<String, String> shared = ConfigEditor.settings(other);
+    shared.keySet().removeIf(OWN.asMatchPredicate());
+    StringBuilder result = new StringBuilder();
+    for (String line : text.lines().toList()) {
+      String name = line.substring(0, line.indexOf(':'));
+      String value = shared.remove(name);
+      result.append(value == null ? line + "\n" : line(name, value));
+    }
+    shared.forEach((name, value) -> result.append(line(name, value)));
+    return result.toString();
+  }
 
   String master() {
     return line("id", host.number())

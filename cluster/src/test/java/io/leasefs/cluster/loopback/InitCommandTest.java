@@ -265,6 +265,27 @@ class InitCommandTest {
   }
 
   @Test
+  void aNewMasterAndGatewayGetTheSettingsOfTheOthers() throws IOException {
+    init("a", "--backup-dir", "/only/a").mustBe(0);
+    Files.writeString(
+        file("hosts/a/master.conf"),
+        "trash:\n  expiry: 30d\nrestore.master: 1\n",
+        StandardOpenOption.APPEND);
+    Files.writeString(file("hosts/a/s3.conf"), "private-buckets: false\n");
+
+    init("b", "--with-master").mustBe(0);
+
+    assertThat(file("hosts/b/master.conf"))
+        .content()
+        .contains("id: 2\n", "advertise: b:9800\n", "trash.expiry: 30d\n")
+        .doesNotContain("/only/a", "restore", "master1");
+    assertThat(file("hosts/b/s3.conf"))
+        .content()
+        .contains("private-buckets: false")
+        .doesNotContain("true");
+  }
+
+  @Test
   void theNumberOfARemovedHostIsNotUsedAgain() {
     init("a", "b").mustBe(0);
     init("--remove", "-f", "a").mustFail(2, "no master would remain");
@@ -292,6 +313,9 @@ class InitCommandTest {
     Credentials user = contexts().contexts().get("etl").credentials().orElseThrow();
     Credentials server = Credentials.in(file("hosts/a/tls"), "cs1");
     Instant later = Instant.now().plus(Duration.ofDays(360));
+    assertThat(init().mustBe(0).err())
+        .contains("etl.crt is valid only")
+        .doesNotContain("admin.crt");
     assertThat(init("--renew").mustBe(0).err()).contains("--renew-ca");
     assertThat(Tls.load(user).expiry()).isBefore(later);
 

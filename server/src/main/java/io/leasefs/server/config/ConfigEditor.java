@@ -5,13 +5,22 @@ import io.leasefs.common.config.TextFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads and changes one top-level setting of a server's configuration file. */
+/** Reads a server's configuration file, and changes its top-level settings. */
 public final class ConfigEditor {
   private ConfigEditor() {}
+
+  /** All settings by their dotted names, in the order of the file. */
+  public static Map<String, String> settings(Path file) {
+    Map<String, String> settings = new LinkedHashMap<>();
+    ConfigFile.read(file.toString()).forEach(entry -> settings.put(entry.name(), entry.value()));
+    return settings;
+  }
 
   /** The items of a setting; empty if the file lacks it. */
   public static List<String> items(Path file, String name) {
