@@ -308,6 +308,10 @@ step_lose_all_masters() {
   lose_masters fs1 fs2 fs3
   on fs3 'retry sudo journalctl -q -u leasefs@master --grep "will not begin a new cluster"'
   on desk 'refused "was not reached" leasefs wait --for leader --timeout 10s'
+  # New machines would not remember the cluster either.
+  on desk 'for host in fs1 fs2 fs3; do
+      ssh $host "sudo systemctl stop leasefs@master && sudo rm /var/lib/leasefs-state/master /etc/leasefs/master.conf"
+    done'
   page hosts "If no master has its directory"
   resume_service
 }
