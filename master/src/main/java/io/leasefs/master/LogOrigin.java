@@ -2,6 +2,7 @@ package io.leasefs.master;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.ratis.Backups;
 import io.leasefs.master.log.ratis.Founding;
 import io.leasefs.master.log.ratis.GroupRestore;
@@ -14,11 +15,18 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Applies the settings that say whether a master's log may be new, or comes from a restore. */
 record LogOrigin(Config config, RatisSettings raft, ClusterFile clusterFile) {
-  /** Refuses a single master that would begin a second cluster. Changes nothing on disk. */
+  private static final Logger logger = LoggerFactory.getLogger(LogOrigin.class);
+
+  /** Refuses a master that lacks a log and cannot get the expected one. Changes nothing on disk. */
   void requireExpectedLog() {
+    if (restorer().isEmpty()) {
+      config.find(MasterConfig.RESTORE_MASTER).ifPresent(this::reportUnusableRestorer);
+    }
     if (raft.peers().size() > 1 || backup().isPresent()) {
       return;
     }
@@ -33,10 +41,9 @@ record LogOrigin(Config config, RatisSettings raft, ClusterFile clusterFile) {
   /** Needs exclusive use of the directory. In a group, it may wait for the other masters. */
   void restoreIfAsked() throws IOException {
     Optional<Path> backup = backup();
-    Optional<Long> restorer = config.find(MasterConfig.RESTORE_MASTER);
-    if (restorer.isEmpty() && backup.isPresent()) {
+    if (config.find(MasterConfig.RESTORE_MASTER).isEmpty() && backup.isPresent()) {
       Backups.restore(backup.get(), raft.self(), raft.folder());
-    } else if (!restorer.equals(Optional.of(config.get(MasterConfig.ID)))) {
+    } else if (!restorer().equals(Optional.of(raft.self()))) {
       GroupRestore.finish(raft.folder());
     } else if (backup.isPresent()) {
       GroupRestore.fromFile(raft, backup.get());
@@ -48,10 +55,31 @@ record LogOrigin(Config config, RatisSettings raft, ClusterFile clusterFile) {
   Founding founding() {
     return new Founding(
         clusterFile.evidence(),
-        config.find(MasterConfig.RESTORE_MASTER).isPresent(),
+        restorer().isPresent(),
         () ->
             UsedChunkServers.find(
                 config.find(MasterConfig.NEW_CLUSTER_ASK).orElse(List.of()), raft.tls()));
+  }
+
+  /** Empty also if the named master is not in the group, or is alone and has no backup. */
+  private Optional<ServerId> restorer() {
+    return config
+        .find(MasterConfig.RESTORE_MASTER)
+        .map(MasterConfig::name)
+        .filter(raft.peers()::containsKey)
+        .filter(_ -> raft.peers().size() > 1 || backup().isPresent());
+  }
+
+  /** The setting may be left from a restore, after which masters were removed. */
+  private void reportUnusableRestorer(long number) {
+    if (!LogDirectory.hasLog(raft.folder())) {
+      throw invalid(
+          "--restore-master " + number + " is not one of several masters in --peers",
+          "remove it, or name a master of the group; a single master needs only --restore");
+    }
+    logger.warn(
+        "not restoring; remove the setting 'restore.master', which is not one of several masters in 'peers' value={}",
+        number);
   }
 
   private Optional<Path> backup() {

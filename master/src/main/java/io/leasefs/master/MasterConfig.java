@@ -195,15 +195,10 @@ record MasterConfig(
   private static void checkGroupSettings(Config config) {
     var peers = config.find(PEERS).map(MasterConfig::peers).orElseGet(TreeMap::new);
     Optional<Long> restorer = config.find(RESTORE_MASTER);
-    if (config.find(RESTORE).isPresent() && !peers.isEmpty() && restorer.isEmpty()) {
+    if (config.find(RESTORE).isPresent() && peers.size() > 1 && restorer.isEmpty()) {
       throw invalid(
           "--restore cannot be combined with --peers unless --restore-master is set",
           "give all masters --restore-master with the id of the one that has the file");
-    }
-    if (restorer.isPresent() && (peers.size() < 2 || !peers.containsKey(name(restorer.get())))) {
-      throw invalid(
-          "--restore-master " + restorer.get() + " is not one of several masters in --peers",
-          "name a master of the group; a single master needs only --restore");
     }
     if (config.find(NEW_CLUSTER_ASK).isPresent() && peers.size() < 2) {
       throw invalid(
@@ -234,7 +229,7 @@ record MasterConfig(
         .map(directory -> new BackupSchedule.Settings(directory, interval, keep));
   }
 
-  private static ServerId name(long number) {
+  static ServerId name(long number) {
     return new ServerId("master" + number);
   }
 

@@ -58,8 +58,10 @@ public final class FormerMasters {
                     "this master's log is from before a restore, and "
                         + peer.id()
                         + " has the restored metadata",
-                    "start this master with an empty data directory, and add it with"
-                        + " 'leasefs masters add'"));
+                    "if that is the latest restore, move this master's directory away, keep it, and add"
+                        + " the master with 'leasefs masters add'; otherwise a clock was wrong: stop "
+                        + peer.id()
+                        + " and start this master again"));
   }
 
   /** The server as the transport should call it. */
@@ -89,7 +91,7 @@ public final class FormerMasters {
     long own = server.getDivision(RatisOperationLog.GROUP).getInfo().getCurrentTerm();
     if (isBeforeRestore(senderTerm, own)) {
       throw new IOException(
-          "the sender's log is from before a restore; start it with an empty data directory");
+          "the sender's log is from before a restore; stop it, and keep its directory");
     }
   }
 

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Optional;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +23,8 @@ public final class GroupRestore {
   /** Made from this master's log. It lets a restart resume the restore, or see that it is done. */
   private static final String OWN_BACKUP = "survivor.backup";
 
+  private static final long MAX_SKEW_MILLIS = 60_000;
+
   private GroupRestore() {}
 
   /** Restores a backup file, unless any master has a log. */
@@ -33,12 +36,14 @@ public final class GroupRestore {
     }
   }
 
-  /** Restores what this master has logged. Does so only once, until {@link #finish}. */
+  /**
+   * Restores what this master has logged. Does not repeat that before another master has joined.
+   */
   public static void fromOwnLog(RatisSettings settings) throws IOException {
     Path folder = settings.folder();
     Path backup = folder.resolve(OWN_BACKUP);
-    if (Files.exists(backup) && Backups.isRestoredFrom(backup, folder)) {
-      decline("it was done earlier; for another restore, first start once without the setting");
+    if (Files.exists(backup) && Backups.isRestoredFrom(backup, folder) && isOnlyMember(folder)) {
+      decline("it was done earlier, and no other master has joined since");
     } else if (!hasEntries(folder) && !Files.exists(backup)) {
       decline("this master has no log, and 'restore' names no backup");
     } else if (awaitPeersWithoutLogs(settings)) {
@@ -49,7 +54,7 @@ public final class GroupRestore {
     }
   }
 
-  /** Call it at a start without a restore. It allows a later one. */
+  /** Call it at a start without a restore. It deletes the backup of an earlier one. */
   public static void finish(Path folder) throws IOException {
     if (LogDirectory.hasLog(folder) && Files.exists(folder.resolve(OWN_BACKUP))) {
       Files.delete(folder.resolve(OWN_BACKUP));
@@ -65,27 +70,60 @@ public final class GroupRestore {
     return log.ends() >= 0 || log.covered() >= 0;
   }
 
-  /** Returns false as soon as a peer has a log. */
+  /** Reads Ratis' copy of the latest configuration that this master has applied. */
+  private static boolean isOnlyMember(Path folder) throws IOException {
+    Path file = LogDirectory.current(folder).resolve("raft-meta.conf");
+    return Files.exists(file)
+        && LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry().getPeersCount()
+            == 1;
+  }
+
+  /**
+   * Returns false as soon as a usual start can be of use. A master with a log can vote with any
+   * peer that has one, but an empty master needs a leader.
+   */
   private static boolean awaitPeersWithoutLogs(RatisSettings settings) throws IOException {
+    boolean canVote = hasEntries(settings.folder());
     try (PeerSurvey survey = new PeerSurvey(settings)) {
+      String reported = "";
       while (true) {
         List<PeerStatus> known = survey.poll();
         Optional<PeerStatus> survivor = known.stream().filter(PeerStatus::hasLog).findFirst();
+        String obstacle = "";
         if (survivor.isPresent()) {
-          decline(survivor.get().id() + " has a log");
-          return false;
-        }
-        if (survey.allLackLogs(known) && !survey.hasFailures()) {
-          return true;
-        }
-        if (survey.shouldWarn()) {
+          obstacle = survivor.get().id() + " has a log";
+          if (canVote || known.stream().anyMatch(peer -> !peer.members().isEmpty())) {
+            decline(obstacle);
+            return false;
+          }
+        } else if (survey.allLackLogs(known) && !survey.hasFailures()) {
+          if (isClockPlausible(System.currentTimeMillis(), known)) {
+            return true;
+          }
+          obstacle =
+              "this master's clock differs from all others by over a minute; correct the clocks";
+        } else if (survey.shouldWarn()) {
           logger.warn("the restore waits until all other masters run without a log {}", survey);
+        }
+        if (!obstacle.isEmpty() && (!obstacle.equals(reported) || survey.shouldWarn())) {
+          reported = obstacle;
+          logger.warn("not restoring yet reason=\"{}\"", obstacle);
         }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while waiting for the other masters", e);
     }
+  }
+
+  /** The restored term follows the clock. One peer that agrees is enough; old ones report none. */
+  static boolean isClockPlausible(long wallMillis, List<PeerStatus> peers) {
+    return peers.stream()
+            .filter(peer -> peer.wallMillis() != 0)
+            .mapToLong(peer -> Math.abs(peer.wallMillis() - wallMillis))
+            .min()
+            .orElse(0)
+        <= MAX_SKEW_MILLIS;
   }
 
   private static void backUp(Path folder, Path backup) throws IOException {

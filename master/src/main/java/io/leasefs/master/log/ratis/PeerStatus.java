@@ -59,6 +59,6 @@ record PeerStatus(
         BackupStatus.NONE,
         0,
         Vitals.UNKNOWN,
-        0);
+        System.currentTimeMillis());
   }
 }

@@ -45,6 +45,8 @@ import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.thirdparty.io.grpc.LoadBalancerRegistry;
+import org.apache.ratis.thirdparty.io.grpc.NameResolverRegistry;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
@@ -90,6 +92,10 @@ public final class RatisOperationLog implements OperationLog {
   /** Opens the log likewise, but begins a new group only if {@code founding} allows it. */
   public static RatisOperationLog open(
       RatisSettings settings, Founding founding, ReplicatedState state, FatalListener fatal) {
+    // gRPC would read these from its jar at the first connection, when an upgrade may have removed
+    // it.
+    var _ = LoadBalancerRegistry.getDefaultRegistry();
+    var _ = NameResolverRegistry.getDefaultRegistry();
     Roles roles = new Roles(settings.self());
     CheckpointReceiver receiver = new CheckpointReceiver(LogDirectory.staging(settings.folder()));
     LogStateMachine machine = new LogStateMachine(state, settings, receiver, fatal, roles);

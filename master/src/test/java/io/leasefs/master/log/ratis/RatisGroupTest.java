@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 import java.net.BindException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +37,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.util.FileUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -84,7 +87,7 @@ class RatisGroupTest {
   }
 
   @Test
-  void survivorRestoresOnceAndTheOthersJoinIt() throws Exception {
+  void survivorRestoresOncePerLossAndTheOthersJoinIt() throws Exception {
     ReplicatedState before = new ReplicatedState();
     before.apply(1, 3, new Operation.FoundCluster("c1", 0, FeatureLevel.NEWEST));
     Path backup = directory.resolve("backup");
@@ -104,10 +107,51 @@ class RatisGroupTest {
     awaitThreeVoters();
 
     // The same master, after it has lost its disk while the setting was still present.
+    close("c");
     Path empty = directory.resolve("empty");
     GroupRestore.fromFile(
         new RatisSettings(survivor.self(), empty, peers, checkpointEvery), backup);
     assertThat(LogDirectory.hasLog(empty)).isFalse();
+
+    // The others lose their disks again, and the survivor has not restarted in between.
+    logs.forEach(RatisOperationLog::close);
+    logs.clear();
+    FileUtils.deleteFully(directory.resolve("a"));
+    FileUtils.deleteFully(directory.resolve("b"));
+    others = List.of(openLater("a"), openLater("b"));
+    long logged = OfflineReplay.of(survivor.folder()).index();
+    GroupRestore.fromOwnLog(survivor);
+    assertThat(OfflineReplay.of(survivor.folder()).index()).isGreaterThan(logged);
+    open("c");
+    others.forEach(CompletableFuture::join);
+  }
+
+  @Test
+  void emptyRestorerWaitsUntilAPeerWithoutALeaderIsEmptied() throws Exception {
+    ReplicatedState before = new ReplicatedState();
+    before.apply(1, 3, new Operation.FoundCluster("c1", 0, FeatureLevel.NEWEST));
+    Path backup = directory.resolve("backup");
+    Backups.write(before, TermIndex.valueOf(3, 1), backup);
+    peers.remove(new ServerId("b"));
+    ServerId other = new ServerId("a");
+    AtomicInteger answers = new AtomicInteger();
+    var address = new InetSocketAddress(peers.get(other).host(), peers.get(other).port());
+    var peer =
+        new PeerService(
+                other,
+                _ ->
+                    PeerStatus.starting(
+                        other, PeerStatus.Phase.STARTING, answers.incrementAndGet() < 4))
+            .addTo(NettyServerBuilder.forAddress(address))
+            .build()
+            .start();
+    try {
+      GroupRestore.fromFile(settings("c"), backup);
+    } finally {
+      peer.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
+    }
+    assertThat(answers).hasValueGreaterThan(3);
+    assertThat(LogDirectory.hasLog(settings("c").folder())).isTrue();
   }
 
   @Test
