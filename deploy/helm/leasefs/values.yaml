@@ -14,11 +14,14 @@ antiAffinity: required
 settleSeconds: 30
 # More JVM flags for all services. Heaps follow the memory limits.
 javaOptions: ""
+# The user and group of all pods but the driver's two on each node, which need root.
+# "platform" names none, for a platform that assigns runAsUser and fsGroup itself, as OpenShift does.
+userId: 10001
 
 # By default the chart creates a CA once, and an init container of each pod issues that pod's certificate.
-# No other container sees the CA's key.
+# The pod's container "renewer" issues it again when the CA changes. No other container sees the CA's key.
 tls:
-  # A Secret with your own CA, as tls.crt and tls.key.
+  # A Secret with your own CA, as tls.crt and tls.key, such as one from cert-manager.
   caSecret: ""
   # Or three Secrets with finished certificates, which keeps the CA's key out of Kubernetes. Each has ca.crt, and
   # NAME.crt and NAME.key for each name below. Running pods load renewed ones.
@@ -26,20 +29,25 @@ tls:
   #   chunkserver: SECRET   cs1, cs2, ..., for the host *.leasefs-chunkserver.NAMESPACE.svc.cluster.local
   #   client: SECRET        admin, csi and s3, with the role admin
   secrets: {}
+  renewer:
+    resources:
+      requests: {cpu: 10m, memory: 16Mi}
+      limits: {memory: 256Mi}
 
 # Each section with "resources" also takes nodeSelector, tolerations, priorityClassName and podAnnotations.
 master:
   # Settings of docs/operating/configuration.md, such as "trash.expiry: 24h". With --set, write trash-expiry=24h.
   settings: {}
-  # Cannot be changed by an upgrade. An empty className selects the default StorageClass.
-  # It also holds the backups: four copies of the metadata, unless you set backup.keep.
+  # An empty className selects the default StorageClass. To change a disk later, see docs/operating/kubernetes-servers.md.
   storage: {className: "", size: 10Gi}
+  # Holds four copies of the metadata, unless you set backup.keep. An empty className selects that of "storage".
+  backupStorage: {className: "", size: 10Gi}
   resources:
     requests: {cpu: 250m}
     limits: {memory: 2Gi}
 
 chunkserver:
-  # Before lowering it, drain the servers with the highest numbers: "leasefs node drain cs4 --wait".
+  # Lowering it is refused until the servers with the highest numbers are drained: "leasefs node drain cs4 --wait".
   replicas: 3
   settings: {}
   storage: {className: "", size: 100Gi}
@@ -48,6 +56,7 @@ chunkserver:
     limits: {memory: 1Gi}
 
 # An idle pod with the certificate "admin", for "kubectl exec".
+# The Job that looks for undrained chunkservers before an upgrade uses this section too, even if the pod is disabled.
 cli:
   enabled: true
   resources:
@@ -72,6 +81,8 @@ csi:
   # Only one release in a Kubernetes cluster can run the driver. Its namespace must allow privileged pods.
   enabled: true
   kubeletDirectory: /var/lib/kubelet
+  # Creates the ResourceQuota without which some clusters, such as GKE's, refuse pods of a critical priority class.
+  priorityQuota: true
   # Creates, expands and snapshots volumes. Static volumes need neither it nor the sidecars.
   controller:
     enabled: true

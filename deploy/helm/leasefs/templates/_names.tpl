@@ -21,6 +21,11 @@
 {{ range list 1 2 3 }}{{ if gt . 1 }},{{ end }}{{ . }}={{ include "leasefs.host" (list $ "master" .) }}:9803{{ end }}
 {{- end }}
 
+{{/* Every installation has these three, so their admin addresses do not change with chunkserver.replicas. */}}
+{{- define "leasefs.firstChunkservers" -}}
+{{ range list 1 2 3 }}{{ if gt . 1 }},{{ end }}{{ include "leasefs.host" (list $ "chunkserver" .) }}:9801{{ end }}
+{{- end }}
+
 {{- define "leasefs.caSecret" -}}
 {{ .Values.tls.caSecret | default (printf "%s-ca" (include "leasefs.name" .)) }}
 {{- end }}

@@ -7,12 +7,17 @@ What all pods share. These templates take a component, which is a dict of:
   identity   the name in its certificate, if it has one; $(NUMBER) is a server's number
   server     true for masters and chunkservers
   usesApi    true if it calls the Kubernetes API
+  onHost     true if it runs as root with the node's directories; platforms assign no user to such a pod
 */}}
 
 {{/* A workload's selector and the beginning of its pod template. The caller continues the pod's spec. */}}
 {{- define "leasefs.pod" -}}
 selector:
   matchLabels: {{- include "leasefs.labels" . | nindent 4 }}
+{{ include "leasefs.podTemplate" . }}
+{{- end }}
+
+{{- define "leasefs.podTemplate" -}}
 template:
   metadata:
     labels: {{- include "leasefs.labels" . | nindent 6 }}
@@ -29,9 +34,12 @@ template:
     terminationGracePeriodSeconds: 70
     securityContext:
       runAsNonRoot: true
-      runAsUser: 10001
-      runAsGroup: 10001
-      fsGroup: 10001
+      {{- $user := empty .onHost | ternary .root.Values.userId 10001 }}
+      {{- if not (kindIs "string" $user) }}
+      runAsUser: {{ int64 $user }}
+      runAsGroup: {{ int64 $user }}
+      fsGroup: {{ int64 $user }}
+      {{- end }}
       fsGroupChangePolicy: OnRootMismatch
       seccompProfile: {type: RuntimeDefault}
     {{- with pick .values "nodeSelector" "tolerations" "priorityClassName" }}
@@ -44,33 +52,54 @@ template:
       {{- end }}
     {{- end }}
     {{- if and .identity (not .root.Values.tls.secrets) }}
-    initContainers: {{- include "leasefs.issuer" . | nindent 6 }}
+    initContainers:
+      - name: certificate
+        {{- include "leasefs.container" . | nindent 8 }}
+        {{- include "leasefs.issuer" (list . "once") | nindent 8 }}
     {{- end }}
 {{- end }}
 
-{{/* Helm's own functions cannot put a role into a certificate. This one lasts as long as the CA, up to ten years. */}}
+{{/* The last of a pod's containers. It only runs Java for a moment after the CA has changed. */}}
+{{- define "leasefs.renewer" -}}
+{{- if not .root.Values.tls.secrets -}}
+- name: renewer
+  {{- include "leasefs.container" (dict "root" .root "values" .root.Values.tls.renewer) | nindent 2 }}
+  {{- include "leasefs.issuer" (list . "watch") | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* Helm's own functions cannot put a role into a certificate. Takes a list of a component and the script's mode. */}}
 {{- define "leasefs.issuer" -}}
-- name: certificate
-  {{- include "leasefs.container" . | nindent 2 }}
-  securityContext: {{- include "leasefs.unprivileged" . | nindent 4 }}
-  args:
-    - certs
-    - issue
-    - {{ .identity }}
-    - -f
-    - --dir=/ca
-    - --out=/tls
-    - --days=3650
-    {{- if .server }}
-    - --role={{ .name }}
-    - --host={{ include "leasefs.host" (list .root .name "$(NUMBER)") }},localhost,127.0.0.1
-  env: {{- include "leasefs.number" . | nindent 4 }}
-    {{- else }}
-    - --role=admin
-    {{- end }}
-  volumeMounts:
-    - {name: ca, mountPath: /ca, readOnly: true}
-    - {name: tls, mountPath: /tls}
+{{- with first . -}}
+securityContext: {{- include "leasefs.unprivileged" . | nindent 2 }}
+workingDir: /tmp
+command: {{- include "leasefs.script" (list .root "certificate.sh") | nindent 2 }}
+args:
+  - {{ last $ }}
+  - {{ .identity }}
+  {{- if .server }}
+  - --role={{ .name }}
+  - --host={{ include "leasefs.host" (list .root .name "$(NUMBER)") }},localhost,127.0.0.1
+env: {{- include "leasefs.number" . | nindent 2 }}
+  {{- else }}
+  - --role=admin
+env:
+  # For the contexts of users.
+  - {name: LEASEFS_MASTER, value: {{ include "leasefs.masters" .root | quote }}}
+  {{- end }}
+volumeMounts:
+  - {name: ca, mountPath: /ca, readOnly: true}
+  {{- if not .root.Values.tls.caSecret }}
+  - {name: renewed-ca, mountPath: /renewed-ca, readOnly: true}
+  {{- end }}
+  - {name: issuer, mountPath: /tmp}
+  - {name: tls, mountPath: /tls}
+{{- end }}
+{{- end }}
+
+{{/* The command that runs a script. Takes a list of the root context and a name in files/. */}}
+{{- define "leasefs.script" -}}
+{{ list "tini" "-sg" "--" "bash" "-c" ((first .).Files.Get (print "files/" (last .)) | replace "\r" "") (last .) | toYaml }}
 {{- end }}
 
 {{- define "leasefs.container" -}}
@@ -160,13 +189,22 @@ readinessProbe:
     {{- end }}
 {{- else if .identity }}
 - {name: tls, emptyDir: {medium: Memory}}
+- {name: issuer, emptyDir: {medium: Memory}}
+{{- $items := "[{key: tls.crt, path: ca.crt}, {key: tls.key, path: ca.key}]" }}
 - name: ca
   secret:
     defaultMode: 0440
     secretName: {{ include "leasefs.caSecret" .root | quote }}
-    items:
-      - {key: tls.crt, path: ca.crt}
-      - {key: tls.key, path: ca.key}
+    items: {{ $items }}
+{{- if not .root.Values.tls.caSecret }}
+# The chart's own Secret is immutable. This one takes its place once the operator creates it.
+- name: renewed-ca
+  secret:
+    defaultMode: 0440
+    secretName: {{ include "leasefs.caSecret" .root }}-renewed
+    optional: true
+    items: {{ $items }}
+{{- end }}
 {{- end }}
 {{- end }}
 

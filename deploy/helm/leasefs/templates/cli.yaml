@@ -13,6 +13,7 @@ spec:
           workingDir: /tmp
           env: {{- include "leasefs.env" . | nindent 12 }}
           volumeMounts: {{- include "leasefs.mounts" . | nindent 12 }}
+        {{- include "leasefs.renewer" . | nindent 8 }}
       volumes: {{- include "leasefs.volumes" . | nindent 8 }}
 {{- end }}
 {{- end }}

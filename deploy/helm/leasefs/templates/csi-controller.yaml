@@ -1,7 +1,7 @@
 {{- if and .Values.csi.enabled .Values.csi.controller.enabled }}
 {{- $class := .Values.csi.storageClass }}
 {{- /* The sidecars to run, with their own flags. */}}
-{{- $sidecars := dict "provisioner" list }}
+{{- $sidecars := dict "provisioner" (list "--extra-create-metadata") }}
 {{- if $class.allowVolumeExpansion }}
 {{- $_ := set $sidecars "resizer" (list "--handle-volume-inuse-error=false") }}
 {{- end }}
@@ -10,7 +10,12 @@ kind: StorageClass
 metadata:
   name: {{ quote $class.name }}
 provisioner: csi.leasefs.io
-{{ omit $class "name" | toYaml }}
+{{- range $field, $value := omit $class "name" }}
+{{- /* The API server would take an empty map for a change, and refuse every upgrade. */}}
+{{- if or $value (kindIs "bool" $value) }}
+{{ dict $field $value | toYaml }}
+{{- end }}
+{{- end }}
 {{- if .Capabilities.APIVersions.Has "snapshot.storage.k8s.io/v1" }}
 {{- $_ := set $sidecars "snapshotter" list }}
 ---
@@ -54,6 +59,7 @@ spec:
           volumeMounts:
             - {name: socket, mountPath: /csi}
         {{- end }}
+        {{- include "leasefs.renewer" . | nindent 8 }}
       volumes:
         {{- include "leasefs.volumes" . | nindent 8 }}
         - {name: socket, emptyDir: {}}

@@ -9,7 +9,19 @@ spec:
   attachRequired: false
   fsGroupPolicy: File
   volumeLifecycleModes: [Persistent]
-{{- with dict "root" . "name" "csi-node" "values" .Values.csi.node }}
+{{- if .Values.csi.priorityQuota }}
+---
+apiVersion: v1
+kind: ResourceQuota
+metadata: {{- include "leasefs.metadata" (dict "root" . "name" "csi-priority") | nindent 2 }}
+spec:
+  # The quota only has to exist.
+  hard: {pods: 1M}
+  scopeSelector:
+    matchExpressions:
+      - {scopeName: PriorityClass, operator: In, values: [system-node-critical, system-cluster-critical]}
+{{- end }}
+{{- with dict "root" . "name" "csi-node" "values" .Values.csi.node "onHost" true }}
 ---
 apiVersion: apps/v1
 kind: DaemonSet
@@ -47,7 +59,7 @@ spec:
         - name: registration
           hostPath: {path: {{ $kubelet }}/plugins_registry, type: Directory}
 {{- end }}
-{{- with dict "root" . "name" "csi-mounter" "values" .Values.csi.mounter "identity" "csi" }}
+{{- with dict "root" . "name" "csi-mounter" "values" .Values.csi.mounter "identity" "csi" "onHost" true }}
 ---
 apiVersion: apps/v1
 kind: DaemonSet
@@ -81,6 +93,7 @@ spec:
             {{- include "leasefs.mounts" . | nindent 12 }}
             - {name: plugins, mountPath: {{ $kubelet }}/plugins, mountPropagation: Bidirectional}
             - {name: pods, mountPath: {{ $kubelet }}/pods, mountPropagation: Bidirectional}
+        {{- include "leasefs.renewer" . | nindent 8 }}
       volumes:
         {{- include "leasefs.volumes" . | nindent 8 }}
         - name: plugins

@@ -50,6 +50,7 @@ spec:
             {{- if .values.httpsSecret }}
             - {name: https, mountPath: /https, readOnly: true}
             {{- end }}
+        {{- include "leasefs.renewer" . | nindent 8 }}
       volumes:
         {{- include "leasefs.volumes" . | nindent 8 }}
         - name: keys

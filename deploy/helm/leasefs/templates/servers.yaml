@@ -3,6 +3,7 @@
 {{- range list $master $chunkserver }}
 {{- $isMaster := eq .name "master" }}
 {{- $host := include "leasefs.host" (list $ .name "$(NUMBER)") }}
+{{- $claims := include "leasefs.claims" . | fromYaml }}
 ---
 apiVersion: v1
 kind: Service
@@ -49,8 +50,13 @@ spec:
             - {name: LEASEFS_LISTEN_RAFT, value: "0.0.0.0:9803"}
             # Replacing a crashed pod can take minutes.
             - {name: LEASEFS_REPAIR_DELAY_CRASH, value: 5m}
+            - {name: LEASEFS_NEW_CLUSTER_ASK, value: {{ include "leasefs.firstChunkservers" $ | quote }}}
+            {{- if $claims.backups }}
+            - {name: LEASEFS_CLUSTER_FILE, value: /backups/master$(NUMBER).cluster}
+            - {name: LEASEFS_BACKUP_DIR, value: /backups}
+            {{- else }}
             - {name: LEASEFS_BACKUP_DIR, value: /data/backups}
-            # They share the disk with the log.
+            {{- end }}
             - {name: LEASEFS_BACKUP_KEEP, value: "4"}
             {{- else }}
             - {name: LEASEFS_NAME, value: {{ .identity }}}
@@ -67,17 +73,22 @@ spec:
           {{- include "leasefs.probes" . | nindent 10 }}
           volumeMounts:
             {{- include "leasefs.mounts" . | nindent 12 }}
-            - {name: data, mountPath: /data}
+            {{- range $name, $_ := $claims }}
+            - {name: {{ $name }}, mountPath: /{{ $name }}}
+            {{- end }}
+        {{- include "leasefs.renewer" . | nindent 8 }}
       volumes: {{- include "leasefs.volumes" . | nindent 8 }}
   volumeClaimTemplates:
+    {{- range $name, $claim := $claims }}
     - apiVersion: v1
       kind: PersistentVolumeClaim
-      metadata: {name: data}
+      metadata: {name: {{ $name }}}
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .values.storage.className }}
+        {{- with $claim.className }}
         storageClassName: {{ quote . }}
         {{- end }}
         resources:
-          requests: {storage: {{ .values.storage.size }}}
+          requests: {storage: {{ $claim.size }}}
+    {{- end }}
 {{- end }}

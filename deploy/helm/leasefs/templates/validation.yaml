@@ -2,6 +2,9 @@
 {{- if not .Values.image }}
 {{- fail "image is not set: build the project's Dockerfile, push it, and pass --set image=NAME:TAG" }}
 {{- end }}
+{{- if not (and .Values.userId .Values.tls.renewer .Values.master.backupStorage) }}
+{{- fail "userId, tls.renewer or master.backupStorage is missing: --reuse-values drops the defaults of a newer chart, so pass your values file or --reset-then-reuse-values instead" }}
+{{- end }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,39}$" (include "leasefs.name" .)) }}
 {{- fail "the release name does not fit into host names: use a letter, then up to 31 letters, digits or hyphens" }}
 {{- end }}
@@ -15,6 +18,11 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- with .Values.master.settings }}
+{{- if and .restore (not (or (get . "restore-master") (get . "restore.master"))) }}
+{{- fail "master.settings.restore needs master.settings.restore-master, the number of the master that has the file: see docs/operating/kubernetes-restore.md" }}
+{{- end }}
+{{- end }}
 {{- if and .Values.s3.enabled (not .Values.s3.keysSecret) }}
 {{- fail "s3.keysSecret is not set: the gateway has no default key, so create the Secret that values.yaml describes" }}
 {{- end }}
@@ -22,7 +30,7 @@
 {{- if not .Values.csi.sidecars.registry }}
 {{- fail "csi.sidecars.registry is not set: give the registry of the Kubernetes CSI sidecars as HOST/sig-storage, or set csi.controller.enabled=false for static volumes only" }}
 {{- end }}
-{{- if has .Values.csi.storageClass.name (list .Values.master.storage.className .Values.chunkserver.storage.className) }}
+{{- if has .Values.csi.storageClass.name (list .Values.master.storage.className .Values.master.backupStorage.className .Values.chunkserver.storage.className) }}
 {{- fail "storage.className is the chart's own StorageClass: give the servers a class of local or block disks" }}
 {{- end }}
 {{- end }}
