@@ -23,7 +23,7 @@ spec:
             grep -qx "$((number / 2 + 1))" "$HOSTNAME/$((number / 2 + 1))"
             echo "$number"
             [[ ! -e /tmp/stop ]] || break
-            sleep 0.5
+            sleep 2
           done
           exec 3>&-
           wait $!
