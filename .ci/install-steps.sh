@@ -231,7 +231,7 @@ step_finalize() {
   page upgrade "Upgrade the servers"
   [[ ! -s $scratch/fs1/etc/leasefs/master.env ]]
   on desk '
-    ssh fs3 sudo systemctl restart leasefs@master
+    ssh fs2 sudo systemctl restart leasefs@master
     leasefs wait --for healthy --timeout 5m
     refused "too old" leasefs upgrade finalize'
   page hosts "Restart all servers"
