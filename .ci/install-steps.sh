@@ -339,6 +339,7 @@ step_replace_dead_host() {
   page hosts "Add a master" s/4/5/g
   page hosts "Remove a host" '/ssh|sleep/d; s/3/1/g'
   page hosts "Distribute the list of masters"
+  page hosts "Restart all servers"
   on desk '
     leasefs context ls | grep " fs2:9800,fs4:9800,fs5:9800"
     leasefs masters transfer-leader 5
