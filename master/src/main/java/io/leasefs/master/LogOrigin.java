@@ -66,7 +66,7 @@ record LogOrigin(Config config, RatisSettings raft, ClusterFile clusterFile) {
     return config
         .find(MasterConfig.RESTORE_MASTER)
         .map(MasterConfig::name)
-        .filter(raft.peers()::containsKey)
+        .filter(name -> raft.peers().containsKey(name))
         .filter(_ -> raft.peers().size() > 1 || backup().isPresent());
   }
 
