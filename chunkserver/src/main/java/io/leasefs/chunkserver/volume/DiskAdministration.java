@@ -17,6 +17,7 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -296,14 +297,19 @@ public final class DiskAdministration {
     List<ServerRecord.FileReplacer> files = new ArrayList<>();
     List<ServerRecord.DirectoryFormat> formats = new ArrayList<>();
     for (ChunkStore volume : volumes.all()) {
-      files.add(
-          (name, content) ->
-              host.call(
-                  volume,
-                  () -> WholeFile.replace(volume.progress().unwatchedDisk(), name, content)));
+      files.add((name, content) -> host.call(volume, () -> replaceFile(volume, name, content)));
       formats.add(level -> host.call(volume, () -> host.raiseFormat(volume, level)));
     }
     record.writeThrough(files, formats);
+  }
+
+  private static void replaceFile(ChunkStore volume, String name, ByteBuffer content)
+      throws IOException {
+    try {
+      WholeFile.replace(volume.progress().unwatchedDisk(), name, content);
+    } catch (IOException e) {
+      throw volume.progress().failed(e);
+    }
   }
 
   private static void run(

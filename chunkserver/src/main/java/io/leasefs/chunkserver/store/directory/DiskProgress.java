@@ -171,7 +171,8 @@ public final class DiskProgress {
     return errors;
   }
 
-  synchronized IOException failed(IOException error) {
+  /** Counts an error, which leads to a probe of the disk, and returns it. */
+  public synchronized IOException failed(IOException error) {
     if (!(error instanceof TransientDiskException)) {
       errors++;
     }
