@@ -62,7 +62,9 @@ public final class ExpiryClock {
     masters = readings;
     ClockVote result = vote(refreshSample());
     majorityOffset = result.majorityOffset();
-    clock.update(own, majorityOffset, now);
+    // A late date deletes nothing early, so dates do not wait for the servers that have yet to
+    // report.
+    clock.update(own, new ClockVote(result.readings(), 0).majorityOffset(), now);
     offset = result.expiryOffset();
     comparedNanos = now;
   }
