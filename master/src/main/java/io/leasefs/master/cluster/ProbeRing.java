@@ -20,6 +20,7 @@ import java.util.TreeMap;
  */
 public final class ProbeRing {
   private static final int TARGETS = 3;
+  private static final int MAX_TARGETS = 8;
   private static final int WITNESSES = 2;
 
   /** A server, with the time of each peer's last complaint about it. */
@@ -64,11 +65,15 @@ public final class ProbeRing {
         member.failures.size() >= Math.clamp(ring.size() - 1, 1, WITNESSES));
   }
 
-  /** The peers that this server should probe. */
+  /**
+   * The peers that this server should probe. Unreachable ones do not count towards the three. They
+   * may reach nobody themselves, so the servers after them need other witnesses.
+   */
   public List<ProbeTarget> targets(ServerId prober, long now) {
     List<ProbeTarget> targets = new ArrayList<>();
     ServerId last = prober;
-    while (targets.size() < TARGETS && ring.containsKey(prober)) {
+    int reachable = 0;
+    while (reachable < TARGETS && targets.size() < MAX_TARGETS && ring.containsKey(prober)) {
       Map.Entry<ServerId, Member> next = ring.higherEntry(last);
       Server server = (next == null ? ring.firstEntry() : next).getValue().server;
       last = server.id();
@@ -79,6 +84,7 @@ public final class ProbeRing {
         ring.remove(last);
       } else {
         targets.add(new ProbeTarget(last, server.endpoints().internal()));
+        reachable += server.isUnreachable() ? 0 : 1;
       }
     }
     return targets;

@@ -318,7 +318,10 @@ public final class ServerRegistry {
       server.reportedDiskIds = List.of();
       server.release = Optional.empty();
       server.clockOffsetMillis = Optional.empty();
-      server.reached(now);
+      // A restart at the same address is no sign that its peers can reach it again.
+      if (!server.unreachable || !server.endpoints().equals(entry.endpoints())) {
+        server.reached(now);
+      }
       server.lastContactNanos = now;
     }
     server.logged = entry;

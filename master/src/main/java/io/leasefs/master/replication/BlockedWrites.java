@@ -1,6 +1,7 @@
 package io.leasefs.master.replication;
 
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
@@ -82,13 +83,15 @@ final class BlockedWrites {
       return Optional.empty();
     }
     return members.stream()
-        .filter(member -> hasFailedDisk(member) && !health.isUsable(entry, member))
+        .filter(
+            member ->
+                hasFailedDisk(member.server(), member.disk()) && !health.isUsable(entry, member))
         .findFirst();
   }
 
-  private boolean hasFailedDisk(Member member) {
-    var server = servers.find(member.server());
-    return server != null && !server.diskUsable(member.disk());
+  boolean hasFailedDisk(ServerId id, DiskId disk) {
+    var server = servers.find(id);
+    return server != null && !server.diskUsable(disk);
   }
 
   private boolean canRefill(ChunkEntry entry, Member member) {

@@ -440,22 +440,30 @@ final class RepairScheduler {
 
   /** Servers with room, except those where an orphan must be deleted first. */
   private Set<ServerId> takers(ChunkEntry entry) {
+    if (entry.active().members().stream().noneMatch(member -> canSend(entry, member))) {
+      return Set.of(); // no replica makes room for a copy that cannot be made
+    }
     Set<ServerId> takers = servers(placer.candidates(Set.of()));
     replicas
         .of(entry.handle())
         .forEach(
             (server, report) -> {
               // A replica that only a full disk has stopped is intact, and must not make room for a
-              // copy.
+              // copy. One on a failed disk may never resume.
               boolean resumes =
                   report.state() == Heartbeat.ReplicaState.DAMAGED
                       && !report.condemned()
-                      && !report.mendable();
+                      && !report.mendable()
+                      && !blockedWrites.hasFailedDisk(server, report.disk());
               if (resumes || entry.active().memberAt(server).isEmpty()) {
                 takers.remove(server);
               }
             });
     return takers;
+  }
+
+  private boolean canSend(ChunkEntry entry, Member member) {
+    return health.isUsable(entry, member) && !servers.status(member.server()).isUnreachable();
   }
 
   private Predicate<Candidate> hasBudget(boolean urgent) {

@@ -49,7 +49,12 @@ class LivenessRunTest {
     "87000158, a follower with a clock that is behind becomes the leader",
     "87000748, the best replica after a power cut is on an unreachable server",
     "87001448, a leader fails just after its clock has jumped backwards",
-    "87001542, an unreachable server with a member of a stripe is drained"
+    "87001542, an unreachable server with a member of a stripe is drained",
+    "87011321, two disks fail just after a pause of all storage",
+    "87011475, all peers that probe a working server are unreachable",
+    "87011527, a master starts with a clock that is behind, leads briefly and fails",
+    "87011796, disks return one by one while the other replicas are unreachable",
+    "87011797, a dead disk fails only the writes of the server's own record"
   })
   void rareCombinationRecovers(long seed, String combination) {
     assertThat(LivenessRun.run(seed).violation()).as(combination).isEmpty();
