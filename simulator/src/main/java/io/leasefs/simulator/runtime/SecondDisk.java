@@ -2,11 +2,12 @@ package io.leasefs.simulator.runtime;
 
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
+import io.leasefs.simulator.disk.SimulatedDisk;
 import java.io.IOException;
 import java.util.List;
 
 /** A second data directory on a machine's disk, with which it shares crashes, stalls and space. */
-public record SecondDisk(Disk disk) implements Disk {
+public record SecondDisk(SimulatedDisk disk) implements Disk {
   public static final String PATH = "disk2";
 
   /** A file's name within whichever data directory has it. */
@@ -56,7 +57,7 @@ public record SecondDisk(Disk disk) implements Disk {
 
   @Override
   public void forceAll() throws IOException {
-    disk.forceAll();
+    disk.forceAll(PATH);
   }
 
   @Override

@@ -54,7 +54,10 @@ class LivenessRunTest {
     "87011475, all peers that probe a working server are unreachable",
     "87011527, a master starts with a clock that is behind, leads briefly and fails",
     "87011796, disks return one by one while the other replicas are unreachable",
-    "87011797, a dead disk fails only the writes of the server's own record"
+    "87011797, a dead disk fails only the writes of the server's own record",
+    "87020114, the only reachable replica is on the second disk of a server that lost its first",
+    "87021106, a server loses one of two disks, and another is unreachable",
+    "87021247, two disks and a server are lost in turn"
   })
   void rareCombinationRecovers(long seed, String combination) {
     assertThat(LivenessRun.run(seed).violation()).as(combination).isEmpty();

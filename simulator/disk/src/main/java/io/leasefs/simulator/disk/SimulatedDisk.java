@@ -399,7 +399,12 @@ public final class SimulatedDisk implements Disk {
 
   @Override
   public void forceAll() throws IOException {
-    hook.before(Operation.FORCE_ALL, "");
+    forceAll("");
+  }
+
+  /** Syncs the whole disk on behalf of one data directory, for which the hook may fail it. */
+  public void forceAll(String directory) throws IOException {
+    hook.before(Operation.FORCE_ALL, directory);
     synchronized (this) {
       change("force all", "");
       for (Map.Entry<String, SimulatedContent> file : files.entrySet()) {
