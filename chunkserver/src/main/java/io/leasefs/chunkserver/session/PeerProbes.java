@@ -65,6 +65,8 @@ final class PeerProbes {
     reached.forEach(failing::remove);
     failing.values().removeIf(run -> now - run.lastNanos > Observations.MAX_GAP_NANOS);
     notReached.removeIf(peer -> recordFailure(peer, now) < Observations.SUSTAINED_NANOS);
+    // A new leader must not have to wait for the next probe to time out.
+    running.keySet().stream().filter(this::keepsFailing).forEach(notReached::add);
     if (now >= nextRoundNanos) {
       nextRoundNanos = now + INTERVAL_NANOS;
       for (ProbeTarget target : targets) {
@@ -72,6 +74,11 @@ final class PeerProbes {
       }
     }
     return new Observations(clock.wallMillis(), reached, notReached);
+  }
+
+  private boolean keepsFailing(ServerId peer) {
+    Failures run = failing.get(peer);
+    return run != null && run.lastNanos - run.firstNanos >= Observations.SUSTAINED_NANOS;
   }
 
   /** Returns for how long the peer has been failing. */

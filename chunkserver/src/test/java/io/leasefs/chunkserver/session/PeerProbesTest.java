@@ -41,7 +41,7 @@ class PeerProbesTest implements Clock {
   @Test
   void probesThatNeverEndCountAsFailed() {
     hangs = true;
-    assertThat(complaintsUntil(40)).containsExactly(36);
+    assertThat(complaintsUntil(40)).containsExactly(36, 37, 38, 39);
   }
 
   private List<Integer> complaintsUntil(int end) {
