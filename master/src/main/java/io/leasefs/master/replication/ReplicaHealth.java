@@ -173,7 +173,7 @@ public final class ReplicaHealth {
     if (!servers.status(server).countsTowardsRedundancy()) {
       return watcher.nanosUntilLost(server, now) == 0 ? Health.LOST : Health.AWAY;
     }
-    if (entry.pending().isPresent() && shouldBypass(server)) {
+    if (entry.pending().isPresent() && (shouldBypass(server) || blocksByStopping(entry, server))) {
       return Health.AWAY; // the reconfiguration leaves it out
     }
     Optional<ReplicaReport> any = replicas.find(entry.handle(), server);
@@ -314,6 +314,15 @@ public final class ReplicaHealth {
     // The seal may predate the logged version, which a member needs to be a recovery source.
     long version = entry.active().version();
     return version > 1 && replicas.accepted(entry.handle(), member) < version;
+  }
+
+  /** A chunk with too few replicas left need not wait for a stopped server's session to end. */
+  private boolean blocksByStopping(ChunkEntry entry, ServerId id) {
+    var server = servers.find(id);
+    return server != null
+        && server.stoppedMillis().isPresent()
+        && servers.status(id).isFailing()
+        && reconfigurator.driver().loneSeed(entry).isPresent();
   }
 
   /** Whether peers cannot reach the server, so that a copy should go to another one. */

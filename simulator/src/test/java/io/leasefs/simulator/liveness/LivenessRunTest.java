@@ -57,6 +57,8 @@ class LivenessRunTest {
     "87011797, a dead disk fails only the writes of the server's own record",
     "87020114, the only reachable replica is on the second disk of a server that lost its first",
     "87021106, a server loses one of two disks, and another is unreachable",
+    "87021191, two members of an open chunk are stopped shortly before an election",
+    "87021236, each new leader must learn that a server is unreachable",
     "87021247, two disks and a server are lost in turn"
   })
   void rareCombinationRecovers(long seed, String combination) {
