@@ -109,6 +109,7 @@ final class ChunkCursor<T> {
     for (PendingWrite<T> write : attached.unfinished(window)) {
       write.outstanding = true;
       write.unknown = true;
+      write.sentTo = attached.primary;
       write.toSend = resend;
       sentCumulative += write.length();
       write.cumulative = sentCumulative;

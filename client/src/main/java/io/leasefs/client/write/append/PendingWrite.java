@@ -2,6 +2,7 @@ package io.leasefs.client.write.append;
 
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.model.ServerAddress;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,9 @@ final class PendingWrite<T> {
 
   /** May be in the file. */
   boolean unknown;
+
+  /** The server that was sent the latest frame. */
+  @Nullable ServerAddress sentTo;
 
   int sendings;
   int corrupt;

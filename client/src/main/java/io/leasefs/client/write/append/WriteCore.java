@@ -18,6 +18,7 @@ import io.leasefs.common.model.SessionId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -415,6 +416,11 @@ public final class WriteCore<T> {
       if (cursor.seal.isEmpty()) {
         // The master acts on this only if it has lost the primary too.
         sender.reportSilent(cursor.chunk, false);
+      } else {
+        // A refusal selects another member, after which the end of the former's stream is ignored.
+        for (PendingWrite<T> write : window.numbered.values()) {
+          write.toSend |= write.outstanding && !Objects.equals(write.sentTo, cursor.target);
+        }
       }
       sender.wantLayout(now);
     }

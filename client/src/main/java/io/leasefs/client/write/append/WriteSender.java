@@ -246,6 +246,7 @@ final class WriteSender<T> {
     write.toSend = false;
     write.outstanding = true;
     write.unknown = true;
+    write.sentTo = to;
     write.sendings++;
     actions.add(
         new WriteAction.Send<>(

@@ -175,6 +175,22 @@ class WriteCoreTest {
   }
 
   @Test
+  void frameThatAnotherMemberOfASealedChunkLeftUnansweredIsResent() {
+    ChunkSeal seal = new ChunkSeal(1, 10, 0);
+    append("a", 10);
+    append("b", 10);
+    take(core.broken(Layouts.address(1), false, now));
+    take(core.layoutArrived(sealedChunk(0, 1, seal), now));
+    answer(0, 1, new FrameAnswer.Refused(ErrorCode.NOT_PRIMARY, "the server is stopping"));
+    take(core.broken(Layouts.address(1), false, now));
+    pass(SECOND / 100);
+    answer(0, 1, new FrameAnswer.ChunkFull(1, seal));
+    clear();
+    pass(SECOND);
+    assertThat(sendings()).containsExactly("cs2 v1 #2 after 0");
+  }
+
+  @Test
   void answersMayComeInAnyOrder() {
     append("a", 10);
     append("b", 10);
