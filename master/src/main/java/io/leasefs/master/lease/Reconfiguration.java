@@ -436,7 +436,7 @@ public final class Reconfiguration {
               && haveAllAcknowledged(chunk, uncertain)
               && anyHas(uncertain, cutOffCommitted);
       silent.removeIf(server -> losesNothing || givenUp.test(server));
-      awaitedDead = List.copyOf(silent);
+      awaitedDead = toGiveUp(silent, uncertain, servers);
     }
     boolean useUncertain = certain.isEmpty() && silent.isEmpty();
     if (!useUncertain) {
@@ -493,6 +493,23 @@ public final class Reconfiguration {
         commands,
         recover(
             chunk, new Seed(best.server, best.incarnation), eligible, pending, servers, settings));
+  }
+
+  /**
+   * The members that an operator is asked to give up. One that is already draining may have been
+   * given up under an earlier leader. An unreachable seed is then named with it, so that one leader
+   * gets both decisions. That seed is still tried before its writes are given up.
+   */
+  private List<ServerId> toGiveUp(List<ServerId> silent, List<Reply> uncertain, Servers servers) {
+    List<ServerId> named = new ArrayList<>(silent);
+    ServerId seed = best(uncertain, true).server;
+    if (silent.stream().anyMatch(server -> isDraining(server, servers))
+        && isUnreachable(seed, servers)
+        && !givenUp.test(seed)
+        && uncertain.stream().anyMatch(one -> !isUnreachable(one.server, servers))) {
+      named.add(seed);
+    }
+    return List.copyOf(named);
   }
 
   /**
@@ -1044,6 +1061,13 @@ public final class Reconfiguration {
    */
   public boolean canRefill(Member member, Servers servers) {
     return lacksReplicas && hasNothing(member, servers);
+  }
+
+  /** The promise of the best seed, certain or not, while too few replicas can join it. */
+  public Optional<SealAnswer> waitingSeed(Predicate<ServerId> usable) {
+    return lacksReplicas && currentSeed != null && usable.test(currentSeed)
+        ? answerOf(currentSeed)
+        : Optional.empty();
   }
 
   private boolean hasNothing(Member member, Servers servers) {

@@ -66,7 +66,7 @@ final class BlockedWrites {
                     ? reconfigurator.driver().isLost(entry.handle(), member)
                         || isUnrecoverable(entry, member)
                         || isOutdated(entry, member)
-                    : canRefill(entry, member))
+                    : canRefill(entry, member) || isDispensable(entry, member.server()))
         .findFirst();
   }
 
@@ -92,6 +92,28 @@ final class BlockedWrites {
   boolean hasFailedDisk(ServerId id, DiskId disk) {
     var server = servers.find(id);
     return server != null && !server.diskUsable(disk);
+  }
+
+  /**
+   * Whether the member on this server is on a failed disk, and has no record that the waiting seed
+   * lacks. An uncertain seed is then enough to replace it.
+   */
+  private boolean isDispensable(ChunkEntry entry, ServerId server) {
+    ReplicaReport report = replicas.find(entry.handle(), server).orElse(null);
+    return report != null
+        && ReplicaFacts.isMember(entry, server, report.replica())
+        && hasFailedDisk(server, report.disk())
+        && reconfigurator
+            .driver()
+            .moving(entry.handle())
+            .flatMap(one -> one.waitingSeed(seed -> !seed.equals(server) && isUsable(entry, seed)))
+            .filter(seed -> seed.accepted() == report.accepted())
+            .filter(seed -> seed.lastSerial() >= report.lastSerial())
+            .isPresent();
+  }
+
+  private boolean isUsable(ChunkEntry entry, ServerId server) {
+    return entry.active().memberAt(server).filter(one -> health.isUsable(entry, one)).isPresent();
   }
 
   private boolean canRefill(ChunkEntry entry, Member member) {
@@ -181,7 +203,9 @@ final class BlockedWrites {
     boolean obstacle =
         facts.isOutside(entry, server, report)
             && facts.accepted(server, report) >= entry.active().version();
-    if (obstacle && needsRoom(entry) && !ReplicaFacts.isWhole(entry, report)) {
+    if (obstacle
+        && (needsRoom(entry) || isDispensable(entry, server))
+        && !ReplicaFacts.isWhole(entry, report)) {
       deleter.delete(server, report);
     }
     return obstacle;

@@ -59,7 +59,9 @@ class LivenessRunTest {
     "87021106, a server loses one of two disks, and another is unreachable",
     "87021191, two members of an open chunk are stopped shortly before an election",
     "87021236, each new leader must learn that a server is unreachable",
-    "87021247, two disks and a server are lost in turn"
+    "87021247, two disks and a server are lost in turn",
+    "87021297, a dead and an unreachable server must be given up between two elections",
+    "87021868, an uncertain replica can be copied only to the server whose disk failed"
   })
   void rareCombinationRecovers(long seed, String combination) {
     assertThat(LivenessRun.run(seed).violation()).as(combination).isEmpty();
