@@ -107,9 +107,9 @@ public final class ServerStatus {
     return server != null && server.isUnreachable() && isAlive();
   }
 
-  /** Whether it is dead or unreachable, so that its peers can get no data from it. */
-  public boolean isOutOfReach() {
-    return !isAlive() || isUnreachable();
+  /** Whether it is being drained while its peers can get no data from it. */
+  public boolean mayBeGivenUp() {
+    return isDraining() && (!isAlive() || isUnreachable());
   }
 
   /** Whether it is alive, and this leader does not know all its replicas yet. */

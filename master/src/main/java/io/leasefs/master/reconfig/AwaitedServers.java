@@ -62,9 +62,9 @@ public final class AwaitedServers {
   public void drainChanged(ServerId id) {
     givenUp.keySet().removeIf(known -> servers.find(known) == null);
     Server server = servers.find(id);
-    if (server == null || !servers.status(server).isDraining()) {
+    if (server == null || !servers.status(server).mayBeGivenUp()) {
       givenUp.remove(id);
-    } else if (byServer.containsKey(id) && servers.status(server).isOutOfReach()) {
+    } else if (byServer.containsKey(id)) {
       givenUp.put(id, Outage.of(server));
     }
   }

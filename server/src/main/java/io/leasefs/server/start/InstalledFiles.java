@@ -1,7 +1,6 @@
 package io.leasefs.server.start;
 
-import io.grpc.LoadBalancerRegistry;
-import io.grpc.NameResolverRegistry;
+import io.leasefs.server.rpc.GrpcProviders;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
@@ -33,9 +32,7 @@ public final class InstalledFiles {
     holdRuntimeLibraries();
     Thread.currentThread()
         .setContextClassLoader(new OpenJarLoader(ClassLoader.getSystemClassLoader()));
-    // gRPC looks for these at the first connection, and ignores the context class loader.
-    var _ = LoadBalancerRegistry.getDefaultRegistry();
-    var _ = NameResolverRegistry.getDefaultRegistry();
+    GrpcProviders.load();
   }
 
   /**
