@@ -66,6 +66,11 @@ public final class RoutedAdmin implements AdminApi {
   }
 
   @Override
+  public CompletableFuture<Space> space() {
+    return Futures.ifUnsupported(ask("free space", 0, AdminApi::space), AdminApi.super::space);
+  }
+
+  @Override
   public CompletableFuture<Void> drain(ServerId server, boolean undo) {
     return ask("drain " + server, 0, admin -> admin.drain(server, undo));
   }

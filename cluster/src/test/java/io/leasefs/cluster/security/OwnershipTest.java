@@ -89,7 +89,7 @@ class OwnershipTest {
       DeleteQuarantined CacheHolders Rebalance MoveLease AddMaster RemoveMaster TransferLeader
       CreateBackup ReadBackup ListRevoked SetRevoked Register Heartbeat Peer Copy ServerEvents Fault
       Scrub ChangeDisk DescribeHost ReadClock ListRegistered CheckLinks ProbeLinks
-      GetStatistics GetCopyRate SetCopyRate FinalizeUpgrade SetMaintenance CheckStop
+      Space GetStatistics GetCopyRate SetCopyRate FinalizeUpgrade SetMaintenance CheckStop
       """;
 
   private static final FilePath PATH = new FilePath("/shared/new");

@@ -368,6 +368,22 @@ public interface AdminApi {
 
   CompletableFuture<List<NodeStatus>> nodes();
 
+  /** The capacity of the live chunkservers. A disk that servers share counts for each. */
+  record Space(long totalBytes, long freeBytes) {
+    public static Space of(List<NodeStatus> nodes) {
+      List<NodeStatus> live =
+          nodes.stream().filter(node -> node.state() == NodeState.LIVE).toList();
+      return new Space(
+          live.stream().mapToLong(NodeStatus::totalBytes).sum(),
+          live.stream().mapToLong(NodeStatus::freeBytes).sum());
+    }
+  }
+
+  /** Unlike {@link #nodes}, this is cheap enough for every client of a large cluster to ask. */
+  default CompletableFuture<Space> space() {
+    return nodes().thenApply(Space::of);
+  }
+
   /** One chunkserver. */
   record NodeStatus(
       ServerId server,

@@ -1,7 +1,6 @@
 package io.leasefs.csi.volume;
 
 import io.leasefs.client.LeaseFs;
-import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 
@@ -34,11 +33,7 @@ public final class VolumeRoots {
 
   /** Counts the lengths of files, without the room that writers have reserved in the quota. */
   public Statistics statistics(String directory) {
-    long freeBytes =
-        LeaseFs.join(fs.admin().nodes()).stream()
-            .filter(node -> node.state() == AdminApi.NodeState.LIVE)
-            .mapToLong(AdminApi.NodeStatus::freeBytes)
-            .sum();
+    long freeBytes = LeaseFs.join(fs.admin().space()).freeBytes();
     QuotaUsage usage = fs.quota(directory);
     return new Statistics(
         Amount.of(

@@ -17,21 +17,14 @@ final class Capacity {
 
   /** Returns the space of the cluster, or the root's quota where that is smaller. */
   static Operations.Space of(LeaseFs fs, Inode root) {
-    long total = 0;
-    long free = 0;
-    for (AdminApi.NodeStatus node : LeaseFs.join(fs.admin().nodes())) {
-      if (node.state() == AdminApi.NodeState.LIVE) {
-        total += node.totalBytes();
-        free += node.freeBytes();
-      }
-    }
+    AdminApi.Space space = LeaseFs.join(fs.admin().space());
     int replication = fs.greeting().replication();
     QuotaUsage usage = usage(fs, root);
     long maxBytes = limit(usage.quota().maxBytes(), Long.MAX_VALUE);
     long maxFiles = limit(usage.quota().maxFiles(), usage.usedFiles() + FREE_FILES);
     return new Operations.Space(
-        Math.min(total / replication, maxBytes),
-        Math.clamp(maxBytes - usage.usedBytes(), 0, free / replication),
+        Math.min(space.totalBytes() / replication, maxBytes),
+        Math.clamp(maxBytes - usage.usedBytes(), 0, space.freeBytes() / replication),
         maxFiles,
         Math.max(0, maxFiles - usage.usedFiles()));
   }

@@ -59,6 +59,8 @@ import io.leasefs.proto.v1.RebalanceRequest;
 import io.leasefs.proto.v1.RemoveNodeRequest;
 import io.leasefs.proto.v1.SetCopyRateRequest;
 import io.leasefs.proto.v1.SetMaintenanceRequest;
+import io.leasefs.proto.v1.SpaceRequest;
+import io.leasefs.proto.v1.SpaceResponse;
 import io.leasefs.proto.v1.StatusRequest;
 import io.leasefs.proto.v1.WhyRequest;
 import io.leasefs.proto.v1.WhyResponse;
@@ -108,6 +110,23 @@ public interface AdminRpcs extends AdminApi {
   @Override
   default CompletableFuture<List<NodeStatus>> nodes() {
     return NODES.call(calls(), NodesRequest.getDefaultInstance());
+  }
+
+  Rpc<SpaceRequest, Space> SPACE =
+      TABLE.add(
+          AdminServiceGrpc.getSpaceMethod(),
+          Access.CLIENTS,
+          (admin, request) -> admin.space(),
+          space ->
+              SpaceResponse.newBuilder()
+                  .setTotalBytes(space.totalBytes())
+                  .setFreeBytes(space.freeBytes())
+                  .build(),
+          response -> new Space(response.getTotalBytes(), response.getFreeBytes()));
+
+  @Override
+  default CompletableFuture<Space> space() {
+    return SPACE.call(calls(), SpaceRequest.getDefaultInstance());
   }
 
   Rpc<DrainRequest, Void> DRAIN =
