@@ -107,6 +107,19 @@ describe("a mini-cluster", () => {
     assert.equal(await page.getByRole("cell", { name: "follower" }).count(), 2);
   });
 
+  it("filters and limits the chunkservers", async () => {
+    const servers = page.getByRole("region", { name: "Chunkservers" });
+    const filter = servers.getByRole("searchbox");
+    await filter.fill("CS2");
+    await servers.getByRole("row", { name: /cs1/ }).waitFor({ state: "detached" });
+    assert.deepEqual(await servers.locator(".server").allTextContents(), ["cs2"]);
+    await filter.fill("");
+    await servers.getByRole("row", { name: /cs1/ }).waitFor();
+    const limited = await fetch(`${origin}/console/overview?nodeLimit=1`);
+    const { nodes, matchingNodes } = await limited.json();
+    assert.deepEqual([nodes.length, matchingNodes], [1, 4]);
+  });
+
   it("shows a killed primary's successor, and the gap that the writer measured", async (t) => {
     await press("Start sample writer");
     [killed] = await shown(/(\w+) is the primary/);

@@ -10,6 +10,7 @@ import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClusterHealth;
 import io.leasefs.common.api.LockApi;
 import io.leasefs.common.api.MastersApi;
+import io.leasefs.common.api.NodeSearch;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
@@ -19,7 +20,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** Everything that the overview page shows, at a cost independent of the number of files. */
 final class Overview {
@@ -30,6 +33,11 @@ final class Overview {
 
   private static final int PROBLEM_ROWS = 50;
 
+  /**
+   * @param nodes the chunkservers that the request selected
+   * @param matchingNodes how many match the filter, regardless of the limit
+   * @param holders the chunkservers that appear in {@code lanes}
+   */
   record View(
       long now,
       long ttlMillis,
@@ -38,6 +46,8 @@ final class Overview {
       ClusterStatus status,
       ClusterHealth health,
       List<NodeStatus> nodes,
+      int matchingNodes,
+      List<NodeStatus> holders,
       List<Lane> lanes,
       List<ClientLanes.Row> clientLanes,
       Map<ServerId, List<Long>> renewals,
@@ -66,10 +76,16 @@ final class Overview {
     this.timeline = new Timeline(leader, recorder, host.terms());
   }
 
-  /** Parameters: {@code seconds} of history, and the {@code path} of the selected file. */
+  /**
+   * Parameters: {@code seconds} of history, and the {@code path} of the selected file. {@code
+   * nodeFilter} selects chunkservers, and {@code nodeLimit} returns only so many of them, those
+   * with problems first.
+   */
   View get(AdminRequest request) {
     int seconds = request.number("seconds", 60, MAX_SECONDS);
     Optional<FilePath> selected = request.parameter("path").map(FilePath::parse);
+    String filter = request.parameter("nodeFilter").orElse("");
+    int limit = request.number("nodeLimit", 0, Integer.MAX_VALUE);
     AdminApi admin = leader.admin();
     ClusterStatus status = await(admin.status());
     recorder.catchUp(status.term());
@@ -81,6 +97,13 @@ final class Overview {
     for (Lane.Bar bar : lanes.isEmpty() ? List.<Lane.Bar>of() : lanes.getFirst().bars()) {
       renewals.computeIfAbsent(bar.holder(), holder -> recorder.renewals().since(holder, since));
     }
+    List<NodeStatus> matching =
+        nodes.stream().filter(node -> NodeSearch.matches(node, filter)).toList();
+    Set<ServerId> holders =
+        lanes.stream()
+            .flatMap(lane -> lane.bars().stream())
+            .map(Lane.Bar::holder)
+            .collect(Collectors.toSet());
     return new View(
         now,
         host.terms().ttlNanos() / 1_000_000,
@@ -88,7 +111,9 @@ final class Overview {
         host.allowFaults(),
         status,
         ClusterHealth.of(status, masters()),
-        nodes,
+        limit == 0 ? matching : NodeSearch.problemsFirst(matching).stream().limit(limit).toList(),
+        matching.size(),
+        nodes.stream().filter(node -> holders.contains(node.server())).toList(),
         lanes,
         recorder.clientLanes(since),
         renewals,

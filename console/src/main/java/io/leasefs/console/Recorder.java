@@ -33,8 +33,11 @@ final class Recorder implements AutoCloseable {
   private static final int RECENT_CHUNKS = 48;
   private static final int FAILED_CHUNKS = 16;
 
-  /** A follower samples only this long after a page last asked. */
+  /** How long sampling continues after a page last asked. */
   private static final long WATCH_MILLIS = 60_000;
+
+  /** The leader of a cluster up to this size also samples while no page is open. */
+  private static final int FEW_SERVERS = 32;
 
   record EventLine(long millis, EventKind kind, String text) {}
 
@@ -49,6 +52,7 @@ final class Recorder implements AutoCloseable {
   private ClientLanes clients = new ClientLanes();
   private long term;
   private volatile long watchedMillis;
+  private volatile int servers;
 
   Recorder(Host host, Leader leader) {
     this.host = host;
@@ -62,7 +66,8 @@ final class Recorder implements AutoCloseable {
 
   private void sample() {
     try {
-      if (host.leading().getAsBoolean() || now() - watchedMillis < WATCH_MILLIS) {
+      if ((host.leading().getAsBoolean() && servers <= FEW_SERVERS)
+          || now() - watchedMillis < WATCH_MILLIS) {
         await(leader.admin().nodes().thenAccept(this::observe));
       }
     } catch (LeaseFsException e) {
@@ -74,6 +79,7 @@ final class Recorder implements AutoCloseable {
 
   private void observe(List<NodeStatus> nodes) {
     long now = now();
+    servers = nodes.size();
     for (NodeStatus node : nodes) {
       if (node.leases() > 0 && node.state() != NodeState.SILENT) {
         renewals.add(node.server(), now - node.silentNanos() / 1_000_000);

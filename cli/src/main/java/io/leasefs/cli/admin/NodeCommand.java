@@ -6,7 +6,6 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.cli.output.HumanValues;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi;
@@ -33,7 +32,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     description = "List, drain and remove chunkservers.",
     subcommands = {
-      NodeCommand.Ls.class,
+      NodeListCommand.class,
       NodeCommand.Get.class,
       NodeMaintenanceCommand.class,
       OkToStopCommand.class,
@@ -49,7 +48,7 @@ import picocli.CommandLine.Parameters;
           leasefs node get cs1
         """)
 final class NodeCommand extends CommandGroup {
-  private static Map<String, Object> json(NodeStatus node) {
+  static Map<String, Object> json(NodeStatus node) {
     return Json.object(
         "node",
         node.server().name(),
@@ -91,15 +90,10 @@ final class NodeCommand extends CommandGroup {
         node.disks().stream().map(Object::toString).toList());
   }
 
-  private static String state(NodeStatus node) {
+  static String state(NodeStatus node) {
     return node.state() == NodeState.SILENT
         ? "unresponsive"
         : node.state().name().toLowerCase(Locale.ROOT);
-  }
-
-  private static String maintenance(NodeStatus node) {
-    long left = node.maintenanceLeftNanos();
-    return left == 0 ? "" : " (maintenance, " + Quantities.duration(left) + " left)";
   }
 
   static NodeStatus find(BaseCommand command, String name) {
@@ -127,58 +121,6 @@ final class NodeCommand extends CommandGroup {
     return "give up the writes that only "
         + name
         + " has (the other replicas keep what was synced)";
-  }
-
-  @Command(
-      name = "ls",
-      description = "List the chunkservers.",
-      footer =
-          """
-
-          A node is 'live', 'unresponsive' (missing heartbeats, or unreachable for its peers;
-          'silent' in JSON), 'draining', 'drained' or 'dead'.
-          VERSION includes the highest feature level that the node supports.
-
-          Examples:
-            leasefs node ls
-            leasefs node ls -o wide
-          """)
-  static final class Ls extends BaseCommand {
-    @Override
-    protected int run() {
-      Listing listing =
-          out()
-              .listing(
-                  "NODE",
-                  "STATE",
-                  "ADDRESS",
-                  "RACK",
-                  ">LEASES",
-                  ">REPLICAS",
-                  ">FREE",
-                  ">LAST SEEN",
-                  "VERSION",
-                  "+SESSION",
-                  "+INCARNATION");
-      for (NodeStatus node : await(client().admin().nodes())) {
-        listing.add(
-            node.server().name(),
-            json(node),
-            node.server().name(),
-            state(node) + (node.slow() ? " (slow)" : "") + maintenance(node),
-            node.address().toString(),
-            node.rack(),
-            Long.toString(node.leases()),
-            Long.toString(node.replicas()),
-            node.totalBytes() == 0 ? "-" : Quantities.human(node.freeBytes()),
-            node.silentNanos() < 0 ? "never" : Quantities.duration(node.silentNanos()) + " ago",
-            ReleaseFields.text(node.release()),
-            node.session().toString(),
-            Long.toString(node.incarnation()));
-      }
-      listing.finish();
-      return ExitCode.DONE;
-    }
   }
 
   @Command(

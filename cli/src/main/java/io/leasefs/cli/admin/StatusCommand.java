@@ -5,7 +5,6 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.EventRows;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.OutputFormat;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
@@ -271,7 +270,11 @@ final class StatusCommand extends BaseCommand {
                 ? "; " + s.nodesInMaintenance() + " in maintenance"
                 : ""));
     if (!s.slowNodes().isEmpty()) {
-      lines.add("         slow: " + String.join(", ", slowNodes(s)));
+      lines.add(
+          "         slow: "
+              + (s.slowNodes().size() > ProblemLines.MAX_PER_KIND
+                  ? s.slowNodes().size() + " nodes: see 'leasefs node ls --filter slow'"
+                  : String.join(", ", slowNodes(s))));
     }
     if (s.disks().total() > 0) {
       lines.add(text(s.disks()));
@@ -363,13 +366,7 @@ final class StatusCommand extends BaseCommand {
 
   private static String problems(ClusterHealth health) {
     StringBuilder text = new StringBuilder();
-    for (Problem problem : health.problems()) {
-      text.append(problem.kind().isWarning() ? "\nwarning  " : "\nproblem  ")
-          .append(Printable.of(problem.cause()));
-      if (!problem.command().isEmpty()) {
-        text.append(": '").append(Printable.of(problem.command())).append("'");
-      }
-    }
+    ProblemLines.of(health.problems()).forEach(line -> text.append('\n').append(line));
     return text.toString();
   }
 

@@ -74,7 +74,7 @@ function overviewPage(overview) {
     healthCard(overview.health),
     div(
       "columns",
-      serversCard(overview.nodes),
+      serversCard(overview),
       mastersCard(state.masters),
       eventsCard(overview.events),
       rebalanceCard(overview.rebalance),

@@ -3,10 +3,10 @@
 /** @import { Overview, Server } from "./types.js" */
 import { h } from "./preact.js";
 import { bytes, count, duration, number, printable, time } from "./format.js";
-import { link, state, update } from "./store.js";
+import { link, refresh, state, update } from "./store.js";
 import { badge, card, div, meter, serverName, span, table } from "./widgets.js";
 
-const MAX_SERVERS = 100;
+const MAX_PROBLEMS_PER_KIND = 5;
 const HEALTH_STATES = {
   HEALTHY: ["good", "Healthy"],
   DEGRADED: ["warn", "Degraded"],
@@ -55,11 +55,15 @@ function health({ status, health: { state: word, problems } }) {
 
 /** The problems that `leasefs status` lists. @param {Overview["health"]} health */
 export function healthCard({ problems }) {
-  const rows = problems.map(({ cause, command }) => [
+  const shown = [...new Set(problems.map(({ kind }) => kind))].flatMap((kind) =>
+    problems.filter((problem) => problem.kind === kind).slice(0, MAX_PROBLEMS_PER_KIND),
+  );
+  const rows = shown.map(({ cause, command }) => [
     span("wrap", printable(cause)),
     command && h("code", null, printable(command)),
   ]);
-  return rows.length > 0 && card("Problems", null, table(["Cause", "Command"], rows));
+  const note = shown.length < problems.length && span("tools", "the first few of each kind");
+  return rows.length > 0 && card("Problems", note, table(["Cause", "Command"], rows));
 }
 
 /** @type {(label: ComponentChild, value: ComponentChild, ...detail: ComponentChild[]) => ComponentChild} */
@@ -199,10 +203,31 @@ function restartHint(server) {
   return div("note", `Restart ${server} with `, mini, " or ", compose);
 }
 
-/** @param {Server[]} servers */
-export function serversCard(servers) {
-  const live = servers.filter((server) => server.state === "LIVE");
-  const others = servers.filter((server) => server.state !== "LIVE");
+/** @type {(label: string, value: string, onChange: (text: string) => unknown) => ComponentChild} */
+function filterBox(label, value, onChange) {
+  /** @param {{ currentTarget: HTMLInputElement }} event */
+  const onInput = (event) => onChange(event.currentTarget.value);
+  return h("input", {
+    class: "tools",
+    type: "search",
+    placeholder: "Filter",
+    "aria-label": label,
+    value,
+    onInput,
+  });
+}
+
+/** @param {string} serverFilter */
+function filterServers(serverFilter) {
+  update({ serverFilter });
+  return refresh();
+}
+
+/** The master has filtered the servers, and put those with problems first. @param {Overview} overview */
+export function serversCard({ nodes, matchingNodes, status }) {
+  const all = status.nodesLive + status.nodesSilent + status.nodesDraining + status.nodesDead;
+  const killed = nodes.some((node) => node.server === state.killed && node.state !== "LIVE");
+  const hidden = matchingNodes - nodes.length;
   const headings = [
     "Name",
     "State",
@@ -217,26 +242,22 @@ export function serversCard(servers) {
   ];
   return card(
     "Chunkservers",
-    span("tools", `${live.length} of ${servers.length} live`),
-    table(headings, [...others, ...live].slice(0, MAX_SERVERS).map(serverCells)),
-    servers.length > MAX_SERVERS &&
-      div("note", "For the rest, run ", h("code", null, "leasefs node ls")),
-    others.some(({ server }) => server === state.killed) && restartHint(state.killed),
+    [
+      span("muted", `${number(status.nodesLive)} of ${number(all)} live`),
+      filterBox("Filter chunkservers", state.serverFilter, filterServers),
+    ],
+    table(headings, nodes.map(serverCells)),
+    all > 0 && !nodes.length && div("empty", "No chunkserver matches the filter."),
+    hidden > 0 && div("note", `${number(hidden)} more. Filter by name, rack, state or version.`),
+    killed && restartHint(state.killed),
   );
 }
 
 /** @param {Overview["events"]} events */
 export function eventsCard(events) {
-  /** @param {{ currentTarget: HTMLInputElement }} event */
-  const onInput = (event) => update({ eventFilter: event.currentTarget.value });
-  const filter = h("input", {
-    class: "tools",
-    type: "search",
-    placeholder: "Filter",
-    "aria-label": "Filter events",
-    value: state.eventFilter,
-    onInput,
-  });
+  const filter = filterBox("Filter events", state.eventFilter, (text) =>
+    update({ eventFilter: text }),
+  );
   const items = events
     .filter(({ text }) => text.toLowerCase().includes(state.eventFilter.toLowerCase()))
     .map(({ millis, kind, text }) =>

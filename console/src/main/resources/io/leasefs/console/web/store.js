@@ -4,6 +4,7 @@ import { get, messageOf, post, send } from "./api.js";
 
 /** A master that is paused or cut off must not look current for longer than this. */
 const POLL_TIMEOUT_MILLIS = 15_000;
+const MAX_SERVERS = 50;
 
 export const state = {
   /** @type {Session | undefined} */
@@ -42,6 +43,7 @@ export const state = {
   seconds: 30,
   chartSeconds: 300,
   eventFilter: "",
+  serverFilter: "",
   /** The text in the name filter, which reaches the address after a delay. */
   nameFilter: "",
 };
@@ -112,7 +114,12 @@ export async function refresh() {
     if (!state.session || state.overviewError) values.session = await get("session", {}, options);
     values.masters = await get("masters", {}, options);
     if ((values.session ?? state.session)?.admin) {
-      const parameters = { seconds: state.seconds, path: route().leases };
+      const parameters = {
+        seconds: state.seconds,
+        path: route().leases,
+        nodeFilter: state.serverFilter,
+        nodeLimit: MAX_SERVERS,
+      };
       Object.assign(values, received(await get("overview", parameters, options)));
     }
   } catch (error) {

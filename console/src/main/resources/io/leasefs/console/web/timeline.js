@@ -145,7 +145,7 @@ function emptyChart({ allowFaults }) {
 export function timelineCard(overview, now) {
   const axis = new Axis(now, state.seconds * 1000, overview.ttlMillis);
   const lanes = overview.lanes.map((lane) =>
-    withSuspectedFailure(lane, overview.nodes, overview.now),
+    withSuspectedFailure(lane, overview.holders, overview.now),
   );
   const selected = route().leases;
   if (selected && lanes[0]?.path !== selected)

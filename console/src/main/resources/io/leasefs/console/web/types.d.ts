@@ -11,6 +11,8 @@ export interface Overview {
   };
   status: Status;
   nodes: Server[];
+  matchingNodes: number;
+  holders: Server[];
   lanes: Lane[];
   clientLanes: ClientLane[];
   renewals: Record<string, number[]>;
@@ -113,6 +115,7 @@ export interface Status {
   reportsIn: boolean;
   nodesLive: number;
   nodesSilent: number;
+  nodesDraining: number;
   nodesDead: number;
   tolerance?: { servers: number; racks: number };
   canFinalize: boolean;
