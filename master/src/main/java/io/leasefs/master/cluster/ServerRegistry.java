@@ -54,6 +54,10 @@ public final class ServerRegistry {
     private boolean reportedInFull;
     private List<DiskReport> disks = List.of();
     private List<DiskId> blockedDrains = List.of();
+    private long totalBytes;
+
+    /** The order in which its disks get replicas; null after they have changed. */
+    private @Nullable List<DiskReport> diskTurns;
 
     /** Empty until its current incarnation has sent a heartbeat. */
     private List<DiskId> reportedDiskIds = List.of();
@@ -185,11 +189,7 @@ public final class ServerRegistry {
     }
 
     public long totalBytes() {
-      long sum = 0;
-      for (DiskReport disk : disks) {
-        sum += disk.totalBytes();
-      }
-      return sum;
+      return totalBytes;
     }
 
     /** Whether all its disks have failed, which it reports as a capacity of zero. */
@@ -203,10 +203,19 @@ public final class ServerRegistry {
      * others are too.
      */
     public @Nullable DiskReport nextDisk() {
+      if (diskTurns == null) {
+        diskTurns = computeDiskTurns();
+      }
+      return diskTurns.isEmpty()
+          ? null
+          : diskTurns.get(Math.floorMod(placements, diskTurns.size()));
+    }
+
+    private List<DiskReport> computeDiskTurns() {
       List<DiskReport> usable = new ArrayList<>(disks.size());
       long maxFree = 0;
       for (DiskReport disk : disks) {
-        if (!disk.full() && !disk.stalled() && !disk.details().draining() && hasDisk(disk.disk())) {
+        if (!disk.full() && !disk.stalled() && !disk.details().draining() && stillHas(disk)) {
           usable.add(disk);
           maxFree = Math.max(maxFree, disk.freeBytes());
         }
@@ -215,7 +224,7 @@ public final class ServerRegistry {
       usable.removeIf(
           disk -> disk.freeBytes() < Math.min(enough, disk.totalBytes() / 20 + AMPLE_BYTES));
       if (usable.size() <= 1) {
-        return usable.isEmpty() ? null : usable.getFirst();
+        return usable;
       }
       long minFree = usable.stream().mapToLong(DiskReport::freeBytes).min().orElseThrow();
       List<DiskReport> turns = new ArrayList<>(usable);
@@ -226,7 +235,31 @@ public final class ServerRegistry {
           }
         }
       }
-      return turns.get(Math.floorMod(placements, turns.size()));
+      return turns;
+    }
+
+    /** Saves the search for a working disk that the current incarnation has reported. */
+    private boolean stillHas(DiskReport disk) {
+      return (!reportedDiskIds.isEmpty() && !disk.failed()) || hasDisk(disk.disk());
+    }
+
+    private void setDisks(List<DiskReport> reported) {
+      List<DiskId> ids = new ArrayList<>(reported.size());
+      List<DiskId> blocked = new ArrayList<>();
+      totalBytes = 0;
+      for (DiskReport disk : reported) {
+        totalBytes += disk.totalBytes();
+        if (!disk.failed() || hasDisk(disk.disk())) {
+          ids.add(disk.disk());
+        }
+        if (disk.details().drainBlocked()) {
+          blocked.add(disk.disk());
+        }
+      }
+      disks = List.copyOf(reported);
+      reportedDiskIds = List.copyOf(ids);
+      blockedDrains = List.copyOf(blocked);
+      diskTurns = null;
     }
 
     /** The disks that the server has now, which may differ from those that it registered with. */
@@ -283,6 +316,21 @@ public final class ServerRegistry {
   private @Nullable List<Server> sorted;
 
   private Consumer<ServerId> reportListener = server -> {};
+  private Consumer<ServerId> changeListener = server -> {};
+  private long version;
+
+  /**
+   * Adds a listener that is called after each heartbeat of a server, when its stream ends, and when
+   * its log record changes or is removed.
+   */
+  public void onChanged(Consumer<ServerId> listener) {
+    changeListener = changeListener.andThen(listener);
+  }
+
+  /** Changes when a log record changes, and when a heartbeat stream begins or ends. */
+  public long version() {
+    return version;
+  }
 
   /** Adds a listener that is called whenever a server completes a full report. */
   public void onReported(Consumer<ServerId> listener) {
@@ -295,8 +343,12 @@ public final class ServerRegistry {
     for (ServerEntry entry : logged) {
       byId.put(entry.server(), entry);
     }
-    if (servers.keySet().retainAll(byId.keySet())) {
-      sorted = null;
+    for (Server server : all()) {
+      if (!byId.containsKey(server.id())) {
+        servers.remove(server.id());
+        sorted = null;
+        changed(server.id());
+      }
     }
     byId.values().forEach(entry -> sync(entry, now));
   }
@@ -308,6 +360,10 @@ public final class ServerRegistry {
       server = new Server(entry, now);
       servers.put(entry.server(), server);
       sorted = null;
+      changed(entry.server());
+      return server;
+    }
+    if (server.logged.equals(entry)) {
       return server;
     }
     if (server.logged.incarnation() != entry.incarnation()) {
@@ -325,7 +381,14 @@ public final class ServerRegistry {
       server.lastContactNanos = now;
     }
     server.logged = entry;
+    server.diskTurns = null;
+    changed(entry.server());
     return server;
+  }
+
+  private void changed(ServerId server) {
+    version++;
+    changeListener.accept(server);
   }
 
   public @Nullable Server find(ServerId id) {
@@ -376,6 +439,7 @@ public final class ServerRegistry {
     if (server != null) {
       server.connected = true;
       server.everConnected = true;
+      version++;
     }
   }
 
@@ -385,6 +449,7 @@ public final class ServerRegistry {
     if (server != null) {
       server.connected = false;
       server.disconnectedNanos = now;
+      changed(id);
     }
   }
 
@@ -395,18 +460,9 @@ public final class ServerRegistry {
       server.lastContactNanos = Math.max(server.lastContactNanos, receivedNanos);
       if (!disks.isEmpty()) {
         server.forgottenDisks.update(server.disks, disks, receivedNanos);
-        server.disks = List.copyOf(disks);
-        server.reportedDiskIds =
-            disks.stream()
-                .filter(disk -> !disk.failed() || server.hasDisk(disk.disk()))
-                .map(DiskReport::disk)
-                .toList();
-        server.blockedDrains =
-            disks.stream()
-                .filter(disk -> disk.details().drainBlocked())
-                .map(DiskReport::disk)
-                .toList();
+        server.setDisks(disks);
       }
+      changeListener.accept(id);
     }
   }
 

@@ -5,8 +5,6 @@ import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.edge.Clock;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSeal;
@@ -20,6 +18,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.AddStripe;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.restore.Origins;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
@@ -134,18 +133,11 @@ final class StripeEncoder {
     Encoding encoding = new Encoding(scheme, data, clock.nanos());
     Set<ServerId> taken = new HashSet<>();
     data.forEach(replica -> taken.add(replica.member().server()));
-    List<Placement> places =
-        Tolerated.get(
-                () ->
-                    placer.placesForParity(
-                        scheme.parity(), encoding.lengths().max().orElseThrow(), taken),
-                ErrorCode.NO_SPACE,
-                ErrorCode.STARTING,
-                ErrorCode.TOO_FEW_SERVERS)
-            .orElse(List.of());
+    List<Candidate> places =
+        placer.chooseForParity(scheme.parity(), encoding.lengths().max().orElseThrow(), taken);
     if (places.size() == scheme.parity()) {
       running.add(encoding);
-      places.forEach(place -> reserve(encoding, place));
+      places.forEach(place -> reserve(encoding, placer.place(place)));
     }
   }
 

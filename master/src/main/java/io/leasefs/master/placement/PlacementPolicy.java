@@ -53,6 +53,21 @@ public interface PlacementPolicy {
           Locality.ELSEWHERE,
           false);
     }
+
+    public Candidate withDistance(int other) {
+      return new Candidate(
+          server,
+          rack,
+          disk,
+          freeBytes,
+          totalBytes,
+          recentCreations,
+          leases,
+          load,
+          streams,
+          other,
+          slow);
+    }
   }
 
   /**

@@ -23,6 +23,10 @@ public final class RackSizes {
             && servers.entrySet().stream().map(Multiset.Entry::getCount).distinct().count() > 1;
   }
 
+  public int servers() {
+    return servers.size();
+  }
+
   /** Whether size makes a difference. It makes none with two racks, as every chunk needs both. */
   public boolean isWeighted() {
     return weighted;

@@ -1,7 +1,6 @@
 package io.leasefs.master.placement;
 
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
-import java.util.List;
 
 /** The free space that each kind of work must leave on a disk. */
 public enum SpaceReserve {
@@ -30,11 +29,6 @@ public enum SpaceReserve {
    */
   public long bytes(long totalBytes, double load) {
     return FULL_BYTES + (long) (totalBytes * (ofReplicas * load + ofCapacity));
-  }
-
-  /** The candidates that are not within the reserve. */
-  public List<Candidate> withRoom(List<Candidate> candidates) {
-    return candidates.stream().filter(candidate -> room(candidate) >= 0).toList();
   }
 
   /** The bytes that this work may add to the candidate's disk; negative within the reserve. */

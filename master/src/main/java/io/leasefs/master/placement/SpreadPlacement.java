@@ -144,7 +144,7 @@ public final class SpreadPlacement implements PlacementPolicy {
     }
   }
 
-  private static long mix(long value, long salt) {
+  static long mix(long value, long salt) {
     long z = (value ^ salt) * 0xbf58476d1ce4e5b9L;
     return z ^ (z >>> 31);
   }

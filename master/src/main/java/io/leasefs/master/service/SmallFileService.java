@@ -27,7 +27,6 @@ import io.leasefs.master.log.OperationResult.FilesWritten;
 import io.leasefs.master.log.OperationResult.Rejected;
 import io.leasefs.master.log.OperationResult.Reserved;
 import io.leasefs.master.log.OperationResult.Touched;
-import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.HeapGuard;
@@ -97,9 +96,7 @@ final class SmallFileService {
   private static List<Placement> place(
       ReplicaPlacer placer, int replication, List<ServerId> avoid, Locality writer) {
     Set<ServerId> without = Set.copyOf(avoid);
-    boolean enough =
-        SpaceReserve.WRITES.withRoom(placer.candidates(without)).size()
-            >= ControlSettings.minReplicas(replication);
+    boolean enough = placer.canAvoid(without, ControlSettings.minReplicas(replication));
     return placer.places(
         replication, SmallFiles.MAX_BATCH_BYTES, enough ? without : Set.of(), writer);
   }

@@ -11,7 +11,6 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry.Server;
-import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.placement.SpaceReserve;
@@ -45,8 +44,7 @@ final class CopyPlacer {
    */
   List<Placement> places(ChunkEntry source, int replication, Set<ServerId> avoided) {
     if (source.isHole()) {
-      boolean mayAvoid =
-          SpaceReserve.WRITES.withRoom(placer.candidates(avoided)).size() >= replication;
+      boolean mayAvoid = placer.canAvoid(avoided, replication);
       return placer.places(
           replication, source.spec().capacityBytes(), mayAvoid ? avoided : Set.of());
     }
@@ -110,8 +108,7 @@ final class CopyPlacer {
     }
     int wanted = places.size() >= least ? places.size() : goal;
     while (places.size() < wanted) {
-      Optional<Candidate> other =
-          placer.choose(source, SpaceReserve.WRITES.withRoom(placer.candidates(taken)));
+      Optional<Candidate> other = placer.choose(source, placer.candidatesForCopy(source, taken));
       if (other.isEmpty()) {
         break;
       }
@@ -149,12 +146,14 @@ final class CopyPlacer {
   private LeaseFsException tooFew(ChunkEntry source, int least, List<Placement> places) {
     long capacity = source.spec().capacityBytes();
     long full =
-        servers.where(ServerStatus::isResponsive).stream()
+        servers.all().stream()
+            .filter(server -> servers.status(server).isResponsive())
             .filter(server -> !server.disks().isEmpty())
             .filter(server -> places.stream().noneMatch(one -> one.server().equals(server.id())))
             .filter(
                 server ->
                     server.disks().stream().allMatch(disk -> lacksRoom(server, disk, capacity)))
+            .limit(least)
             .count();
     String problem =
         "chunk " + source.handle() + " is shared, and its copy needs " + least + " chunkservers";

@@ -10,8 +10,8 @@ import java.util.Optional;
 public final class Distances {
   private final Locality client;
 
-  Distances(Locality client, Collection<ServerEntry> servers) {
-    this.client = rackOfHost(client, servers).map(client::withRack).orElse(client);
+  Distances(Locality client, HostIndex hosts) {
+    this.client = hosts.rackOf(client).map(client::withRack).orElse(client);
   }
 
   /** The rack of the chunkservers on the client's host, unless there are none or they disagree. */
@@ -23,6 +23,11 @@ public final class Distances {
             .distinct()
             .toList();
     return racks.size() == 1 ? Optional.of(racks.getFirst()) : Optional.empty();
+  }
+
+  /** The client's rack; empty if it is unknown. */
+  String rack() {
+    return client.rack();
   }
 
   int to(ServerEntry server) {

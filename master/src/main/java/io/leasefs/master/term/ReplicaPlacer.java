@@ -14,21 +14,32 @@ import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.cluster.WriteStreams;
 import io.leasefs.master.log.Operation.Placement;
+import io.leasefs.master.placement.CandidateSampler;
+import io.leasefs.master.placement.CandidateSampler.Spread;
 import io.leasefs.master.placement.PlacementPolicy;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.placement.RackSizes;
+import io.leasefs.master.placement.SpaceNeed;
 import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
-/** Chooses servers for new replicas by applying the placement policy to the live servers. */
+/**
+ * Chooses servers for new replicas by applying the placement policy to a sample of the live
+ * servers.
+ */
 public final class ReplicaPlacer {
+  /** So many servers allow a chunk of any replication factor. */
+  private static final int ENOUGH_SERVERS = ControlSettings.minReplicas(Integer.MAX_VALUE);
+
   private final Clock clock;
   private final StateReads metadata;
   private final ServerView servers;
@@ -38,6 +49,11 @@ public final class ReplicaPlacer {
   private final WriteStreams writeStreams;
   private final PlacementPolicy policy;
   private final RandomSource random;
+
+  // Each includes the servers of the one before, and is used only if those are too few.
+  private final CandidateSampler inService;
+  private final CandidateSampler reachable;
+  private final CandidateSampler running;
 
   public ReplicaPlacer(
       Clock clock,
@@ -58,22 +74,40 @@ public final class ReplicaPlacer {
     this.writeStreams = writeStreams;
     this.policy = policy;
     this.random = random;
+    inService = sampler(ServerStatus::isPreferredForReplicas);
+    reachable = sampler(ReplicaPlacer::isReachable);
+    running = sampler(_ -> true);
   }
 
   /** Places the replicas of a new chunk in chain order; throws if too few servers qualify. */
   public List<Placement> places(
       int goal, long capacityBytes, Set<ServerId> without, Locality writer) {
-    List<Candidate> running = running(writer);
-    List<Candidate> candidates = except(without, preferred(running));
-    long withRoom =
-        SpaceReserve.WRITES.withRoom(candidates).stream()
-            .filter(one -> one.freeBytes() >= capacityBytes)
-            .count();
-    if (withRoom < ControlSettings.minReplicas(goal)) {
-      // Maintenance must not block writes while its servers are still running.
-      candidates = reachable(except(without, running), ControlSettings.minReplicas(goal));
+    Predicate<ServerId> accepts = except(without);
+    SpaceNeed need = SpaceNeed.outside(SpaceReserve.WRITES, capacityBytes);
+    Distances distances = new Distances(writer, servers.hosts());
+    Spread spread =
+        new Spread(goal, List.of(), servers.hosts().serversOf(writer), distances.rack());
+    int least = ControlSettings.minReplicas(goal);
+    List<Candidate> sample = inService.sample(need, accepts, spread);
+    if (sample.size() < ENOUGH_SERVERS) {
+      sample = preferred().sample(need, accepts, spread);
     }
-    return places(goal, capacityBytes, candidates, List.of(), rackSizes(), SpaceReserve.WRITES);
+    if (sample.size() < least) {
+      // Maintenance must not block writes while its servers are still running.
+      sample = reachableIfEnough(least, accepts).sample(need, accepts, spread);
+    }
+    List<Candidate> candidates = new ArrayList<>();
+    for (Candidate one : sample) {
+      Server server = Objects.requireNonNull(servers.find(one.server()));
+      candidates.add(one.withDistance(distances.to(server.logged())));
+    }
+    List<Candidate> chosen =
+        policy.choose(
+            candidates, List.of(), servers.rackSizes(), goal, capacityBytes, random.nextLong());
+    if (chosen.size() < least) {
+      throw tooFew(least, chosen.size(), capacityBytes, accepts);
+    }
+    return chosen.stream().map(this::place).toList();
   }
 
   /** As above, without a preference for any host or rack. */
@@ -81,36 +115,24 @@ public final class ReplicaPlacer {
     return places(goal, capacityBytes, without, Locality.UNKNOWN);
   }
 
-  private List<Placement> places(
-      int goal,
-      long capacityBytes,
-      List<Candidate> candidates,
-      List<String> racks,
-      RackSizes sizes,
-      SpaceReserve reserve) {
-    List<Candidate> chosen =
-        policy.choose(
-            reserve.withRoom(candidates), racks, sizes, goal, capacityBytes, random.nextLong());
-    int least = ControlSettings.minReplicas(goal);
-    if (chosen.size() >= least) {
-      return chosen.stream().map(this::place).toList();
-    }
-    if (candidates.size() >= least) {
-      throw new LeaseFsException(
+  private LeaseFsException tooFew(
+      int least, int found, long capacityBytes, Predicate<ServerId> accepts) {
+    if (running.countUpTo(least, SpaceNeed.NONE, accepts) == least) {
+      return new LeaseFsException(
           ErrorCode.NO_SPACE,
           "no chunkservers have room for another chunk of " + capacityBytes + " bytes",
           "free some space, or add chunkservers");
     }
-    if (serversAreReconnecting()) {
-      throw new LeaseFsException(
+    if (servers.areReconnecting(pauses.excusedNanos(clock.nanos()) > 0)) {
+      return new LeaseFsException(
           ErrorCode.STARTING, "the master is waiting for chunkservers to reconnect", "try again");
     }
-    throw new LeaseFsException(
+    return new LeaseFsException(
         ErrorCode.TOO_FEW_SERVERS,
         "a chunk needs at least "
             + least
             + " chunkservers with room for it, and "
-            + chosen.size()
+            + found
             + " can be reached",
         "start more chunkservers");
   }
@@ -120,34 +142,35 @@ public final class ReplicaPlacer {
    * one.
    */
   public boolean avoidsSlowServers(int goal, long capacityBytes) {
-    List<Candidate> candidates = SpaceReserve.WRITES.withRoom(candidates(Set.of()));
-    return policy.choose(candidates, List.of(), rackSizes(), goal, capacityBytes, 0).stream()
+    List<Candidate> candidates =
+        sample(goal, SpaceNeed.outside(SpaceReserve.WRITES, capacityBytes));
+    return policy
+        .choose(candidates, List.of(), servers.rackSizes(), goal, capacityBytes, 0)
+        .stream()
         .noneMatch(Candidate::slow);
   }
 
-  /** Places a stripe's parity on the racks that have least of its data. */
-  public List<Placement> placesForParity(int count, long lengthBytes, Set<ServerId> data) {
-    return places(
-        count,
-        lengthBytes,
-        candidates(data),
-        data.stream().map(this::rack).toList(),
-        RackSizes.EQUAL,
-        SpaceReserve.REPAIR);
+  /** Whether this many servers besides the given ones have room for clients' writes. */
+  public boolean canAvoid(Set<ServerId> avoided, int needed) {
+    SpaceNeed need = SpaceNeed.outside(SpaceReserve.WRITES, 0);
+    return preferred().countUpTo(needed, need, except(avoided)) == needed;
+  }
+
+  /** Chooses up to this many servers for parity, on the racks that have least of the stripe. */
+  public List<Candidate> chooseForParity(int count, long lengthBytes, Set<ServerId> data) {
+    List<String> racks = data.stream().map(this::rack).toList();
+    SpaceNeed need = SpaceNeed.outside(SpaceReserve.REPAIR, lengthBytes);
+    List<Candidate> candidates = preferred().sample(need, except(data), new Spread(count, racks));
+    return policy.choose(candidates, racks, RackSizes.EQUAL, count, lengthBytes, random.nextLong());
   }
 
   /** How racks are weighed for this chunk. A stripe is spread evenly, whatever their sizes. */
   public RackSizes rackSizes(ChunkEntry entry) {
-    RackSizes sizes = rackSizes();
+    RackSizes sizes = servers.rackSizes();
     boolean evenly =
         !sizes.isWeighted()
             || metadata.stripe(entry.handle()).filter(stripe -> !stripe.dissolving()).isPresent();
     return evenly ? RackSizes.EQUAL : sizes;
-  }
-
-  private RackSizes rackSizes() {
-    return new RackSizes(
-        servers.where(ServerStatus::occupiesRack).stream().map(Server::rack).toList());
   }
 
   /** Empty for an unknown server. */
@@ -160,7 +183,7 @@ public final class ReplicaPlacer {
    * chunk that is not coded, these are all.
    */
   public Predicate<ServerId> onSafeRack(ChunkEntry entry) {
-    List<String> racks = racks(metadata.read(view -> view.stripes().excludedServers(entry)));
+    List<String> racks = racks(restOfStripe(entry));
     int parity = metadata.stripe(entry.handle()).map(stripe -> stripe.scheme().parity()).orElse(1);
     return server -> Collections.frequency(racks, rack(server)) < parity;
   }
@@ -174,28 +197,29 @@ public final class ReplicaPlacer {
     return server -> Collections.frequency(racks, rack(server)) < racks.size();
   }
 
-  /** Whether a server may be missing only because this master has just started or resumed. */
-  private boolean serversAreReconnecting() {
-    boolean resumed = pauses.excusedNanos(clock.nanos()) > 0;
-    return servers.any(status -> status.isReconnecting(resumed));
-  }
-
   /** Chooses one of the candidates for an additional replica of a chunk. */
   public Optional<Candidate> choose(ChunkEntry entry, List<Candidate> candidates) {
-    List<ServerId> holders =
-        new ArrayList<>(metadata.read(view -> view.stripes().excludedServers(entry)));
-    entry.active().members().forEach(member -> holders.add(member.server()));
-    entry.learners().forEach(learner -> holders.add(learner.member().server()));
     return policy
         .choose(
             candidates,
-            racks(holders),
+            takenRacks(entry),
             rackSizes(entry),
             1,
             entry.spec().capacityBytes(),
             random.nextLong())
         .stream()
         .findFirst();
+  }
+
+  private List<String> takenRacks(ChunkEntry entry) {
+    List<ServerId> holders = new ArrayList<>(restOfStripe(entry));
+    entry.active().members().forEach(member -> holders.add(member.server()));
+    entry.learners().forEach(learner -> holders.add(learner.member().server()));
+    return racks(holders);
+  }
+
+  private Set<ServerId> restOfStripe(ChunkEntry entry) {
+    return metadata.read(view -> view.stripes().excludedServers(entry));
   }
 
   /** The rack of a replica that is being replaced is left out: it is free for the replacement. */
@@ -226,77 +250,161 @@ public final class ReplicaPlacer {
     return bytes / Math.max(1, server == null ? 0 : server.totalBytes());
   }
 
-  /** The targets for a stripe's member. Servers in maintenance count if no other can take it. */
+  /**
+   * Samples the targets for a repair, apart from the servers of the chunk's stripe. The result
+   * includes the best racks, and is empty only if no accepted server has room.
+   */
+  public List<Candidate> candidatesFor(ChunkEntry entry, Predicate<ServerId> accepts) {
+    Set<ServerId> stripe = restOfStripe(entry);
+    SpaceNeed need = SpaceNeed.free(entry.spec().capacityBytes());
+    return forRepair(entry, stripe).sample(need, except(stripe).and(accepts), oneMore(entry));
+  }
+
+  /** Samples the targets for a move in the background. */
+  public List<Candidate> candidatesForMove(ChunkEntry entry, Predicate<ServerId> accepts) {
+    SpaceNeed need = SpaceNeed.leaving(SpaceReserve.BACKGROUND, entry.spec().capacityBytes());
+    return preferred().sample(need, accepts, oneMore(entry));
+  }
+
+  /** Samples the targets for a copy on write. */
+  public List<Candidate> candidatesForCopy(ChunkEntry source, Set<ServerId> without) {
+    SpaceNeed need = SpaceNeed.outside(SpaceReserve.WRITES, source.spec().capacityBytes());
+    return preferred().sample(need, except(without), oneMore(source));
+  }
+
+  /** Samples the servers with this much space: at least the given number, if so many exist. */
+  public List<Candidate> sample(int count, SpaceNeed need) {
+    return preferred().sample(need, _ -> true, new Spread(count, List.of()));
+  }
+
+  /** Empty unless the server can take a replica now. The caller checks whether a chunk fits. */
+  public Optional<Candidate> candidate(ServerId server) {
+    return Optional.ofNullable(inService.find(server))
+        .or(() -> Optional.ofNullable(preferred().find(server)));
+  }
+
+  /** As above, for a repair of this chunk. */
+  public Optional<Candidate> candidateFor(ChunkEntry entry, ServerId server) {
+    Set<ServerId> stripe = restOfStripe(entry);
+    return Optional.of(server).filter(except(stripe)).map(forRepair(entry, stripe)::find);
+  }
+
+  /** Whether an accepted server can take a replica now. */
+  public boolean anyCandidate(Predicate<ServerId> accepts) {
+    return preferred().countUpTo(1, SpaceNeed.NONE, accepts) > 0;
+  }
+
+  /** All targets for a stripe's member. Visits every server. */
   public List<Candidate> candidatesForMember(ChunkEntry entry, Set<ServerId> without) {
-    List<Candidate> all = reachable(except(without, running(Locality.UNKNOWN)), 1);
-    List<Candidate> inService = all.stream().filter(this::isPreferred).toList();
-    Set<ServerId> holders = replicas.of(entry.handle()).keySet();
-    List<Candidate> free =
-        inService.stream().filter(one -> !holders.contains(one.server())).toList();
-    return inService.size() == all.size() || choose(entry, free).isEmpty() ? all : inService;
+    return all(forRepair(entry, without), without);
   }
 
-  /** The servers that can take a replica now, except the given ones. */
+  /** The servers that can take a replica now, except the given ones. Visits every server. */
   public List<Candidate> candidates(Set<ServerId> without) {
-    return except(without, preferred(running(Locality.UNKNOWN)));
+    return all(preferred(), without);
   }
 
-  /** The servers that can store a client's new chunk, including those in maintenance. */
-  public List<ServerId> writable(long capacityBytes) {
-    return SpaceReserve.WRITES.withRoom(running(Locality.UNKNOWN)).stream()
-        .filter(one -> one.freeBytes() >= capacityBytes)
-        .map(Candidate::server)
-        .filter(server -> servers.status(server).canStoreWrites())
+  private List<Candidate> all(CandidateSampler from, Set<ServerId> without) {
+    return servers.all().stream()
+        .map(Server::id)
+        .filter(except(without))
+        .flatMap(server -> Optional.ofNullable(from.find(server)).stream())
         .toList();
   }
 
+  /** All servers that can store a client's new chunk, including those in maintenance. */
+  public List<ServerId> writable(long capacityBytes) {
+    SpaceNeed need = SpaceNeed.outside(SpaceReserve.WRITES, capacityBytes);
+    return servers.all().stream()
+        .map(Server::id)
+        .filter(id -> Optional.ofNullable(reachable.find(id)).filter(need::isMetBy).isPresent())
+        .toList();
+  }
+
+  private Spread oneMore(ChunkEntry entry) {
+    return new Spread(1, takenRacks(entry));
+  }
+
+  /** A stripe's member goes to a server in maintenance if no other can take it. */
+  private CandidateSampler forRepair(ChunkEntry entry, Set<ServerId> stripe) {
+    if (stripe.isEmpty()) {
+      return preferred();
+    }
+    Predicate<ServerId> isFree = except(stripe).and(except(replicas.of(entry.handle()).keySet()));
+    return inService.countUpTo(1, SpaceNeed.free(entry.spec().capacityBytes()), isFree) > 0
+        ? inService
+        : reachableIfEnough(1, except(stripe));
+  }
+
   /** Leaves out the servers in maintenance, unless too few would remain for a chunk. */
-  private List<Candidate> preferred(List<Candidate> running) {
-    List<Candidate> inService = running.stream().filter(this::isPreferred).toList();
-    int needed = ControlSettings.minReplicas(running.size());
-    return inService.size() >= needed ? inService : reachable(running, needed);
+  private CandidateSampler preferred() {
+    int found = inService.countUpTo(ENOUGH_SERVERS, SpaceNeed.NONE, _ -> true);
+    if (found == ENOUGH_SERVERS) {
+      return inService;
+    }
+    int needed = running.countUpTo(ENOUGH_SERVERS, SpaceNeed.NONE, _ -> true);
+    return found >= needed ? inService : reachableIfEnough(needed, _ -> true);
   }
 
   /** Leaves out the servers that their peers cannot reach, unless too few would remain. */
-  private List<Candidate> reachable(List<Candidate> candidates, int needed) {
-    List<Candidate> reachable =
-        candidates.stream().filter(one -> !servers.status(one.server()).isUnreachable()).toList();
-    return reachable.size() >= needed ? reachable : candidates;
+  private CandidateSampler reachableIfEnough(int needed, Predicate<ServerId> accepts) {
+    return reachable.countUpTo(needed, SpaceNeed.NONE, accepts) == needed ? reachable : running;
   }
 
-  private static List<Candidate> except(Set<ServerId> without, List<Candidate> candidates) {
-    return candidates.stream().filter(one -> !without.contains(one.server())).toList();
+  private static Predicate<ServerId> except(Set<ServerId> without) {
+    return server -> !without.contains(server);
   }
 
-  private boolean isPreferred(Candidate candidate) {
-    return servers.status(candidate.server()).isPreferredForReplicas();
+  private static boolean isReachable(ServerStatus status) {
+    return !status.isUnreachable();
   }
 
-  private boolean isSlow(Server server) {
-    return servers.status(server).isSlow();
+  private CandidateSampler sampler(Predicate<ServerStatus> includes) {
+    CandidateSampler sampler = new CandidateSampler(new Eligible(includes), clock.nanos());
+    registry.onChanged(sampler::update);
+    return sampler;
   }
 
-  private List<Candidate> running(Locality writer) {
-    Distances distances = new Distances(writer, Lists.transform(servers.all(), Server::logged));
-    List<Candidate> candidates = new ArrayList<>();
-    for (Server server : servers.all()) {
-      var disk = server.nextDisk();
-      if (disk != null && servers.status(server).mayTakeReplica() && server.hasDisk(disk.disk())) {
-        candidates.add(
-            new Candidate(
-                server.id(),
-                server.rack(),
-                disk.disk(),
-                disk.freeBytes(),
-                disk.totalBytes(),
-                server.writeLoad(clock.nanos()),
-                servers.leases(server.id()),
-                load(server.id(), 0),
-                writeStreams.at(server.id()),
-                distances.to(server.logged()),
-                isSlow(server)));
-      }
+  /** The servers that may take a replica and meet a further condition. */
+  private final class Eligible implements CandidateSampler.Servers {
+    private final Predicate<ServerStatus> includes;
+
+    Eligible(Predicate<ServerStatus> includes) {
+      this.includes = includes;
     }
-    return candidates;
+
+    @Override
+    public List<ServerId> all() {
+      return Lists.transform(servers.all(), Server::id);
+    }
+
+    @Override
+    public @Nullable Candidate candidate(ServerId id) {
+      Server server = servers.find(id);
+      if (server == null) {
+        return null;
+      }
+      ServerStatus status = servers.status(server);
+      return status.mayTakeReplica() && includes.test(status) ? describe(server, status) : null;
+    }
+
+    private @Nullable Candidate describe(Server server, ServerStatus status) {
+      var disk = server.nextDisk();
+      if (disk == null) {
+        return null;
+      }
+      return new Candidate(
+          server.id(),
+          server.rack(),
+          disk.disk(),
+          disk.freeBytes(),
+          disk.totalBytes(),
+          server.writeLoad(clock.nanos()),
+          servers.leases(server.id()),
+          load(server.id(), 0),
+          writeStreams.at(server.id()),
+          Locality.ELSEWHERE,
+          status.isSlow());
+    }
   }
 }

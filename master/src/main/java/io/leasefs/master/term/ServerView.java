@@ -1,5 +1,6 @@
 package io.leasefs.master.term;
 
+import com.google.common.collect.Lists;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.lease.LeaseTerms;
@@ -16,6 +17,7 @@ import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.cluster.SlowServers;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.lease.Reconfiguration;
+import io.leasefs.master.placement.RackSizes;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.HashMap;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +34,30 @@ import org.jspecify.annotations.Nullable;
  * be used for. Control loop only, except {@link #slowServers}.
  */
 public final class ServerView implements Reconfiguration.Servers {
+  /** A summary of all servers, which is computed again only after one has come, gone or changed. */
+  private final class Summary<T> {
+    private final Supplier<T> compute;
+    private @Nullable T value;
+    private long version;
+
+    Summary(Supplier<T> compute) {
+      this.compute = compute;
+    }
+
+    T get() {
+      if (value == null || version != registry.version()) {
+        version = registry.version();
+        value = compute.get();
+      }
+      return value;
+    }
+  }
+
+  private final Summary<Integer> draining = new Summary<>(this::countDraining);
+  private final Summary<RackSizes> rackSizes = new Summary<>(this::measureRacks);
+  private final Summary<List<Server>> unconnected = new Summary<>(this::findUnconnected);
+  private final Summary<HostIndex> hosts =
+      new Summary<>(() -> new HostIndex(Lists.transform(all(), Server::logged)));
   private final MaintenanceTimers maintenance = new MaintenanceTimers();
   private final Map<ServerId, Integer> leaseCounts = new HashMap<>();
   private final ServerRegistry registry;
@@ -38,6 +65,9 @@ public final class ServerView implements Reconfiguration.Servers {
   private final StateReads state;
   private final Clock clock;
   private final ServerStatus.Sources sources;
+
+  /** Where {@link #countUpTo} begins, so that it does not pass the same dead servers each time. */
+  private int firstCounted;
 
   public ServerView(
       ServerRegistry registry,
@@ -103,6 +133,54 @@ public final class ServerView implements Reconfiguration.Servers {
       }
     }
     return false;
+  }
+
+  /** The number of servers for which the answer is yes, or the limit if there are more. */
+  public int countUpTo(int limit, Predicate<ServerStatus> question) {
+    List<Server> all = registry.all();
+    int start = firstCounted;
+    int count = 0;
+    for (int i = 0; i < all.size() && count < limit; i++) {
+      int position = (start + i) % all.size();
+      if (question.test(status(all.get(position))) && ++count == 1) {
+        firstCounted = position;
+      }
+    }
+    return count;
+  }
+
+  public int drainingCount() {
+    return draining.get();
+  }
+
+  /** The servers that are alive and not draining. One may count until its death is logged. */
+  public int inServiceCount() {
+    return rackSizes().servers();
+  }
+
+  RackSizes rackSizes() {
+    return rackSizes.get();
+  }
+
+  HostIndex hosts() {
+    return hosts.get();
+  }
+
+  /** Whether a server may be missing only because this master has just started or resumed. */
+  boolean areReconnecting(boolean masterResumed) {
+    return unconnected.get().stream().anyMatch(one -> status(one).isReconnecting(masterResumed));
+  }
+
+  private int countDraining() {
+    return where(ServerStatus::isDraining).size();
+  }
+
+  private RackSizes measureRacks() {
+    return new RackSizes(Lists.transform(where(ServerStatus::occupiesRack), Server::rack));
+  }
+
+  private List<Server> findUnconnected() {
+    return where(status -> status.isReconnecting(true));
   }
 
   /** The servers that readers should try last. Any thread. */
