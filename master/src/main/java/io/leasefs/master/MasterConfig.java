@@ -105,7 +105,7 @@ record MasterConfig(
   static final ConfigKey<List<ServerAddress>> NEW_CLUSTER_ASK =
       ConfigKey.addresses(
               "new-cluster.ask",
-              "admin addresses of chunkservers that must be new before a group begins a cluster")
+              "admin addresses of chunkservers that must be new before a master begins a cluster")
           .optional();
   static final ConfigKey<Long> INITIAL_FEATURE_LEVEL =
       ConfigKey.number(
@@ -199,11 +199,6 @@ record MasterConfig(
       throw invalid(
           "--restore cannot be combined with --peers unless --restore-master is set",
           "give all masters --restore-master with the id of the one that has the file");
-    }
-    if (config.find(NEW_CLUSTER_ASK).isPresent() && peers.size() < 2) {
-      throw invalid(
-          "--new-cluster-ask needs several masters in --peers",
-          "give a single master --cluster-file");
     }
   }
 

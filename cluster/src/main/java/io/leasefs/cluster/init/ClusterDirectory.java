@@ -126,7 +126,7 @@ final class ClusterDirectory {
     }
   }
 
-  /** Writes the files that are missing. */
+  /** Writes the files that are missing, and those that the operator does not edit. */
   void complete(
       Inventory inventory, Function<Host, DiskOptions> disks, ClusterCertificates certificates)
       throws IOException {
@@ -148,6 +148,7 @@ final class ClusterDirectory {
     if (host.hasMaster()) {
       certificates.provide(new Identity(host.master(), Role.MASTER), names, tls);
       createLikeOthers(settings, "master.conf", settings.master());
+      update(of(host).resolve("master.init.env"), settings.masterVariables());
       // A gateway is an administrator, so it runs only where a master's key gives as much access.
       certificates.provide(new Identity(HostSettings.GATEWAY, Role.ADMIN), names, tls);
       createLikeOthers(settings, "s3.conf", settings.gateway());
@@ -200,6 +201,12 @@ final class ClusterDirectory {
 
   private static String endpoint(Host gateway) {
     return "https://" + gateway.address(HostSettings.S3_PORT);
+  }
+
+  private static void update(Path file, String text) throws IOException {
+    if (!Files.exists(file) || !TextFiles.read(file).equals(text)) {
+      AtomicFiles.replace(file, text, "rw-------");
+    }
   }
 
   private static void create(Path file, String text) throws IOException {

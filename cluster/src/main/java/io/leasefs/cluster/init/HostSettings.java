@@ -26,6 +26,9 @@ record HostSettings(Inventory inventory, Host host, DiskOptions disks) {
   private static final int S3_ADMIN_PORT = 9001;
   private static final Path CERTIFICATES = Path.of("/etc/leasefs/tls");
 
+  /** Twice the usual number of masters, because their hosts may have lost all their disks. */
+  private static final int ASKED_CHUNKSERVERS = 6;
+
   /** Settings that a new server does not take from another host. */
   private static final Pattern OWN =
       Pattern.compile(
@@ -58,6 +61,20 @@ record HostSettings(Inventory inventory, Host host, DiskOptions disks) {
         + line("backup.dir", disks.backups())
         + (inventory.hosts().size() == 1 ? line("replication", 1) : "")
         + tls(host.master());
+  }
+
+  /** Release 0.5 refuses unknown settings in master.conf, but ignores unknown variables. */
+  String masterVariables() {
+    List<String> asked =
+        inventory.hosts().stream()
+            .limit(ASKED_CHUNKSERVERS)
+            .map(other -> other.address(CHUNKSERVER_ADMIN_PORT))
+            .toList();
+    return """
+        # 'leasefs init' rewrites this file. To override a variable, set it in master.env.
+        LEASEFS_NEW_CLUSTER_ASK=%s
+        """
+        .formatted(String.join(",", asked));
   }
 
   String chunkServer() {

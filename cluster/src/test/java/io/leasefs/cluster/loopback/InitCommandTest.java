@@ -58,11 +58,12 @@ class InitCommandTest {
   }
 
   @Test
-  void aLaterRunAddsChunkServersAndChangesNoFile() throws IOException {
+  void aLaterRunAddsChunkServersAndChangesOnlyTheListsOfHosts() throws IOException {
     init("a", "b").mustBe(0);
     Files.writeString(file("hosts/a/chunkserver.conf"), "rack: r2\n", StandardOpenOption.APPEND);
     Map<Path, String> before = contents("");
     before.remove(file("inventory"));
+    before.remove(file("hosts/a/master.init.env"));
 
     init("c", "b", "a").mustBe(0);
 
@@ -186,6 +187,21 @@ class InitCommandTest {
     CommandLineRun run = init("a");
     run.mustFail(4, "exists already");
     assertThat(run.err()).doesNotContain(" -f");
+  }
+
+  @Test
+  void mastersAskTheFirstChunkServersBeforeTheyBeginACluster() throws IOException {
+    init("a", "b", "c").mustBe(0);
+    Path variables = file("hosts/b/master.init.env");
+    assertThat(variables).content().endsWith("\nLEASEFS_NEW_CLUSTER_ASK=a:9811,b:9811,c:9811\n");
+    // Release 0.5 would refuse the setting, and did not write the file.
+    assertThat(file("hosts/b/master.conf")).content().doesNotContain("new-cluster");
+    Files.delete(variables);
+
+    init("d", "e", "f", "g", "h").mustBe(0);
+    init("--remove", "-f", "a").mustBe(0);
+
+    assertThat(variables).content().endsWith("=b:9811,c:9811,d:9811,e:9811,f:9811,g:9811\n");
   }
 
   @Test

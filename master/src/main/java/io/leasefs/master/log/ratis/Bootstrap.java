@@ -44,6 +44,9 @@ record Bootstrap(
   static Bootstrap decide(RatisSettings settings, boolean hasLog, Founding founding)
       throws IOException {
     if (settings.isAlone()) {
+      if (!hasLog) {
+        awaitNoObjection(founding);
+      }
       return new Bootstrap(settings.peers(), settings.peers(), false);
     }
     AtomicBoolean lost = new AtomicBoolean(!hasLog && founding.expectedCluster().isPresent());
@@ -84,6 +87,30 @@ record Bootstrap(
     }
   }
 
+  private static void awaitNoObjection(Founding founding) throws IOException {
+    Optional<String> reported = Optional.empty();
+    Optional<String> objection = founding.objection().get();
+    while (objection.isPresent()) {
+      if (!objection.equals(reported)) {
+        report(objection.get());
+        reported = objection;
+      }
+      try {
+        Thread.sleep(PAUSE_AFTER_OBJECTION);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IOException("interrupted while waiting for the chunkservers", e);
+      }
+      objection = founding.objection().get();
+    }
+  }
+
+  private static void report(String objection) {
+    logger.warn(
+        "no master has a log, and this one will not begin a new cluster; if there was one, mount its disks or restore a backup reason=\"{}\"",
+        objection);
+  }
+
   private static Bootstrap askPeers(RatisSettings settings, Founding founding, AtomicBoolean lost)
       throws InterruptedException {
     try (PeerSurvey survey = new PeerSurvey(settings)) {
@@ -97,9 +124,7 @@ record Bootstrap(
           }
           if (!objection.get().equals(reported) || survey.shouldWarn()) {
             reported = objection.get();
-            logger.warn(
-                "no master has a log, and this one will not begin a new cluster; if there was one, mount its disks or restore a backup reason=\"{}\"",
-                reported);
+            report(reported);
           }
           Thread.sleep(PAUSE_AFTER_OBJECTION);
           continue;

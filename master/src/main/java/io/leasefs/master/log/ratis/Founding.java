@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * What keeps a group of masters without logs from beginning a new cluster.
+ * What keeps masters without logs from beginning a new cluster.
  *
  * @param evidence why this master knows that a cluster exists
  * @param restoring whether the group is being restored, so that this master asks to be added

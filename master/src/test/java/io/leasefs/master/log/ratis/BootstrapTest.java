@@ -9,7 +9,10 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -24,6 +27,21 @@ class BootstrapTest {
   private static final int MAX_CONNECTIONS = 16;
 
   private final Queue<Socket> connections = new ConcurrentLinkedQueue<>();
+
+  @Test
+  void aSingleMasterWithoutALogWaitsUntilNothingObjects(@TempDir Path folder) throws IOException {
+    ServerId self = new ServerId("a");
+    var peers = new TreeMap<>(Map.of(self, new ServerAddress("127.0.0.1", 0)));
+    RatisSettings settings = new RatisSettings(self, folder, peers, 100);
+    Queue<Optional<String>> answers =
+        new ArrayDeque<>(List.of(Optional.of("cs1 is silent"), Optional.empty()));
+    Founding founding = new Founding(Optional.empty(), false, answers::remove);
+
+    Bootstrap.decide(settings, true, founding);
+    assertThat(answers).hasSize(2);
+    Bootstrap.decide(settings, false, founding);
+    assertThat(answers).isEmpty();
+  }
 
   /** The other masters keep reconnecting while one restarts. */
   @Test
