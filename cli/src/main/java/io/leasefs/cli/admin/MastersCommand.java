@@ -9,6 +9,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MastersApi;
+import io.leasefs.common.api.MastersApi.MasterState;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -19,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
@@ -56,6 +58,13 @@ final class MastersCommand extends CommandGroup {
 
   static String state(MasterStatus master) {
     return master.stuck() ? "stuck" : role(master);
+  }
+
+  /** Empty for a master that does not answer, because its position in the log is not known. */
+  static Optional<Long> lag(MasterStatus master) {
+    return master.state() == MasterState.UNREACHABLE
+        ? Optional.empty()
+        : Optional.of(master.lagEntries());
   }
 
   private static String role(MasterStatus master) {
@@ -133,7 +142,7 @@ final class MastersCommand extends CommandGroup {
             master.adminAddress().map(Object::toString).orElse("-"),
             Long.toString(master.term()),
             master.appliedIndex() < 0 ? "-" : Long.toString(master.appliedIndex()),
-            Long.toString(master.lagEntries()),
+            lag(master).map(Object::toString).orElse("-"),
             ReleaseFields.text(master.release()));
       }
       listing.finish();

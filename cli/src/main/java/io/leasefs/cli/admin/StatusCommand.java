@@ -250,10 +250,12 @@ final class StatusCommand extends BaseCommand {
       if (!master.id().equals(s.leader())) {
         lines.add(
             String.format(
-                "         %s, %s, %s behind, version %s",
+                "         %s, %s%s, version %s",
                 master.id(),
                 MastersCommand.state(master),
-                Quantities.count(master.lagEntries(), "entry", "entries"),
+                MastersCommand.lag(master)
+                    .map(lag -> ", " + Quantities.count(lag, "entry", "entries") + " behind")
+                    .orElse(""),
                 ReleaseFields.text(master.release())));
       }
     }

@@ -67,7 +67,10 @@ public final class ErrorReport {
                       "retryable", code.exitCode() == 6))));
       return;
     }
-    err.println("leasefs: " + command + ": " + Printable.of(String.valueOf(error.getMessage())));
+    // The client's messages begin with the operation, which may have the name of the command.
+    String message = Printable.of(String.valueOf(error.getMessage()));
+    String prefix = command + ": ";
+    err.println("leasefs: " + (message.startsWith(prefix) ? message : prefix + message));
     String hint = hint();
     if (hint != null) {
       err.println("hint: " + Printable.of(hint));

@@ -87,6 +87,7 @@ final class Examination {
         servers.size(),
         hosts.size(),
         links.values().stream().mapToInt(List::size).sum(),
+        client.tls().isPresent(),
         List.copyOf(findings));
   }
 

@@ -29,8 +29,8 @@ final class MemberRules {
               "masters",
               "there is no leader",
               "start a majority of the masters, and let them reach each other's Raft ports;"
-                  + " if a majority is lost for good, stop a surviving master, run"
-                  + " 'leasefs masters backup --from DATA_DIR FILE' on its host, and restore that file"));
+                  + " if a majority has lost its data, restart all masters with the setting"
+                  + " 'restore.master: ID', which names a survivor; see docs/operating/restore.md"));
     }
     for (MasterStatus master : all) {
       if (master.state() == MasterState.UNREACHABLE) {

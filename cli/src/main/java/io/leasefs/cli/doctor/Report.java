@@ -19,8 +19,9 @@ import java.util.stream.Collectors;
  *
  * @param examined the servers that described their hosts
  * @param links the connections that were tested
+ * @param secure whether those use TLS
  */
-record Report(int servers, int examined, int links, List<Finding> findings) {
+record Report(int servers, int examined, int links, boolean secure, List<Finding> findings) {
   private static final int MAX_LINES_PER_CHECK = 10;
 
   Report {
@@ -78,7 +79,8 @@ record Report(int servers, int examined, int links, List<Finding> findings) {
       lines.add(
           "%-13s %s"
               .formatted(
-                  words(check), own.isEmpty() ? withoutFindings() : words(own.getFirst().level())));
+                  words(check),
+                  own.isEmpty() ? withoutFindings(check) : words(own.getFirst().level())));
       lines.addAll(details(own));
     }
     lines.add(
@@ -93,9 +95,12 @@ record Report(int servers, int examined, int links, List<Finding> findings) {
     return lines.stream().map(Printable::of).collect(Collectors.joining("\n"));
   }
 
-  private String withoutFindings() {
+  private String withoutFindings(Check check) {
     if (examined == 0) {
       return words(Level.NOT_CHECKED);
+    }
+    if (check == Check.CERTIFICATES && !secure) {
+      return "none (TLS is off)";
     }
     return examined == servers ? "ok" : "ok on " + examined + " of " + servers + " servers";
   }

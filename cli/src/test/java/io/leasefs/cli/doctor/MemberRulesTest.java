@@ -30,6 +30,7 @@ class MemberRulesTest {
   @Test
   void groupNeedsALeader() {
     assertThat(MemberRules.masters(Map.of("m1", List.of(master("m1", MasterState.FOLLOWER)))))
+        .allMatch(finding -> finding.hint().contains("restore.master"))
         .extracting(Finding::message)
         .containsExactly("there is no leader");
   }

@@ -601,8 +601,8 @@ public final class MasterRouter {
             ErrorCode.UNREACHABLE,
             what + ": " + noLeader.getMessage(),
             "start a majority of the masters; see 'leasefs masters ls';"
-                + " if a majority is lost for good, stop a surviving master, run"
-                + " 'leasefs masters backup --from DATA_DIR FILE' on its host, and restore that file",
+                + " if a majority has lost its data, restart all masters with the setting"
+                + " 'restore.master: ID', which names a survivor; see docs/operating/restore.md",
             failure);
       }
       if (waiting != null && edges.clock().nanos() - waitingNanos < ATTEMPT_NANOS) {

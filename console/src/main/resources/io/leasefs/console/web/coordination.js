@@ -40,7 +40,7 @@ export function mastersCard(masters) {
     span("muted", master.address),
     master.term,
     number(master.appliedIndex),
-    count(master.lagEntries, "entry", "entries"),
+    master.state === "UNREACHABLE" ? "unknown" : count(master.lagEntries, "entry", "entries"),
   ]);
   return card(
     "Masters",
