@@ -3,7 +3,7 @@
 
 all_steps() {
   # A new cluster on data disks.
-  step install kill_primary add_user add_disk reinstall
+  step install kill_primary add_user expiring_user add_disk reinstall
   # A cluster, and a directory leasefs-cluster, from release 0.5.
   step install_previous upgrade move_master go_back finalize renew lose_two_masters lose_all_masters
   step replace_running_host replace_dead_host
@@ -132,6 +132,19 @@ step_add_user() {
   on client 'leasefs context ls | grep fs1:9800,fs2:9800,fs3:9800'
 }
 
+step_expiring_user() {
+  on desk '
+    as_guest() { LEASEFS_TLS_CERT=guest/guest.crt LEASEFS_TLS_KEY=guest/guest.key LEASEFS_TLS_CA=guest/ca.crt leasefs "$@"; }
+    leasefs certs issue guest --days 20 --dir leasefs-cluster/ca --out guest
+    as_guest whoami
+    leasefs doctor | grep "warning: client guest: the certificate expires"
+    curl -fsS --cacert guest/ca.crt --cert guest/guest.crt --key guest/guest.key https://fs{1,2,3}:9801/metrics |
+      grep "^leasefs_tls_client_certificate_expiry_seconds.*guest"
+    leasefs certs renew guest/guest.crt --dir leasefs-cluster/ca
+    as_guest whoami
+    leasefs doctor | grep -E "^certificates +ok"'
+}
+
 step_add_disk() {
   start_writer
   on desk 'leasefs init -q fs2 --disk /absent/leasefs; refused "/absent does not exist" send fs2'
@@ -179,7 +192,7 @@ step_install_previous() {
     leasefs put -p /usr/bin/bash /data/bash
     cp -a leasefs-cluster as-released
     leasefs init -q
-    diff -r as-released leasefs-cluster'
+    diff -r -x master.init.env as-released leasefs-cluster'
   step_add_user
 }
 
@@ -304,14 +317,20 @@ step_lose_two_masters() {
 }
 
 step_lose_all_masters() {
+  local host
   on desk 'leasefs masters backup restore.backup'
   lose_masters fs1 fs2 fs3
   on fs3 'retry sudo journalctl -q -u leasefs@master --grep "will not begin a new cluster"'
   on desk 'refused "was not reached" leasefs wait --for leader --timeout 10s'
-  # New machines would not remember the cluster either.
+  # New machines do not remember the cluster, but the chunkservers do.
   on desk 'for host in fs1 fs2 fs3; do
       ssh $host "sudo systemctl stop leasefs@master && sudo rm /var/lib/leasefs-state/master /etc/leasefs/master.conf"
-    done'
+    done
+    for host in fs1 fs2 fs3; do send $host; done'
+  for host in fs1 fs2 fs3; do
+    on $host 'retry sudo journalctl -q -u leasefs@master --grep "9811 belongs to a cluster"'
+  done
+  on desk 'refused "was not reached" leasefs wait --for leader --timeout 10s'
   page hosts "If no master has its directory"
   resume_service
 }

@@ -204,6 +204,15 @@ groups:
           description: "Renew the certificate or its CA. The log reports a refused renewal."
           runbook: "docs/operating/runbooks.md#certificates-expire"
 
+      # Only one master may have seen the renewed certificate.
+      - alert: LeaseFsClientCertificateExpiring
+        expr: max by (job, client) (leasefs_tls_client_certificate_expiry_seconds) - time() < 30 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of the client {{ $labels.client }} expires within 30 days."
+          description: "Renew it, and let the client connect with the new one. If the user has left, revoke the name."
+          runbook: "docs/operating/runbooks.md#certificates-expire"
+
       - alert: LeaseFsWritesBlocked
         expr: max by (job) (leasefs_cluster_problems{kind=~"too_few_servers|no_space"}) > 0
         for: 1m

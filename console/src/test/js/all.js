@@ -213,8 +213,11 @@ describe("a mini-cluster", () => {
     for (const expression of [...queries, ...(rules.match(/(leasefs|jvm)_\w+/g) ?? [])]) {
       if ((await query(expression)).length === 0) empty.push(expression);
     }
-    // This cluster has no certificates. SecureClusterTest checks that metric.
-    assert.deepEqual(empty, ["leasefs_tls_certificate_expiry_seconds"]);
+    // This cluster has no certificates. SecureClusterTest and ClientCertificatesTest check these.
+    assert.deepEqual(empty, [
+      "leasefs_tls_certificate_expiry_seconds",
+      "leasefs_tls_client_certificate_expiry_seconds",
+    ]);
   });
 
   it("shows a writer moving to a new chunk when its primary freezes", async () => {

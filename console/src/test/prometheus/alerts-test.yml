@@ -373,3 +373,22 @@ tests:
               summary: "The certificate chain of cs1 expires within 30 days."
               description: "Renew the certificate or its CA. The log reports a refused renewal."
               runbook: "docs/operating/runbooks.md#certificates-expire"
+
+  # After 40 minutes, the client connects to another master with a renewed certificate.
+  - interval: 1m
+    input_series:
+      - series: leasefs_tls_client_certificate_expiry_seconds{job="leasefs",instance="m1",client="etl"}
+        values: 2593200+0x60
+      - series: leasefs_tls_client_certificate_expiry_seconds{job="leasefs",instance="m2",client="etl"}
+        values: 2593200+0x39 31536000+0x20
+    alert_rule_test:
+      - { alertname: LeaseFsClientCertificateExpiring, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsClientCertificateExpiring
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning, client: etl }
+            exp_annotations:
+              summary: "The certificate of the client etl expires within 30 days."
+              description: "Renew it, and let the client connect with the new one. If the user has left, revoke the name."
+              runbook: "docs/operating/runbooks.md#certificates-expire"
+      - { alertname: LeaseFsClientCertificateExpiring, eval_time: 50m, exp_alerts: [] }

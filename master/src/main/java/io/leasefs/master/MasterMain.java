@@ -40,6 +40,7 @@ import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLines;
 import io.leasefs.server.events.EventLog;
 import io.leasefs.server.events.ReassignmentLog;
+import io.leasefs.server.metrics.ClientCertificateMetrics;
 import io.leasefs.server.metrics.ClusterMetrics;
 import io.leasefs.server.metrics.EventMetrics;
 import io.leasefs.server.rpc.MasterGroupServer;
@@ -158,6 +159,9 @@ public final class MasterMain {
                 process.metrics(),
                 master.operators(Endpoints::internal),
                 group.api(Endpoints::internal))
+            ::refresh);
+    admin.beforeScrape(
+        new ClientCertificateMetrics(process.metrics(), process.access().clientCertificates())
             ::refresh);
     process.monitor(new EventMetrics(process.metrics(), events)::update);
     installPlugins(process, mine, master, state, group, admin, clock);

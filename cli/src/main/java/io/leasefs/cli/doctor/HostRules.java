@@ -8,11 +8,13 @@ import io.leasefs.common.api.DiagnosticsApi.Limits;
 import io.leasefs.common.api.DiagnosticsApi.Mount;
 import io.leasefs.common.api.DiagnosticsApi.Target;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /** Judges the certificates, file systems and limits that servers report. */
@@ -37,6 +39,7 @@ final class HostRules {
           findings.addAll(limits(server.name(), host.limits()));
           host.mounts().forEach(mount -> findings.addAll(mount(server.name(), mount)));
         });
+    findings.addAll(clients(hosts.values(), wallMillis));
     findings.addAll(sharing(hosts));
     return findings;
   }
@@ -72,11 +75,30 @@ final class HostRules {
             expired ? Level.ERROR : Level.WARNING,
             Check.CERTIFICATES,
             name,
-            "the certificate or its CA "
-                + (expired ? "expired" : "expires")
-                + " at "
-                + Quantities.instant(expiryMillis),
+            "the certificate or its CA " + expiresAt(expiryMillis, wallMillis),
             "run 'leasefs certs renew', or first 'leasefs certs renew-ca', and replace the files; no restart is needed"));
+  }
+
+  /** Only one master may have seen a renewal. An expired client is no error of the cluster. */
+  private static List<Finding> clients(Collection<HostReport> hosts, long wallMillis) {
+    Map<String, Long> latest = new TreeMap<>();
+    for (HostReport host : hosts) {
+      host.clientExpiryMillis().forEach((name, expiry) -> latest.merge(name, expiry, Math::max));
+    }
+    return latest.entrySet().stream()
+        .filter(client -> client.getValue() - wallMillis < RENEW_MILLIS)
+        .map(
+            client ->
+                Check.CERTIFICATES.warning(
+                    "client " + client.getKey(),
+                    "the certificate " + expiresAt(client.getValue(), wallMillis),
+                    "renew it with 'leasefs certs renew' or 'leasefs init --renew'; this warning ends when the client connects with the new one, or is revoked"))
+        .toList();
+  }
+
+  private static String expiresAt(long expiryMillis, long wallMillis) {
+    return (expiryMillis <= wallMillis ? "expired at " : "expires at ")
+        + Quantities.instant(expiryMillis);
   }
 
   static List<Finding> limits(String name, Limits limits) {

@@ -67,6 +67,20 @@ class HostRulesTest {
   }
 
   @Test
+  void aClientIsJudgedByTheLatestCertificateThatAnyMasterHasSeen() {
+    Map<Target, HostReport> masters =
+        Map.of(
+            new Target("master1", true, CS1.address()),
+            withClients(Map.of("late", 99 * DAY, "renewed", 101 * DAY)),
+            new Target("master2", true, CS1.address()),
+            withClients(Map.of("soon", 129 * DAY, "renewed", 130 * DAY)));
+    assertThat(HostRules.judge(masters, 100 * DAY))
+        .allMatch(finding -> finding.level() == Level.WARNING)
+        .extracting(Finding::server)
+        .containsExactly("client late", "client soon");
+  }
+
+  @Test
   void onlyDisksOfChunkserversCountAsShared() {
     Target master = new Target("master1", true, CS1.address());
     assertThat(
@@ -84,6 +98,11 @@ class HostRulesTest {
   @Test
   void diskThatCannotBeExaminedIsOneError() {
     assertLevel(HostRules.mount("cs1", Mount.failed("/d", "no answer")), Level.ERROR);
+  }
+
+  private static HostReport withClients(Map<String, Long> expiries) {
+    return new HostReport(
+        Optional.empty(), 999 * DAY, "", new Limits(1, 4096, 1, GIB, 4 * GIB), List.of(), expiries);
   }
 
   private static Mount disk(String path, String id) {

@@ -4,6 +4,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -45,13 +46,25 @@ public interface DiagnosticsApi {
    * @param admin the admin port, unless it is on loopback or the server has an external listener
    * @param certificateExpiryMillis Unix time; 0 without TLS
    * @param reloadProblem why the TLS files on disk are not in use; otherwise empty
+   * @param clientExpiryMillis when the certificates of a master's clients expire, by name
    */
   record HostReport(
       Optional<ServerAddress> admin,
       long certificateExpiryMillis,
       String reloadProblem,
       Limits limits,
-      List<Mount> mounts) {}
+      List<Mount> mounts,
+      Map<String, Long> clientExpiryMillis) {
+    /** A server that reports no clients. */
+    public HostReport(
+        Optional<ServerAddress> admin,
+        long certificateExpiryMillis,
+        String reloadProblem,
+        Limits limits,
+        List<Mount> mounts) {
+      this(admin, certificateExpiryMillis, reloadProblem, limits, mounts, Map.of());
+    }
+  }
 
   /** The limits of a process. {@code memoryBytes} is that of its machine or container. */
   record Limits(

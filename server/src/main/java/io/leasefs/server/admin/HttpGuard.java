@@ -46,7 +46,11 @@ final class HttpGuard {
     Optional<Identity> caller = Optional.empty();
     try {
       caller = certificate.map(Identity::of);
-      caller.ifPresent(access::check);
+      if (caller.isPresent()) {
+        access.check(caller.get());
+        long expiryMillis = certificate.orElseThrow().getNotAfter().toInstant().toEpochMilli();
+        access.clientCertificates().record(caller.get(), expiryMillis);
+      }
     } catch (LeaseFsException e) {
       return audience == Audience.ANYONE
           ? page.apply(Optional.empty())

@@ -56,7 +56,13 @@ public abstract class HostDiagnostics implements DiagnosticsApi {
                 process.tls().map(tls -> tls.expiry().toEpochMilli()).orElse(0L),
                 process.tls().flatMap(Tls::reloadProblem).orElse(""),
                 limits(),
-                mounts.inspect(directories.get())));
+                mounts.inspect(directories.get()),
+                clientExpiryMillis()));
+  }
+
+  /** Only masters report these, because every client connects to one. */
+  Map<String, Long> clientExpiryMillis() {
+    return Map.of();
   }
 
   /** A server with an external listener does not know to which port its admin port is mapped. */

@@ -11,6 +11,7 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.DiagnosticsClient;
+import io.leasefs.server.security.ClientCertificates;
 import io.leasefs.server.start.ServerKeys;
 import io.leasefs.server.start.ServerProcess;
 import java.util.ArrayList;
@@ -24,6 +25,7 @@ import java.util.function.Supplier;
 /** The diagnostics of a master, which supplies the addresses that chunkservers test. */
 public final class MasterDiagnostics extends HostDiagnostics {
   private final Supplier<Map<ServerId, Endpoints>> registered;
+  private final ClientCertificates clients;
   private final MastersApi group;
   private final Function<Endpoints, ServerAddress> side;
 
@@ -43,6 +45,12 @@ public final class MasterDiagnostics extends HostDiagnostics {
     this.registered = registered;
     this.group = group;
     this.side = side;
+    this.clients = process.access().clientCertificates();
+  }
+
+  @Override
+  Map<String, Long> clientExpiryMillis() {
+    return clients.expiryMillis(System.currentTimeMillis());
   }
 
   @Override

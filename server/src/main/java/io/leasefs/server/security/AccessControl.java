@@ -24,6 +24,7 @@ public final class AccessControl {
 
   private final int maxCalls;
   private final Map<String, Set<OpenCall>> open = new HashMap<>(); // guarded by this
+  private final ClientCertificates clientCertificates = new ClientCertificates(this::isRevoked);
   private volatile @Nullable Set<String> revoked;
   private volatile Consumer<AuditEvent> auditLog = event -> {};
 
@@ -33,6 +34,11 @@ public final class AccessControl {
    */
   public AccessControl(int maxCalls) {
     this.maxCalls = maxCalls;
+  }
+
+  /** The certificates that clients have presented to the gRPC and admin ports. */
+  public ClientCertificates clientCertificates() {
+    return clientCertificates;
   }
 
   /** Sets the audit log, which must not block. */
@@ -90,6 +96,11 @@ public final class AccessControl {
     if (calls != null && calls.remove(call) && calls.isEmpty()) {
       open.remove(identity.name());
     }
+  }
+
+  private boolean isRevoked(String name) {
+    Set<String> names = revoked;
+    return names != null && names.contains(name);
   }
 
   private synchronized List<OpenCall> callsOf(String name) {

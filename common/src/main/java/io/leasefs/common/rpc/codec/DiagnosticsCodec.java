@@ -29,6 +29,7 @@ public final class DiagnosticsCodec {
     DescribeHostResponse.Builder out =
         DescribeHostResponse.newBuilder()
             .setCertificateExpiryMillis(host.certificateExpiryMillis())
+            .putAllClientExpiryMillis(host.clientExpiryMillis())
             .setReloadProblem(host.reloadProblem())
             .setOpenFiles(limits.openFiles())
             .setMaxOpenFiles(limits.maxOpenFiles())
@@ -51,7 +52,8 @@ public final class DiagnosticsCodec {
             host.getLiveHeapPercent(),
             host.getMaxHeapBytes(),
             host.getMemoryBytes()),
-        host.getMountsList().stream().map(DiagnosticsCodec::toModel).toList());
+        host.getMountsList().stream().map(DiagnosticsCodec::toModel).toList(),
+        host.getClientExpiryMillisMap());
   }
 
   private static DataMountProto toProto(Mount mount) {

@@ -89,6 +89,7 @@ public final class AccessInterceptor extends ServerTransportFilter implements Se
     }
     try {
       Peer peer = Peer.of((X509Certificate) session.getPeerCertificates()[0]);
+      access.clientCertificates().record(peer.identity(), peer.expiresMillis());
       return transport.toBuilder().set(PEER, peer).build();
     } catch (SSLPeerUnverifiedException | LeaseFsException e) {
       return transport.toBuilder().set(PROBLEM, String.valueOf(e.getMessage())).build();
