@@ -82,7 +82,9 @@ import java.util.stream.Collectors;
 
 /** {@code leasefs master}: builds a master from its settings and runs it. */
 public final class MasterMain {
-  private static final int NETWORK_THREADS = 2;
+  /** They also run lookups. The other cores are left to the control loop and the log. */
+  private static final int NETWORK_THREADS =
+      Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
 
   private static final long LEADER_NANOS = 10_000_000_000L;
   private static final long LOOK_NANOS = 10_000_000;
