@@ -13,15 +13,15 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 
 /** Runs numbered tasks on a pool of threads. */
-final class Parallel {
-  interface Task<T> {
+public final class Parallel {
+  public interface Task<T> {
     T run(int number) throws IOException;
   }
 
   private Parallel() {}
 
   /** Returns the results in order, or throws the first failure. */
-  static <T> List<T> run(int threads, int count, Task<T> task)
+  public static <T> List<T> run(int threads, int count, Task<T> task)
       throws IOException, InterruptedException {
     List<Callable<T>> tasks =
         IntStream.range(0, count).<Callable<T>>mapToObj(i -> () -> task.run(i)).toList();

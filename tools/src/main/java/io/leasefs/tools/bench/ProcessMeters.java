@@ -10,13 +10,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Measures the memory and CPU time of a server process from outside. */
-final class ProcessMeters {
+public final class ProcessMeters {
   private static final Pattern TOTAL = Pattern.compile("(?m)^Total\\s+\\d+\\s+(\\d+)");
 
   private ProcessMeters() {}
 
   /** The size of all reachable objects. This makes the server run a full garbage collection. */
-  static long liveHeapBytes(ServerChild server) throws IOException, InterruptedException {
+  public static long liveHeapBytes(ServerChild server) throws IOException, InterruptedException {
     Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
     Process process =
         new ProcessBuilder(jcmd.toString(), Long.toString(server.pid()), "GC.class_histogram")
@@ -32,7 +32,7 @@ final class ProcessMeters {
   }
 
   /** User and system time since the process started. */
-  static Duration cpuTime(ServerChild server) {
+  public static Duration cpuTime(ServerChild server) {
     return ProcessHandle.of(server.pid())
         .flatMap(process -> process.info().totalCpuDuration())
         .orElseThrow(() -> new IllegalStateException(server.name() + " is not running"));

@@ -19,10 +19,12 @@ import io.leasefs.tools.bench.ErasureBench;
 import io.leasefs.tools.bench.MastersBench;
 import io.leasefs.tools.bench.Meter;
 import io.leasefs.tools.bench.ScaleBench;
-import io.leasefs.tools.bench.SyntheticCluster;
 import io.leasefs.tools.bench.TlsBench;
 import io.leasefs.tools.bench.TtlTable;
+import io.leasefs.tools.bench.scale.Scenario;
+import io.leasefs.tools.bench.scale.SyntheticCluster;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -56,6 +58,13 @@ import picocli.CommandLine.Parameters;
       "time with --files files of 4 KiB, then one master with synthetic chunkservers). The defaults",
       "of scale need 14 GB of disk and 8 GB of RAM.",
       "The workload erasure (stored size, CPU time and reads under --scheme) also runs alone.",
+      "",
+      "With --scenario, scale instead runs a real master with synthetic chunkservers and clients in",
+      "simulated time. The scenarios, each with what --count sets and its default: allocate (4000",
+      "chunks), large-files (10000 chunks per file), cache (25000 paths per client), mounts (20000),",
+      "writers (20000), leases (30000), delete (1000000 files), repair (100000 lost replicas), dense",
+      "(4000000 replicas on one server), stripes (100000 chunks), failover (10000 open chunks) and",
+      "leader (10000000 files). The defaults need a heap of 5 GB: set LEASEFS_OPTS=-Xmx5g.",
       "",
       "Examples:",
       "  leasefs bench w1 r1",
@@ -105,6 +114,25 @@ public final class BenchCommand extends BaseCommand {
   private long chunks = 10_000_000;
 
   @Option(
+      names = "--scenario",
+      paramLabel = "NAME",
+      split = ",",
+      description = "Scenarios for 'scale' to run in simulated time, or 'all'.")
+  private List<String> scenarios = new ArrayList<>();
+
+  @Option(
+      names = "--count",
+      paramLabel = "N",
+      description = "Size of each scenario. Default: see below.")
+  private Optional<Integer> count = Optional.empty();
+
+  @Option(
+      names = "--window",
+      paramLabel = "DURATION",
+      description = "Longest simulated time for which a scenario repairs or encodes. Default: 20s.")
+  private Optional<String> window = Optional.empty();
+
+  @Option(
       names = "--replication",
       paramLabel = "N",
       defaultValue = "0",
@@ -148,10 +176,13 @@ public final class BenchCommand extends BaseCommand {
       }
     }
     atLeastOne("--operations", operations);
-    files.ifPresent(count -> atLeastOne("--files", count));
+    files.ifPresent(number -> atLeastOne("--files", number));
     atLeastOne("--size in MiB", Quantities.parseSize(size) >> 20);
     if (replication < 0 || replication > 16) {
       throw invalid("--replication: 1 to 16, not " + replication);
+    }
+    if (!scenarios.isEmpty() || count.isPresent() || window.isPresent()) {
+      return runScenarios();
     }
     if (workloads.contains(TTL)) {
       return ttlTable();
@@ -184,8 +215,12 @@ public final class BenchCommand extends BaseCommand {
   }
 
   private static void atLeastOne(String option, long value) {
-    if (value < 1 || value > Integer.MAX_VALUE) {
-      throw invalid(option + ": " + value + " is out of range", "use 1 to " + Integer.MAX_VALUE);
+    requireRange(option, value, 1, Integer.MAX_VALUE);
+  }
+
+  private static void requireRange(String option, long value, int min, int max) {
+    if (value < min || value > max) {
+      throw invalid(option + ": " + value + " is out of range", "use " + min + " to " + max);
     }
   }
 
@@ -196,6 +231,25 @@ public final class BenchCommand extends BaseCommand {
     real.run();
     if (synthetic != null) {
       synthetic.run();
+    }
+    return ExitCode.DONE;
+  }
+
+  private int runScenarios() {
+    if (scenarios.isEmpty() || !workloads.contains(SCALE)) {
+      throw invalid(
+          "--scenario, --count and --window are for the scenarios of 'scale'",
+          "for example: leasefs bench scale --scenario repair");
+    }
+    List<Scenario> chosen =
+        scenarios.stream().flatMap(name -> Scenario.named(name).stream()).toList();
+    requireRange("--servers", servers, Scenario.MIN_SERVERS, Scenario.MAX_SERVERS);
+    count.ifPresent(
+        number -> requireRange("--count", number, Scenario.MIN_COUNT, Scenario.MAX_COUNT));
+    Duration longest = Duration.ofNanos(Quantities.parseDuration(window.orElse("20s")));
+    requireRange("--window in seconds", longest.toSeconds(), 1, Integer.MAX_VALUE);
+    for (Scenario scenario : chosen) {
+      scenario.run(servers, count, longest, out()::event);
     }
     return ExitCode.DONE;
   }

@@ -1,4 +1,4 @@
-package io.leasefs.tools.bench;
+package io.leasefs.tools.bench.scale;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,46 +1,47 @@
-package io.leasefs.tools.bench;
+package io.leasefs.tools.bench.scale;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
-import static java.util.Objects.requireNonNull;
 
 import io.leasefs.cli.output.Json;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
-import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.RemoteMaster;
 import io.leasefs.common.rpc.channel.Channels;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.testkit.ServerChild;
+import io.leasefs.tools.bench.Parallel;
+import io.leasefs.tools.bench.ProcessMeters;
+import io.leasefs.tools.bench.Results;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
  * Measures a real master process at a scale for which one machine has too few disks. {@link
- * SyntheticServer}s connect to it over gRPC, and every chunk belongs to a file that is created
+ * SyntheticServers} connect to it over gRPC, and every chunk belongs to a file that is created
  * through the client protocol. The master is then killed and has to recover.
  */
 public final class SyntheticCluster {
-  private static final int REPLICATION = 3;
+  private static final int REPLICATION = ChunkRange.REPLICATION;
+  private static final int SERVERS_PER_RACK = 40;
   private static final int WRITERS = 4;
   private static final int SERVERS_PER_CONNECTION = 100;
   private static final Duration IDLE = Duration.ofSeconds(5);
@@ -53,8 +54,7 @@ public final class SyntheticCluster {
   private final int serverCount;
   private final long chunks;
   private final Results results;
-  private final Map<ServerId, SyntheticServer> servers = new HashMap<>();
-  private final SyntheticServer.Counters counters = new SyntheticServer.Counters();
+
   private final AtomicLong nextFile = new AtomicLong();
 
   public SyntheticCluster(int servers, long chunks, Results results) {
@@ -77,16 +77,21 @@ public final class SyntheticCluster {
     List<Channels> connections = new ArrayList<>();
     try (MiniCluster cluster = MiniCluster.startMasterOnly(config);
         Channels clients = new Channels("synthetic-clients", 1)) {
+      Scheduler scheduler =
+          (delayNanos, task) -> {
+            Future<?> timer = thread.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+            return () -> timer.cancel(false);
+          };
+      var servers =
+          new SyntheticServers(System::nanoTime, scheduler, List.of(cluster.masterAddress()));
       for (int i = 0; i < serverCount; i++) {
         if (i % SERVERS_PER_CONNECTION == 0) {
           connections.add(new Channels("synthetic-servers", 1));
         }
-        SyntheticServer server =
-            new SyntheticServer(i, connect(connections.getLast(), cluster), thread, counters);
-        servers.put(server.id(), server);
-        server.start();
+        RemoteMaster master = connect(connections.getLast(), cluster);
+        servers.add(i / SERVERS_PER_RACK, 1, _ -> master);
       }
-      measure(cluster, connect(clients, cluster));
+      measure(cluster, connect(clients, cluster), servers);
       cluster.master().kill();
     } finally {
       thread.shutdownNow();
@@ -98,31 +103,31 @@ public final class SyntheticCluster {
     return new RemoteMaster(channels, cluster.masterAddress(), TIMEOUT.toNanos());
   }
 
-  private void measure(MiniCluster cluster, RemoteMaster master)
+  private void measure(MiniCluster cluster, RemoteMaster master, SyntheticServers servers)
       throws IOException, InterruptedException {
     ServerChild process = cluster.master();
     awaitHealthy(master, 0);
     long emptyHeap = ProcessMeters.liveHeapBytes(process);
 
-    counters.slowestHeartbeatNanos.set(0);
+    servers.slowestHeartbeatNanos.set(0);
     long start = System.nanoTime();
     var _ =
         Parallel.run(
             WRITERS,
             WRITERS,
             i -> {
-              write(master, new ClientId(1, i + 1));
+              write(master, servers, new ClientId(1, i + 1));
               return true;
             });
     report("filesPerSecond", chunks / secondsSince(start), "files created per second");
     awaitHealthy(master, chunks);
     report(
         "slowestHeartbeatMillis",
-        counters.slowestHeartbeatNanos.get() / 1e6,
+        servers.slowestHeartbeatNanos.get() / 1e6,
         "ms for the slowest heartbeat during the fill");
 
     process.kill();
-    counters.pagedReplicas.set(0);
+    servers.pagedReplicas.set(0);
     start = System.nanoTime();
     cluster.startMaster();
     report("restartSeconds", secondsSince(start), "s from kill -9 until the master is ready");
@@ -132,7 +137,7 @@ public final class SyntheticCluster {
         "recoveryCpuSeconds",
         ProcessMeters.cpuTime(process).toMillis() / 1e3,
         "s of master CPU for that");
-    report("replicasReported", counters.pagedReplicas.get(), "replicas sent in full reports");
+    report("replicasReported", servers.pagedReplicas.get(), "replicas sent in full reports");
 
     Thread.sleep(IDLE); // let the JIT compiler and the collector finish
     Duration before = ProcessMeters.cpuTime(process);
@@ -141,8 +146,8 @@ public final class SyntheticCluster {
         "idleCpuPercent",
         100.0 * ProcessMeters.cpuTime(process).minus(before).toNanos() / IDLE.toNanos(),
         "% of a core for the idle master");
-    report("sessionsLost", counters.sessions.get() - serverCount, "chunkserver sessions lost");
-    report("commands", counters.commands.get(), "repair or delete commands (none is needed)");
+    report("sessionsLost", servers.sessionsLost.get(), "chunkserver sessions lost");
+    report("commands", servers.commands.get(), "repair or delete commands (none is needed)");
     report(
         "heapBytesPerFile",
         (ProcessMeters.liveHeapBytes(process) - emptyHeap) / chunks,
@@ -150,34 +155,17 @@ public final class SyntheticCluster {
   }
 
   /** Writes one directory per batch until all files exist. */
-  private void write(RemoteMaster master, ClientId client) {
+  private void write(RemoteMaster master, SyntheticServers servers, ClientId client) {
     long sequence = 0;
     for (long first; (first = nextFile.getAndAdd(SmallFiles.MAX_BATCH)) < chunks; ) {
       int count = (int) Math.min(SmallFiles.MAX_BATCH, chunks - first);
       RequestId reserve = requestId(client, ++sequence);
       SmallFiles.Reservation reservation =
           call(() -> master.reserveChunks(reserve, count, REPLICATION, List.of()));
-      for (SmallFiles.Target target : reservation.targets()) {
-        requireNonNull(servers.get(target.server())).store(reservation).join();
-      }
-      List<SmallFiles.Change> files = new ArrayList<>();
-      for (int i = 0; i < count; i++) {
-        FilePath path = new FilePath("/d" + first + "/file-" + (first + i));
-        files.add(
-            new SmallFiles.Put(
-                new SmallFiles.Create(
-                    path,
-                    true,
-                    REPLICATION,
-                    SyntheticServer.CHUNK_BYTES,
-                    Durability.REPLICATED,
-                    0644),
-                Optional.of(SyntheticServer.content(reservation, i)),
-                false,
-                Optional.empty()));
-      }
+      ChunkRange stored = servers.store(reservation).join();
+      long base = first;
       RequestId commit = requestId(client, ++sequence);
-      var batch = new SmallFiles.Batch(files, List.of(reservation.firstChunk()), false);
+      var batch = stored.asFiles(i -> new FilePath("/d" + base + "/file-" + (base + i)));
       for (SmallFiles.Outcome outcome : call(() -> master.writeFiles(commit, batch)).outcomes()) {
         if (outcome instanceof SmallFiles.Failed failed) {
           throw new LeaseFsException(failed.code(), failed.message());
