@@ -210,10 +210,17 @@ final class ReplicaTable {
   synchronized List<ReplicaReport> reports(long afterHandle, int limit) {
     ChunkHandle after = new ChunkHandle(afterHandle);
     TreeMap<ChunkHandle, ReplicaReport> merged = new TreeMap<>();
-    for (ChunkStore volume : volumes.all()) {
-      volume
-          .sealedAfter(afterHandle, limit)
-          .forEach(report -> merged.put(report.spec().handle(), report));
+    List<ChunkStore> disks = List.copyOf(volumes.all());
+    List<List<ReplicaReport>> sealed =
+        DiskPages.read(
+            disks.size(),
+            (disk, handle, count) -> disks.get(disk).sealedAfter(handle, count),
+            report -> report.spec().handle().value(),
+            afterHandle,
+            limit);
+    for (int disk = 0; disk < disks.size(); disk++) {
+      ChunkStore volume = disks.get(disk);
+      sealed.get(disk).forEach(report -> merged.put(report.spec().handle(), report));
       volume
           .unreadable()
           .forEach(lost -> merged.put(lost.handle(), unreadableReport(lost.handle(), volume)));
