@@ -2,6 +2,7 @@ package io.leasefs.master.term;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import io.leasefs.common.model.ChunkHandle;
 import java.util.Random;
 import java.util.TreeSet;
@@ -28,5 +29,30 @@ class ChunkSetTest {
     }
     expected.forEach(chunk -> assertThat(set.removeFirst()).isEqualTo(chunk));
     assertThat(set.isEmpty()).isTrue();
+  }
+
+  @Test
+  void scatteredHandlesSurviveTheSplitAndRemovalOfBlocks() {
+    Random random = new Random(1);
+    ChunkSet set = new ChunkSet();
+    TreeSet<ChunkHandle> expected = new TreeSet<>();
+    for (int round = 0; round < 30; round++) {
+      for (int i = 0; i < 500; i++) {
+        ChunkHandle chunk = new ChunkHandle(1 + random.nextInt(300_000));
+        assertThat(set.contains(chunk)).isEqualTo(!expected.add(chunk));
+        set.add(chunk);
+      }
+      ChunkHandle from = new ChunkHandle(round % 3 == 0 ? 0 : random.nextInt(300_000));
+      ChunkSet original = set;
+      set = original.copy();
+      long size = set.size();
+      for (ChunkHandle chunk : expected.tailSet(from).stream().limit(400).toList()) {
+        assertThat(set.remove(chunk)).isEqualTo(expected.remove(chunk));
+      }
+      assertThat(original.after(new ChunkHandle(0), Integer.MAX_VALUE)).hasSize((int) size);
+      assertThat(set.first()).isEqualTo(expected.first());
+      assertThat(set.higher(from)).isEqualTo(expected.higher(from));
+      assertThat(set.after(new ChunkHandle(0), Integer.MAX_VALUE)).isEqualTo(List.copyOf(expected));
+    }
   }
 }
