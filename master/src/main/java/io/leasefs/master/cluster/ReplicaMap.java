@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * replicas takes under 50 bytes, including the index by server. Soft state of the control loop.
  */
 public final class ReplicaMap {
-  private static final int SWEEP_BATCH = 4096;
+  private static final int SWEEP_BATCH = 1024;
 
   /** What one server has reported since it was last forgotten. */
   private static final class Inventory {

@@ -1,5 +1,6 @@
 package io.leasefs.master.replication;
 
+import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -33,15 +34,18 @@ final class Misplacement {
   private final ControlSettings settings;
   private final StateReads metadata;
   private final ServerView servers;
+  private final ServerRegistry registry;
   private final ReplicaMap replicas;
   private final ReplicaPlacer placer;
   private final ReplicaHealth health;
   private final ServerWatcher watcher;
+  private long registryVersion = -1;
 
   Misplacement(
       ControlSettings settings,
       StateReads metadata,
       ServerView servers,
+      ServerRegistry registry,
       ReplicaMap replicas,
       ReplicaPlacer placer,
       ReplicaHealth health,
@@ -49,6 +53,7 @@ final class Misplacement {
     this.settings = settings;
     this.metadata = metadata;
     this.servers = servers;
+    this.registry = registry;
     this.replicas = replicas;
     this.placer = placer;
     this.health = health;
@@ -57,6 +62,10 @@ final class Misplacement {
 
   /** Returns whether chunks may have become misplaced, because the racks now allow more. */
   boolean updateTopology() {
+    if (registryVersion == registry.version()) {
+      return false;
+    }
+    registryVersion = registry.version();
     return topology.update(
         servers.where(status -> !status.isDraining()).stream().map(Server::rack).toList());
   }
@@ -86,17 +95,24 @@ final class Misplacement {
     return rack -> !own.equals(Optional.of(rack)) && Collections.frequency(others, rack) < limit;
   }
 
-  /** The servers on better racks that can take a replica now. */
-  List<Candidate> targets(ChunkEntry entry, long now) {
+  /** Whether a server on a better rack can take a replica now. */
+  boolean hasTarget(ChunkEntry entry, long now) {
+    return !targets(entry, _ -> true, now).isEmpty();
+  }
+
+  /** A sample of the accepted servers on better racks that can take a replica now. */
+  List<Candidate> targets(ChunkEntry entry, Predicate<ServerId> accepts, long now) {
     Set<ServerId> occupied = new HashSet<>(replicas.of(entry.handle()).keySet());
     occupied.addAll(metadata.read(view -> view.stripes().excludedServers(entry)));
     Predicate<String> isBetter = betterRacks(entry);
     long settlingNanos = SETTLING_TTLS * settings.terms().ttlNanos();
-    return placer.candidates(occupied).stream()
-        .filter(one -> isBetter.test(one.rack()))
-        .filter(one -> SpaceReserve.BACKGROUND.room(one) >= entry.spec().capacityBytes())
-        .filter(one -> watcher.liveNanos(one.server(), now) >= settlingNanos)
-        .toList();
+    return placer.candidatesForMove(
+        entry,
+        server ->
+            !occupied.contains(server)
+                && isBetter.test(placer.rack(server))
+                && watcher.liveNanos(server, now) >= settlingNanos
+                && accepts.test(server));
   }
 
   /** The rack of each other member of the chunk's stripe that has only one. */

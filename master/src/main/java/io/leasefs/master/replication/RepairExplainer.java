@@ -75,7 +75,7 @@ final class RepairExplainer {
             group.size() > 1 ? "its stripe depends on rack " : "all replicas are on rack ";
         boolean proceeds =
             group.stream().anyMatch(ReplicaHealth::isActive)
-                || !misplacement.targets(member, clock.nanos()).isEmpty();
+                || misplacement.hasTarget(member, clock.nanos());
         String next =
             proceeds ? "repair is queued" : "waiting for a chunkserver with room on another rack";
         return Optional.of(
@@ -187,7 +187,7 @@ final class RepairExplainer {
     Set<ServerId> excluded = metadata.read(view -> view.stripes().excludedServers(entry));
     if (!excluded.isEmpty()) {
       String next =
-          placer.choose(entry, placer.candidatesForMember(entry, excluded)).isPresent()
+          !placer.candidatesFor(entry, _ -> true).isEmpty()
               ? "repair is queued"
               : "each member needs its own chunkserver: start or add one, free space, undo a drain,"
                   + " or use 'leasefs ec clear'";
@@ -201,9 +201,9 @@ final class RepairExplainer {
           corrupt,
           -1);
     }
-    List<Candidate> candidates = placer.candidates(replicas.of(chunk).keySet());
+    Set<ServerId> occupied = replicas.of(chunk).keySet();
     String next =
-        placer.choose(entry, candidates).isPresent()
+        !placer.candidatesFor(entry, server -> !occupied.contains(server)).isEmpty()
             ? "repair is queued"
             : "no other chunkserver can take a replica: start or add one, free space, undo a drain,"
                 + " or lower the goal with 'leasefs setrep'";

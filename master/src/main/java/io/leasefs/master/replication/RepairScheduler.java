@@ -1,5 +1,10 @@
 package io.leasefs.master.replication;
 
+import java.util.TreeSet;
+import io.leasefs.master.placement.SpaceNeed;
+import io.leasefs.master.term.Slice;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
@@ -44,7 +49,7 @@ import java.util.function.Predicate;
  * CopyBudget}.
  */
 final class RepairScheduler {
-  private static final int DISPATCH_SLICE = 256;
+  private static final int DISPATCH_SLICE = 64;
 
   /** Bounds the work of one request. A drain gives up any number. */
   private static final int MAX_GIVEN_UP = 2_000;
@@ -55,10 +60,13 @@ final class RepairScheduler {
   /** Chunks whose possible targets were all busy, under one of them, so they block no others. */
   private final Map<ServerId, RepairQueue> parked = new TreeMap<>();
 
-  private final CopyBudget budget = new CopyBudget();
+  /** Chunks whose only source was busy. */
+  private final Map<ServerId, RepairQueue> parkedAtSource = new TreeMap<>();
+
+  private final CopyBudget budget;
 
   /** Counts only urgent copies, which must not wait for those that are throttled. */
-  private final CopyBudget urgentBudget = new CopyBudget();
+  private final CopyBudget urgentBudget;
 
   /** Chunks that keep a member on a dead server only for the blocks that all others lack. */
   private final ChunkSet replacedInPart = new ChunkSet();
@@ -77,9 +85,13 @@ final class RepairScheduler {
   private final BlockedWrites blockedWrites;
   private final OccupiedTargets occupiedTargets;
   private final ReplicaMoves moves;
-
   private final Misplacement misplacement;
+  private final ServerWatcher watcher;
+  private final Consumer<ChunkHandle> whenWithoutTarget;
 
+  /**
+   * @param whenWithoutTarget called for a chunk that no server can take at the moment
+   */
   RepairScheduler(
       Clock clock,
       StateReads metadata,
@@ -93,7 +105,11 @@ final class RepairScheduler {
       MembershipLog membership,
       BlockedWrites blockedWrites,
       OccupiedTargets occupiedTargets,
-      Misplacement misplacement) {
+      Misplacement misplacement,
+      ServerWatcher watcher,
+      Consumer<ChunkHandle> whenWithoutTarget) {
+    this.watcher = watcher;
+    this.whenWithoutTarget = whenWithoutTarget;
     this.misplacement = misplacement;
     this.clock = clock;
     this.metadata = metadata;
@@ -107,6 +123,8 @@ final class RepairScheduler {
     this.membership = membership;
     this.blockedWrites = blockedWrites;
     this.occupiedTargets = occupiedTargets;
+    this.budget = new CopyBudget(watcher::targetCount, this::onlySource);
+    this.urgentBudget = new CopyBudget(watcher::targetCount, this::onlySource);
     this.moves = new ReplicaMoves(metadata, membership, budget);
   }
 
@@ -116,7 +134,7 @@ final class RepairScheduler {
 
   /** Whether repairs are waiting for a busy server. */
   boolean hasBacklog() {
-    return !ready.isEmpty() || !parked.isEmpty();
+    return !ready.isEmpty() || !parked.isEmpty() || !parkedAtSource.isEmpty();
   }
 
   /** Plans one chunk: removals happen now, additions are queued. */
@@ -149,26 +167,48 @@ final class RepairScheduler {
 
   /** Starts queued copies; returns whether more could start at once. */
   boolean dispatch(long now) {
-    parked.forEach((server, queue) -> queue.moveTo(ready, room(server, queue.hasUrgent())));
-    parked.values().removeIf(RepairQueue::isEmpty);
-    for (int i = 0; i < DISPATCH_SLICE; i++) {
+    unpark();
+    for (Slice slice = new Slice(clock, DISPATCH_SLICE); slice.take(); ) {
       if (ready.isEmpty()) {
-        return parked.entrySet().stream()
-            .anyMatch(one -> room(one.getKey(), one.getValue().hasUrgent()) > 0);
+        unpark();
       }
-      List<Candidate> candidates = placer.candidates(Set.of());
-      if (!candidates.isEmpty() && candidates.stream().noneMatch(hasBudget(ready.hasUrgent()))) {
+      if (ready.isEmpty() || allTargetsAreBusy(ready.hasUrgent())) {
         return false;
       }
       ChunkEntry entry = metadata.chunk(ready.removeFirst());
-      if (entry != null && !membership.isBusy(entry.handle()) && !metadata.isDeleted(entry)) {
+      if (entry != null && mayStart(entry)) {
         // Plan again: the chunk may have waited for a long time.
         Facts facts = facts(entry, now);
-        addition(facts)
-            .ifPresent(add -> start(entry, add, priority(entry, facts, add), candidates));
+        addition(facts).ifPresent(add -> start(entry, add, priority(entry, facts, add)));
       }
     }
     return true;
+  }
+
+  private boolean mayStart(ChunkEntry entry) {
+    ChunkHandle chunk = entry.handle();
+    return !membership.isBusy(chunk)
+        && !metadata.isDeleted(entry)
+        && !watcher.holdForReport(entry)
+        && !watcher.holdForReport(chunk, replicas.of(chunk).keySet());
+  }
+
+  private boolean allTargetsAreBusy(boolean urgent) {
+    return budget(urgent).isUsedUp()
+        || (!placer.anyCandidate(server -> mayReceive(server, urgent))
+            && placer.anyCandidate(_ -> true));
+  }
+
+  /** Queues one chunk of each server that is no longer busy. */
+  private void unpark() {
+    unpark(parked, this::mayReceive);
+    unpark(parkedAtSource, (server, urgent) -> budget(urgent).maySend(server));
+  }
+
+  private void unpark(Map<ServerId, RepairQueue> queues, BiPredicate<ServerId, Boolean> isFree) {
+    queues.forEach(
+        (server, queue) -> queue.moveTo(ready, isFree.test(server, queue.hasUrgent()) ? 1 : 0));
+    queues.values().removeIf(RepairQueue::isEmpty);
   }
 
   /** Removes all members of a dead server if each is replaced in part, and otherwise none. */
@@ -254,7 +294,7 @@ final class RepairScheduler {
           .anyMatch(misplacement.betterRacks(entry));
     }
     return misplacement.group(entry).stream().allMatch(this::isAtRest)
-        && !misplacement.targets(entry, now).isEmpty();
+        && misplacement.hasTarget(entry, now);
   }
 
   private boolean isAtRest(ChunkEntry entry) {
@@ -323,36 +363,64 @@ final class RepairScheduler {
   }
 
   /** A chunk that no server can take leaves the queue until its next check. */
-  private void start(ChunkEntry entry, AddCopy add, int priority, List<Candidate> all) {
-    Set<ServerId> excluded = metadata.read(view -> view.stripes().excludedServers(entry));
-    List<Candidate> candidates =
-        excluded.isEmpty() ? all : placer.candidatesForMember(entry, excluded);
-    Set<ServerId> occupied = new HashSet<>(add.without());
-    occupied.addAll(replicas.of(entry.handle()).keySet());
-    List<Candidate> eligible =
-        priority == RepairQueue.MISPLACED
-            ? misplacement.targets(entry, clock.nanos())
-            : preferSafeRacks(
-                entry,
-                priority,
-                candidates.stream().filter(one -> !occupied.contains(one.server())).toList());
-    Predicate<Candidate> hasBudget = hasBudget(priority <= RepairQueue.ENDANGERED);
-    Optional<Candidate> target = placer.choose(entry, eligible.stream().filter(hasBudget).toList());
-    if (target.isPresent()) {
+  private void start(ChunkEntry entry, AddCopy add, int priority) {
+    ChunkHandle chunk = entry.handle();
+    boolean urgent = priority <= RepairQueue.ENDANGERED;
+    Optional<ServerId> source = onlySource(entry);
+    if (source.isPresent() && !budget(urgent).maySend(source.get())) {
+      parkedAtSource.computeIfAbsent(source.get(), _ -> new RepairQueue()).add(chunk, priority);
+      return;
+    }
+    Predicate<ServerId> hasBudget = server -> mayReceive(server, urgent);
+    Optional<Candidate> target = placer.choose(entry, bestTargets(entry, priority, hasBudget));
+    if (target.isPresent() && hasBudget.test(target.get().server())) {
       addLearner(entry, target.get(), Optional.empty());
       return;
     }
-    Optional<Candidate> busy = placer.choose(entry, eligible);
-    if (busy.isPresent()) {
-      parked
-          .computeIfAbsent(busy.get().server(), _ -> new RepairQueue())
-          .add(entry.handle(), priority);
-      return;
+    whenWithoutTarget.accept(chunk);
+    if (target.isPresent()) {
+      parked.computeIfAbsent(target.get().server(), _ -> new RepairQueue()).add(chunk, priority);
+    } else if (add.good() == 0) {
+      rebuildInPlace(entry, placer.candidatesFor(entry, hasBudget));
+    } else {
+      useOccupiedServer(entry, add);
     }
-    if (add.good() == 0) {
-      rebuildInPlace(entry, candidates.stream().filter(hasBudget).toList());
-      return;
+  }
+
+  /** A sample of the best servers for a copy. They are busy only if the copy should wait. */
+  private List<Candidate> bestTargets(
+      ChunkEntry entry, int priority, Predicate<ServerId> hasBudget) {
+    if (priority == RepairQueue.MISPLACED) {
+      List<Candidate> idle = misplacement.targets(entry, hasBudget, clock.nanos());
+      return idle.isEmpty() ? misplacement.targets(entry, _ -> true, clock.nanos()) : idle;
     }
+    Predicate<ServerId> isFree = Predicate.not(occupied(entry)::contains);
+    List<Candidate> idle = placer.candidatesFor(entry, isFree.and(hasBudget));
+    List<Candidate> idleAndSafe = onSafeRacks(entry, priority, idle);
+    if (!idleAndSafe.isEmpty()) {
+      return idleAndSafe;
+    }
+    List<Candidate> any = placer.candidatesFor(entry, isFree);
+    List<Candidate> safe = onSafeRacks(entry, priority, any);
+    if (!safe.isEmpty()) {
+      return safe;
+    }
+    return idle.isEmpty() ? any : idle;
+  }
+
+  /** The servers that have a replica of the chunk, according to the log or to their reports. */
+  private Set<ServerId> occupied(ChunkEntry entry) {
+    Set<ServerId> occupied = new TreeSet<>(ServerWatcher.loggedServers(entry));
+    occupied.addAll(replicas.of(entry.handle()).keySet());
+    return occupied;
+  }
+
+  /** Replaces a useless replica, because no server without one has room. */
+  private void useOccupiedServer(ChunkEntry entry, AddCopy add) {
+    List<Candidate> candidates =
+        occupied(entry).stream()
+            .flatMap(server -> placer.candidateFor(entry, server).stream())
+            .toList();
     blockedWrites.deleteSpareOrphan(entry, servers(candidates));
     occupiedTargets.resolve(
         entry, server -> chooseOnly(server, entry, candidates).isPresent(), clock.nanos());
@@ -376,19 +444,14 @@ final class RepairScheduler {
   }
 
   /** A copy waits for a busy server rather than be misplaced, unless it is of a last replica. */
-  private List<Candidate> preferSafeRacks(
+  private List<Candidate> onSafeRacks(
       ChunkEntry entry, int priority, List<Candidate> candidates) {
     boolean coded = metadata.stripe(entry.handle()).isPresent();
     if (!coded && priority <= RepairQueue.ENDANGERED) {
       return candidates;
     }
     Predicate<ServerId> isSafe = coded ? placer.onSafeRack(entry) : placer.onSecondRack(entry);
-    List<Candidate> safe =
-        candidates.stream()
-            .filter(
-                one -> isSafe.test(one.server()) && one.freeBytes() >= entry.spec().capacityBytes())
-            .toList();
-    return safe.isEmpty() ? candidates : safe;
+    return candidates.stream().filter(one -> isSafe.test(one.server())).toList();
   }
 
   /**
@@ -438,12 +501,17 @@ final class RepairScheduler {
     }
   }
 
-  /** Servers with room, except those where an orphan must be deleted first. */
+  /**
+   * The chunk's own servers that have room, and at least one other if there is one. Leaves out those
+   * where an orphan must be deleted first.
+   */
   private Set<ServerId> takers(ChunkEntry entry) {
     if (entry.active().members().stream().noneMatch(member -> canSend(entry, member))) {
       return Set.of(); // no replica makes room for a copy that cannot be made
     }
-    Set<ServerId> takers = servers(placer.candidates(Set.of()));
+    Set<ServerId> occupied = occupied(entry);
+    Set<ServerId> takers = servers(placer.sample(occupied.size() + 1, SpaceNeed.NONE));
+    occupied.stream().filter(server -> placer.candidate(server).isPresent()).forEach(takers::add);
     replicas
         .of(entry.handle())
         .forEach(
@@ -466,12 +534,22 @@ final class RepairScheduler {
     return health.isUsable(entry, member) && !servers.status(member.server()).isUnreachable();
   }
 
-  private Predicate<Candidate> hasBudget(boolean urgent) {
-    return candidate -> room(candidate.server(), urgent) > 0;
+  /** A server that still owes its report may have a replica of the chunk already. */
+  private boolean mayReceive(ServerId server, boolean urgent) {
+    return budget(urgent).mayReceive(server) && !watcher.owesReport(server);
   }
 
-  private int room(ServerId server, boolean urgent) {
-    return (urgent ? urgentBudget : budget).room(server);
+  private CopyBudget budget(boolean urgent) {
+    return urgent ? urgentBudget : budget;
+  }
+
+  private Optional<ServerId> onlySource(ChunkEntry entry) {
+    List<ServerId> reporting =
+        entry.active().members().stream()
+            .map(Member::server)
+            .filter(replicas.of(entry.handle())::containsKey)
+            .toList();
+    return reporting.size() == 1 ? Optional.of(reporting.getFirst()) : Optional.empty();
   }
 
   private void charge(ChunkEntry entry, Optional<ServerId> additional) {

@@ -109,7 +109,7 @@ public final class ReplicaHealth {
     return metadata.file(entry).map(FileEntry::replication).orElse(0);
   }
 
-  /** Recounts the servers each time, since an outdated limit would remove a needed replica. */
+  /** Uses the current number of servers, since an outdated limit would remove a needed replica. */
   private int attainable(ChunkEntry entry, int requested) {
     long staying =
         entry.active().members().stream()
@@ -118,15 +118,19 @@ public final class ReplicaHealth {
     if (staying >= requested) {
       return requested;
     }
-    int draining = servers.where(ServerStatus::isDraining).size();
+    int draining = servers.drainingCount();
     return Math.min(
         requested,
         ReplicationPlanner.highestReplication(
             servers.all().size(), draining, settings.replication()));
   }
 
-  /** Starts and stops the grace periods of members whose reports are behind the log. */
-  void observe(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, long now) {
+  /**
+   * Starts and stops the grace periods of members whose reports are behind the log.
+   *
+   * @return another chunk, if its grace period has ended early to make room
+   */
+  Optional<ChunkHandle> observe(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, long now) {
     Map<Member, Long> since = new HashMap<>();
     for (Member member : entry.active().members()) {
       Optional<ReplicaReport> memberReport =
@@ -145,10 +149,30 @@ public final class ReplicaHealth {
       unconfirmed.put(
           entry.handle(), new Unconfirmed(entry.active().version(), entry.isSealed(), since));
       if (unconfirmed.size() > MAX_TIMED_CHUNKS) {
-        ChunkHandle oldest = unconfirmed.pollFirstEntry().getKey();
-        overdue.add(oldest);
+        Map.Entry<ChunkHandle, Unconfirmed> oldest = unconfirmed.pollFirstEntry();
+        overdue.add(oldest.getKey());
+        // The next check of an open chunk starts a new grace period.
+        return oldest.getValue().sealed() ? Optional.of(oldest.getKey()) : Optional.empty();
       }
     }
+    return Optional.empty();
+  }
+
+  /** Whether a member had not confirmed the logged version or seal at the last check. */
+  boolean awaitsConfirmation(ChunkHandle chunk) {
+    return unconfirmed.containsKey(chunk);
+  }
+
+  /** Whether the chunk has as many good members as it should, and no other replicas or changes. */
+  boolean isComplete(ChunkEntry entry, ReplicaCount count, long now) {
+    List<Member> members = entry.active().members();
+    return entry.pending().isEmpty()
+        && entry.learners().isEmpty()
+        && members.size() == count.goal()
+        && count.stale() == 0
+        && !reconfigurator.restored().isRestored(entry)
+        && !awaitsConfirmation(entry.handle())
+        && members.stream().allMatch(member -> of(entry, member, now) == Health.GOOD);
   }
 
   /** Repeats the commit point to members that have been behind for more than a moment. */
@@ -332,12 +356,7 @@ public final class ReplicaHealth {
 
   /** With fewer reachable servers, a copy that is given up would only start there again. */
   private boolean placementAvoidsUnreachableServers() {
-    return servers.all().stream()
-            .map(servers::status)
-            .filter(ServerStatus::canStoreWrites)
-            .limit(2)
-            .count()
-        == 2;
+    return servers.countUpTo(2, ServerStatus::canStoreWrites) == 2;
   }
 
   private long lagNanos(ChunkEntry entry, Member member, long now) {

@@ -54,7 +54,7 @@ final class ReplicaMoves {
   }
 
   boolean canStart(Move move) {
-    return !membership.isFull() && budget.isHalfFree(move.target());
+    return !membership.isFull() && budget.isHalfFree(move.source(), move.target());
   }
 
   void start(ChunkEntry entry, Move move, Operation.Placement target) {

@@ -1,5 +1,9 @@
 package io.leasefs.master.replication;
 
+import com.google.common.base.Suppliers;
+import java.util.function.Supplier;
+import io.leasefs.master.replication.CheckQueue.Watch;
+import io.leasefs.master.term.Slice;
 import io.leasefs.common.api.AdminApi.Wait;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.edge.Clock;
@@ -36,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks each chunk whose log record, replicas or servers have changed, and passes it on to the
  * health counts, repair and orphan collection. The work is done in short slices behind heartbeats.
- * No replica is added or deleted until every live server has reported. Control loop only.
+ * No replica of a chunk is added or deleted while one of its servers owes a full report. Control loop only.
  */
 public final class ReplicationMonitor {
   /** Sees every check. The entry is null if the chunk is not in the log. */
@@ -45,10 +49,10 @@ public final class ReplicationMonitor {
         ChunkHandle chunk, @Nullable ChunkEntry entry, Map<ServerId, ReplicaReport> reports);
   }
 
-  private static final int SLICE = 500;
+  private static final int SLICE = 250;
 
-  /** A status request first catches up on this many checks. */
-  private static final int REFRESH_SLICE = 2_000;
+  /** A status request first catches up on this many slices. */
+  private static final int REFRESH_SLICES = 8;
 
   /** Events are collected for this long, so that one check serves several. */
   private static final long BATCH_NANOS = 5_000_000;
@@ -58,6 +62,7 @@ public final class ReplicationMonitor {
   private final TermTasks tasks;
   private final ServerView servers;
   private final ReplicaMap replicas;
+  private final ReplicaFacts replicaFacts;
   private final ReplicaVerifier verifier;
   private final OrphanCollector orphans;
   private final ReplicaDeleter deleter;
@@ -75,8 +80,11 @@ public final class ReplicationMonitor {
   private final HealthCounts counts = new HealthCounts();
   private final ChunkSet suspectsInTrash = new ChunkSet();
 
-  /** Chunks that were counted while repair had to wait. */
+  /** Chunks that were counted while the log was busy. */
   private ChunkSet deferred = new ChunkSet();
+
+  /** Chunks that wait until every live server has reported. */
+  private ChunkSet awaitingAllReports = new ChunkSet();
 
   private boolean scheduled;
   private CheckListener listener = (_, _, _) -> {};
@@ -107,6 +115,7 @@ public final class ReplicationMonitor {
     this.tasks = tasks;
     this.servers = servers;
     this.replicas = replicas;
+    this.replicaFacts = replicaFacts;
     this.verifier = verifier;
     this.orphans = orphans;
     this.deleter = deleter;
@@ -127,7 +136,7 @@ public final class ReplicationMonitor {
             blockRepair);
     membership =
         new MembershipLog(term, metadata, log, tasks, events, chunkUpdates, reconfigurator);
-    misplacement = new Misplacement(settings, metadata, servers, replicas, placer, health, watcher);
+    misplacement = new Misplacement(settings, metadata, servers, registry, replicas, placer, health, watcher);
     readmission =
         new Readmission(
             term,
@@ -176,7 +185,9 @@ public final class ReplicationMonitor {
                 readmission,
                 membership,
                 deleter),
-            misplacement);
+            misplacement,
+            watcher,
+            queue::dependOnAll);
     explainer =
         new RepairExplainer(
             clock,
@@ -206,8 +217,10 @@ public final class ReplicationMonitor {
         (server, chunk) -> {
           deleter.replicaChanged(server, chunk);
           readmission.replicaChanged(server, chunk);
-          changed(chunk);
+          queue.replicaChanged(chunk);
+          schedule();
         });
+    registry.onReported(_ -> schedule());
   }
 
   public void setListener(CheckListener listener) {
@@ -237,8 +250,10 @@ public final class ReplicationMonitor {
     long now = clock.nanos();
     updateServers(now);
     boolean reportsIn = watcher.reportsIn();
-    // Checks made while reports are missing have to be repeated, so do few.
-    queue.take(reportsIn ? REFRESH_SLICE : SLICE).forEach(chunk -> check(chunk, reportsIn, now));
+    for (int i = 0; i < REFRESH_SLICES && !queue.isEmpty(); i++) {
+      checkSlice(now);
+    }
+    countSomeHeld(now);
     schedule();
     return reportsIn && queue.isEmpty();
   }
@@ -259,7 +274,7 @@ public final class ReplicationMonitor {
     return health.count(entry, replicas.of(entry.handle()), clock.nanos());
   }
 
-  /** All chunks not known to be healthy; empty if that is not known yet. */
+  /** All chunks not known to be healthy; empty if that is not known yet, or they are very many. */
   public Optional<ChunkSet> suspects() {
     return queue.suspects();
   }
@@ -272,9 +287,7 @@ public final class ReplicationMonitor {
 
   /** A copy of the set of unhealthy chunks whose file was in the trash at their last check. */
   public ChunkSet suspectsInTrash() {
-    ChunkSet copy = new ChunkSet();
-    copy.addAll(suspectsInTrash);
-    return copy;
+    return suspectsInTrash.copy();
   }
 
   /** Why the chunk's replicas are not where they should be; empty if they are. */
@@ -284,7 +297,7 @@ public final class ReplicationMonitor {
 
   /** A silent server soon either answers or loses its session. */
   public boolean repairComesFirst() {
-    return !watcher.reportsIn() || scheduler.hasBacklog() || servers.any(ServerStatus::isFailing);
+    return scheduler.hasBacklog() || !watcher.reportsIn() || servers.any(ServerStatus::isFailing);
   }
 
   /** Gives up a dead server's blocks that are lost elsewhere, if only they prevent its removal. */
@@ -314,7 +327,7 @@ public final class ReplicationMonitor {
   private void work() {
     boolean more = false;
     try {
-      more = watcher.reportsIn() && !membership.isFull() && runSlice(clock.nanos());
+      more = !membership.isFull() && runSlice(clock.nanos());
     } finally {
       scheduled = more;
     }
@@ -325,38 +338,59 @@ public final class ReplicationMonitor {
 
   /** Returns whether there is more to do at once. */
   private boolean runSlice(long now) {
-    queue.add(deferred);
-    deferred = new ChunkSet();
-    queue.take(SLICE).forEach(chunk -> check(chunk, true, now));
+    if (!deferred.isEmpty()) {
+      queue.addWatched(deferred);
+      deferred = new ChunkSet();
+    }
+    if (!awaitingAllReports.isEmpty() && watcher.reportsIn()) {
+      queue.addWatched(awaitingAllReports);
+      awaitingAllReports = new ChunkSet();
+    }
+    checkSlice(now);
     deleter.refill();
     verifier.refill();
     return scheduler.dispatch(now) || !queue.isEmpty();
   }
 
-  private void check(ChunkHandle chunk, boolean reportsIn, long now) {
+  private void checkSlice(long now) {
+    queue.refill();
+    Supplier<Boolean> reportsIn = Suppliers.memoize(watcher::reportsIn);
+    for (Slice slice = new Slice(clock, SLICE); slice.take(); ) {
+      ChunkHandle chunk = queue.poll();
+      if (chunk == null) {
+        return;
+      }
+      if (!queue.isHeld(chunk)) {
+        check(chunk, reportsIn, now);
+      }
+    }
+  }
+
+  /** These counts have to be repeated when the reports are in, so few are made. */
+  private void countSomeHeld(long now) {
+    Slice slice = new Slice(clock, 2 * SLICE);
+    for (ChunkHandle chunk : queue.someHeld(2 * SLICE)) {
+      if (slice.take()) {
+        assess(chunk, metadata.chunk(chunk), replicas.of(chunk), now);
+      }
+    }
+  }
+
+  private void check(ChunkHandle chunk, Supplier<Boolean> reportsIn, long now) {
     boolean periodic = queue.takePeriodic(chunk);
     ChunkEntry entry = metadata.chunk(chunk);
-    Map<ServerId, ReplicaReport> reports = replicas.of(chunk);
-    listener.checked(chunk, entry, reports);
-    boolean misplaced = entry != null && misplacement.rackToLeave(entry).isPresent();
-    if (entry == null ? reports.isEmpty() : !misplaced && health.isHealthy(entry, reports)) {
-      readmission.forget(chunk);
-      if (queue.unwatch(chunk)) {
-        orphans.updateQuarantine(chunk, entry, reports);
-        forget(chunk);
-      }
+    if (entry != null && watcher.holdForReport(entry)) {
       return;
     }
-    queue.watch(chunk, entry != null && ReplicaHealth.isActive(entry));
-    orphans.updateQuarantine(chunk, entry, reports);
-    if (entry == null) {
-      forget(chunk);
-    } else {
-      health.observe(entry, reports, now);
-      updateCounts(entry, reports, now);
-      counts.setMisplaced(chunk, metadata.stripe(chunk), misplaced);
+    Map<ServerId, ReplicaReport> reports = replicas.of(chunk);
+    if (watcher.holdForReport(chunk, reports.keySet()) || !assess(chunk, entry, reports, now)) {
+      return;
     }
-    if (!reportsIn || membership.isFull()) {
+    if (needsAllReports(entry) && !reportsIn.get()) {
+      awaitingAllReports.add(chunk);
+      return;
+    }
+    if (membership.isFull()) {
       deferred.add(chunk);
       return;
     }
@@ -364,7 +398,7 @@ public final class ReplicationMonitor {
       // Repairing an open chunk stalls its writers, so it is paced by the tick and not by events.
       boolean due = entry.isSealed() || periodic;
       learners.check(entry, due, now);
-      if (readmission.check(entry, reports, misplaced) || !due) {
+      if (readmission.check(entry, reports, isMisplaced(entry)) || !due) {
         return;
       }
       repair(entry, now);
@@ -372,14 +406,80 @@ public final class ReplicationMonitor {
     orphans.collect(entry, reports);
   }
 
+  /** Updates what is known of the chunk, and returns whether it needs attention. */
+  private boolean assess(
+      ChunkHandle chunk,
+      @Nullable ChunkEntry entry,
+      Map<ServerId, ReplicaReport> reports,
+      long now) {
+    listener.checked(chunk, entry, reports);
+    boolean misplaced = entry != null && isMisplaced(entry);
+    if (entry == null ? reports.isEmpty() : !misplaced && health.isHealthy(entry, reports)) {
+      readmission.forget(chunk);
+      if (queue.unwatch(chunk)) {
+        orphans.updateQuarantine(chunk, entry, reports);
+        forget(chunk);
+      }
+      return false;
+    }
+    orphans.updateQuarantine(chunk, entry, reports);
+    if (entry == null) {
+      queue.watch(chunk, Watch.DEGRADED);
+      forget(chunk);
+      return true;
+    }
+    health.observe(entry, reports, now).ifPresent(queue::replicaChanged);
+    ReplicaCount count = health.count(entry, reports, now);
+    updateCounts(entry, count);
+    counts.setMisplaced(chunk, metadata.stripe(chunk), misplaced);
+    queue.watch(chunk, watchFor(entry, count, now));
+    for (ServerId server : ServerWatcher.loggedServers(entry)) {
+      if (!reports.containsKey(server)) {
+        queue.dependOn(chunk, server);
+      }
+    }
+    // With so few servers, the goal depends on their number.
+    if (misplaced || count.requested() >= watcher.targetCount()) {
+      queue.dependOnAll(chunk);
+    }
+    return true;
+  }
+
+  private Watch watchFor(ChunkEntry entry, ReplicaCount count, long now) {
+    if (ReplicaHealth.isActive(entry)) {
+      return health.isComplete(entry, count, now) ? Watch.OPEN : Watch.ACTIVE;
+    }
+    return count.damaged() > 0 || health.awaitsConfirmation(entry.handle())
+        ? Watch.TIMED
+        : Watch.DEGRADED;
+  }
+
+  private boolean isMisplaced(ChunkEntry entry) {
+    return misplacement.rackToLeave(entry).isPresent();
+  }
+
+  /**
+   * Whether a server that the log does not name may have what the chunk needs: content from after a
+   * backup, or the last whole replica.
+   */
+  private boolean needsAllReports(@Nullable ChunkEntry entry) {
+    if (entry == null) {
+      return metadata.read(view -> view.restores().hasResumed());
+    }
+    return metadata.read(view -> view.restores().isRestored(entry))
+        || (entry.isSealed()
+            && !replicaFacts.isHeldWhole(entry)
+            && replicaFacts.spareMembers(entry.handle()) < 0);
+  }
+
   /** The chunks of a permanently deleted file are neither repaired nor counted. */
-  private void updateCounts(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, long now) {
+  private void updateCounts(ChunkEntry entry, ReplicaCount count) {
     Place place = metadata.file(entry).map(FileEntry::place).orElse(Place.DELETING);
     suspectsInTrash.set(entry.handle(), place == Place.TRASH);
     if (place == Place.DELETING) {
       counts.remove(entry.handle());
     } else {
-      counts.set(entry.handle(), health.count(entry, reports, now));
+      counts.set(entry.handle(), count);
       counts.updateStripe(entry.handle(), metadata.stripe(entry.handle()));
     }
   }

@@ -1,5 +1,13 @@
 package io.leasefs.master.replication;
 
+import io.leasefs.common.model.ChunkHandle;
+import java.util.Collection;
+import java.util.ArrayList;
+import io.leasefs.common.model.Member;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import java.util.HashSet;
+import java.util.TreeSet;
+import java.util.Set;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
@@ -33,7 +41,16 @@ final class ServerWatcher {
   private final Map<ServerId, Outage> outages = new HashMap<>();
   private final Map<ServerId, Long> liveSince = new HashMap<>();
   private final Map<ServerId, List<DiskId>> blockedDrains = new HashMap<>();
-  private boolean reported;
+
+  /** The servers that have sent a heartbeat or changed in the log since the last update. */
+  private final Set<ServerId> changed = new TreeSet<>();
+
+  /** The servers whose chunks are to be queued as soon as they owe no report. */
+  private final Set<ServerId> awaited = new TreeSet<>();
+
+  /** The servers that could take a copy at the last update. */
+  private final Set<ServerId> targets = new HashSet<>();
+
   private final ControlSettings settings;
   private final Term term;
   private final StateReads metadata;
@@ -52,39 +69,114 @@ final class ServerWatcher {
     this.metadata = metadata;
     this.servers = servers;
     this.queue = queue;
-    registry.onReported(_ -> reported = true);
+    registry.onChanged(changed::add);
+    registry.onReported(
+        server -> {
+          awaited.remove(server);
+          queue.serverChanged(server);
+        });
   }
 
-  /** Compares every server with the last call. */
+  /** Compares the servers that may have changed, or are down, with the last call. */
   void update(long now) {
-    boolean changed = conditions.keySet().removeIf(id -> servers.find(id) == null);
-    outages.keySet().retainAll(conditions.keySet());
-    liveSince.keySet().retainAll(conditions.keySet());
-    blockedDrains.keySet().retainAll(conditions.keySet());
-    for (Server server : servers.all()) {
-      ServerId id = server.id();
-      Condition current =
-          new Condition(
-              trackOutage(id, now),
-              servers.status(server).isDraining(),
-              nanosUntilLost(id, now) == 0,
-              server.nextDisk() != null,
-              server.disks().stream().filter(DiskReport::failed).count());
-      Condition before = conditions.put(id, current);
-      changed |= !current.equals(before);
-      // Other changes reach healthy chunks as events of the replica map.
-      if (before != null && current.draining() && !before.draining()) {
-        queue.addAllAt(id);
+    changed.addAll(outages.keySet());
+    for (ServerId id : changed) {
+      Server server = servers.find(id);
+      if (server == null) {
+        forget(id);
+      } else {
+        compare(server, now);
       }
-      if (!blockedDrains.getOrDefault(id, List.of()).containsAll(server.blockedDrains())) {
-        queue.addAllAt(id);
+    }
+    changed.clear();
+    for (ServerId id : List.copyOf(awaited)) {
+      if (!owesReport(id)) {
+        awaited.remove(id);
+        queue.serverChanged(id);
       }
-      blockedDrains.put(id, server.blockedDrains());
     }
-    if (changed || reported) {
-      reported = false;
-      queue.addWatched();
+  }
+
+  private void compare(Server server, long now) {
+    ServerId id = server.id();
+    Condition current =
+        new Condition(
+            trackOutage(id, now),
+            servers.status(server).isDraining(),
+            nanosUntilLost(id, now) == 0,
+            server.nextDisk() != null,
+            server.disks().stream().filter(DiskReport::failed).count());
+    Condition before = conditions.put(id, current);
+    if (!current.equals(before)) {
+      awaited.add(id);
     }
+    // Other changes reach healthy chunks as events of the replica map.
+    if (before != null && current.draining() && !before.draining()) {
+      queue.addAllAt(id);
+    }
+    if (!blockedDrains.getOrDefault(id, List.of()).containsAll(server.blockedDrains())) {
+      queue.addAllAt(id);
+    }
+    blockedDrains.put(id, server.blockedDrains());
+    trackTarget(id, current.hasRoom());
+  }
+
+  private void trackTarget(ServerId id, boolean hasRoom) {
+    if (hasRoom && servers.status(id).occupiesRack()) {
+      targets.add(id);
+    } else {
+      targets.remove(id);
+    }
+  }
+
+  private void forget(ServerId id) {
+    conditions.remove(id);
+    outages.remove(id);
+    liveSince.remove(id);
+    blockedDrains.remove(id);
+    awaited.remove(id);
+    targets.remove(id);
+    queue.serverRemoved(id);
+  }
+
+  /** The number of live servers that have room and are not draining, as of the last update. */
+  int targetCount() {
+    return targets.size();
+  }
+
+  /** Holds the chunk back if a logged server of it or its stripe owes a report; says if so. */
+  boolean holdForReport(ChunkEntry entry) {
+    List<ChunkEntry> stripe = metadata.read(view -> view.stripes().members(entry.handle()));
+    for (ChunkEntry member : stripe.isEmpty() ? List.of(entry) : stripe) {
+      if (holdForReport(entry.handle(), loggedServers(member))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Holds the chunk back if one of these servers owes a report; says if so. */
+  boolean holdForReport(ChunkHandle chunk, Collection<ServerId> involved) {
+    for (ServerId server : involved) {
+      if (owesReport(server)) {
+        queue.hold(chunk, server);
+        awaited.add(server);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  boolean owesReport(ServerId server) {
+    return servers.status(server).owesFullReport();
+  }
+
+  /** The servers of the chunk's members and learners. */
+  static List<ServerId> loggedServers(ChunkEntry entry) {
+    List<ServerId> found = new ArrayList<>();
+    entry.active().members().forEach(member -> found.add(member.server()));
+    entry.learners().forEach(learner -> found.add(learner.member().server()));
+    return found;
   }
 
   /** Starts or ends the server's outage, and returns whether the server is alive. */

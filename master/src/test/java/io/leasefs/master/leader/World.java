@@ -601,6 +601,9 @@ final class World {
     private boolean sendFull;
     boolean acknowledges = true;
 
+    /** If false, its full report never ends. */
+    boolean completesReport = true;
+
     FakeServer(String name) {
       id = new ServerId(name);
       disk = new DiskId("disk-" + name);
@@ -732,7 +735,7 @@ final class World {
               List.copyOf(sealAnswers),
               List.copyOf(starts),
               List.copyOf(failed),
-              sendFull,
+              sendFull && completesReport,
               reports,
               List.copyOf(gone),
               diskReports.orElse(
@@ -800,7 +803,7 @@ final class World {
         start();
         return;
       }
-      if (response.status() == Status.NEED_FULL_REPORT) {
+      if (response.status() == Status.NEED_FULL_REPORT && completesReport) {
         sendFull = true;
         urgent = true;
       }
