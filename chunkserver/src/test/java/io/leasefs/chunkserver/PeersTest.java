@@ -2,6 +2,15 @@ package io.leasefs.chunkserver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerAddress;
+import java.util.stream.IntStream;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.lang.reflect.Proxy;
+import io.leasefs.common.api.ChunkApi;
 import io.leasefs.chunkserver.pipeline.FlightBudget;
 import io.leasefs.chunkserver.pipeline.PayloadReferences;
 import io.leasefs.chunkserver.pipeline.PeerConnector;
@@ -20,6 +29,7 @@ import org.junit.jupiter.api.Test;
 class PeersTest {
   private final VirtualTime time = new VirtualTime();
   private final List<Object> reported = new ArrayList<>();
+  private final List<RecordingStream> open = new ArrayList<>();
 
   private final PeerInbox inbox =
       new PeerInbox() {
@@ -39,26 +49,91 @@ class PeersTest {
         }
       };
 
+  private final ChunkHandle chunk = new ChunkHandle(7);
+  private final Peers peers = new Peers(server(0), (_, _) -> remote(), new FailureDetector(time, Optional.of(server(0))), time, time, inbox, new FlightBudget(1), new PayloadReferences(_ -> {}), 1 << 20);
+
   @Test
   void droppedMessageIsReportedOnlyToItsOwnReplica() {
-    ServerId self = new ServerId("cs1");
-    PeerConnector network = new TestNetwork(Map.of(), new TestPayloads()).from(self);
-    Peers peers =
-        new Peers(
-            self,
-            network,
-            new FailureDetector(time, Optional.of(self)),
-            time,
-            time,
-            inbox,
-            new FlightBudget(1),
-            new PayloadReferences(_ -> {}),
-            1);
-    ChunkHandle chunk = new ChunkHandle(7);
-
     peers.send(new ServerId("unknown"), new PeerMessage.Committed(chunk, 1, 0));
     time.pass(1);
 
     assertThat(reported).containsExactly(chunk);
+  }
+
+  @Test
+  void streamCarriesOnlyTheAddressesOfItsChainsAndRepeatsThemAfterAChange() {
+    IntStream.range(0, 1_000).forEach(number -> learn(number, 1));
+    List<Member> chain = IntStream.range(0, 3).mapToObj(number -> new Member(server(number), new DiskId("disk"), new ReplicaId(1))).toList();
+    PeerMessage query = new PeerMessage.PromiseQuery(chunk, 1, 1, chain);
+
+    peers.send(server(1), query);
+    peers.send(server(1), query);
+    learn(2, 2);
+    peers.send(server(1), query);
+
+    assertThat(open.getFirst().introductions).containsExactly(Set.of(server(0)), Set.of(server(1), server(2)), Set.of(server(0), server(1), server(2)));
+  }
+
+  @Test
+  void idleStreamsStayOpenOnlyWhileThereAreFewPeers() {
+    useOnceAndWait(10);
+    assertThat(open).hasSize(10);
+    useOnceAndWait(1_000);
+    assertThat(open).hasSizeLessThanOrEqualTo(64);
+  }
+
+  private void useOnceAndWait(int servers) {
+    for (int number = 1; number <= servers; number++) {
+      learn(number, 1);
+      peers.send(server(number), new PeerMessage.Committed(chunk, 1, 0));
+    }
+    for (int second = 0; second < 20; second++) {
+      peers.closeIdle();
+    }
+  }
+
+  private void learn(int number, int port) {
+    peers.learn(Map.of(server(number), new ServerAddress("cs" + number, port)));
+  }
+
+  private static ServerId server(int number) {
+    return new ServerId("cs" + number);
+  }
+
+  private ChunkApi remote() {
+    return (ChunkApi) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {ChunkApi.class},
+        (_, method, _) -> switch (method.getName()) {
+          case "peer" -> {
+            open.add(new RecordingStream());
+            yield open.getLast();
+          }
+          case "receivedBytes" -> 0L;
+          default -> new CompletableFuture<>();
+        });
+  }
+
+  private final class RecordingStream implements ChunkApi.PeerStream {
+    final List<Set<ServerId>> introductions = new ArrayList<>();
+
+    @Override
+    public void introduce(ServerId from, Map<ServerId, ServerAddress> listening) {
+      introductions.add(listening.keySet());
+    }
+
+    @Override
+    public void send(PeerMessage message) {}
+
+    @Override
+    public boolean isReady() {
+      return true;
+    }
+
+    @Override
+    public void onReady(Runnable task) {}
+
+    @Override
+    public void close() {
+      open.remove(this);
+    }
   }
 }

@@ -5,6 +5,7 @@ import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.PeerRate;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.StreamEnd;
+import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.peer.FailureDetector;
@@ -39,6 +40,9 @@ public final class Peers {
   private static final long WATCH_NANOS = 1_000_000_000L;
 
   private static final int IDLE_SECONDS = 15;
+
+  /** In a large cluster, idle lanes from all peers would use up a server's data connections. */
+  private static final int MAX_KEPT_PEERS = 64;
 
   private final ServerId self;
   private final PeerConnector connector;
@@ -143,10 +147,12 @@ public final class Peers {
     return found == null ? null : found.address;
   }
 
-  private synchronized Map<ServerId, ServerAddress> listening() {
-    Map<ServerId, ServerAddress> all = new TreeMap<>();
-    directory.forEach((server, found) -> all.put(server, found.address));
-    return all;
+  /** The servers that the receiver of this message may have to reach, apart from its sender. */
+  private static List<Member> chainOf(PeerMessage message) {
+    if (message instanceof PeerMessage.Forward forward) {
+      return forward.chain();
+    }
+    return message instanceof PeerMessage.PromiseQuery query ? query.chain() : List.of();
   }
 
   /** Sends a message. An unreachable peer is reported asynchronously to the inbox. */
@@ -219,16 +225,18 @@ public final class Peers {
 
   /**
    * Replaces the lanes to each idle peer by one control lane, which still breaks if the peer
-   * restarts. That is a new stream, because older releases reply only on the newest. Call it once a
-   * second.
+   * restarts. That is a new stream, because older releases reply only on the newest. With many
+   * peers, idle ones keep no lane. Call it once a second.
    */
   public void closeIdle() {
     Map<ServerId, Outbound> idle = new TreeMap<>();
+    boolean crowded;
     synchronized (this) {
+      crowded = outbound.size() > MAX_KEPT_PEERS;
       for (Outbound stream : outbound.values()) {
         stream.idleSeconds = stream.used ? 0 : stream.idleSeconds + 1;
         stream.used = false;
-        if (stream.idleSeconds >= IDLE_SECONDS && stream.open.size() > 1) {
+        if (stream.idleSeconds >= IDLE_SECONDS && (crowded || stream.open.size() > 1)) {
           idle.put(stream.to, stream);
         }
       }
@@ -236,7 +244,7 @@ public final class Peers {
     }
     for (Outbound stream : idle.values()) {
       stream.end(ChunkApi.PeerStream::abort);
-      Outbound fresh = streamTo(stream.to);
+      Outbound fresh = crowded ? null : streamTo(stream.to);
       if (fresh != null) {
         var _ = fresh.lane(Lanes.CONTROL);
       }
@@ -355,7 +363,12 @@ public final class Peers {
     /** Null until the stream is open. */
     private volatile ChunkApi.@Nullable PeerStream stream;
 
-    /** The version of the address table last sent to the peer. Used only by the sending thread. */
+    /**
+     * The servers whose addresses this lane has carried since the last change of any address. Used
+     * only by the sending thread.
+     */
+    private final Set<ServerId> introduced = new HashSet<>();
+
     private long sentAddressVersion = -1;
 
     Lane(int number) {
@@ -365,7 +378,7 @@ public final class Peers {
 
     void connected(ChunkApi.PeerStream opened) {
       opened.onReady(outlet::drain);
-      introduce(opened);
+      opened.introduce(self, unsentAddresses(List.of()));
       stream = opened;
     }
 
@@ -376,18 +389,32 @@ public final class Peers {
 
     private void deliver(PeerMessage message) {
       ChunkApi.PeerStream open = Objects.requireNonNull(stream);
-      introduce(open);
+      Map<ServerId, ServerAddress> unsent = unsentAddresses(chainOf(message));
+      if (!unsent.isEmpty()) {
+        open.introduce(self, unsent);
+      }
       open.send(message);
     }
 
-    private void introduce(ChunkApi.PeerStream open) {
-      long edition;
+    private Map<ServerId, ServerAddress> unsentAddresses(List<Member> chain) {
+      Map<ServerId, ServerAddress> unsent = new TreeMap<>();
       synchronized (Peers.this) {
-        edition = addressVersion;
+        if (sentAddressVersion != addressVersion) {
+          sentAddressVersion = addressVersion;
+          introduced.clear();
+          addIfUnsent(self, unsent);
+        }
+        for (Member member : chain) {
+          addIfUnsent(member.server(), unsent);
+        }
       }
-      if (edition != sentAddressVersion) {
-        sentAddressVersion = edition;
-        open.introduce(self, listening());
+      return unsent;
+    }
+
+    private void addIfUnsent(ServerId server, Map<ServerId, ServerAddress> unsent) {
+      ServerAddress address = introduced.add(server) ? addressOf(server) : null;
+      if (address != null) {
+        unsent.put(server, address);
       }
     }
 
