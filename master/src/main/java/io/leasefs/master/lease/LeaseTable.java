@@ -2,6 +2,7 @@ package io.leasefs.master.lease;
 
 import static com.google.common.base.Preconditions.checkState;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Heartbeat.HeldLease;
 import io.leasefs.common.api.Heartbeat.LeaseName;
 import io.leasefs.common.lease.LeaseDigest;
@@ -10,6 +11,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.SessionId;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,6 +44,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Times are nanoseconds on the master's clock. No I/O; control loop only.
  */
 public final class LeaseTable {
+  /** Bounds the log entry that ends sessions. */
+  static final int MAX_EXPIRED_AT_ONCE = 256;
+
+  /** Later grants are sent once the holder has confirmed earlier ones. */
+  static final int MAX_GRANTS_PER_RESPONSE = 4_096;
+
   /** A chunk lease as logged. */
   public record Lease(ChunkHandle chunk, long version, long token, SessionId session) {
     LeaseName name() {
@@ -72,6 +80,9 @@ public final class LeaseTable {
     /** Logged leases that are neither revoked nor released. */
     final TreeMap<ChunkHandle, Lease> leases = new TreeMap<>();
 
+    /** The digest of {@link #leases}. */
+    long digest;
+
     /** The leases that the holder is not yet known to have, oldest first. */
     final LinkedHashMap<ChunkHandle, Grant> unconfirmed = new LinkedHashMap<>();
 
@@ -84,12 +95,14 @@ public final class LeaseTable {
       this.lastHeartbeatNanos = lastHeartbeatNanos;
     }
 
-    long digest() {
-      long sum = 0;
-      for (Lease lease : leases.values()) {
-        sum += lease.digestTerm();
-      }
-      return sum;
+    void remove(Lease lease) {
+      leases.remove(lease.chunk());
+      unconfirmed.remove(lease.chunk());
+      digest -= lease.digestTerm();
+    }
+
+    Iterable<Grant> nextGrants() {
+      return Iterables.limit(unconfirmed.values(), MAX_GRANTS_PER_RESPONSE);
     }
   }
 
@@ -117,7 +130,10 @@ public final class LeaseTable {
   }
 
   private final LeaseTerms terms;
-  private final Map<SessionId, Session> sessions = new TreeMap<>();
+  private final Map<SessionId, Session> sessions = new HashMap<>();
+
+  /** The expiry times of the sessions that are not ending. */
+  private final Deadlines<SessionId> ends = new Deadlines<>();
 
   /** Grants that this leader has sent at least once. */
   private final Set<LeaseName> sent = new HashSet<>();
@@ -139,6 +155,7 @@ public final class LeaseTable {
             recordedTtlNanos,
             readyNanos + terms.grantorValidityNanos(recordedTtlNanos),
             readyNanos));
+    ends.set(id, endOf(id));
   }
 
   /** Adds a session that this leader logged for a request received at the given time. */
@@ -151,6 +168,7 @@ public final class LeaseTable {
   /** Removes a session that has ended in the log, with its leases and revocations. */
   public void ended(SessionId id) {
     Session session = sessions.remove(id);
+    ends.remove(id);
     if (session != null) {
       for (Lease lease : session.leases.values()) {
         sent.remove(lease.name());
@@ -172,6 +190,7 @@ public final class LeaseTable {
     session.lastHeartbeatNanos = Math.max(session.lastHeartbeatNanos, receivedNanos);
     session.endNanos =
         Math.max(session.endNanos, receivedNanos + terms.grantorValidityNanos(session.ttlNanos));
+    ends.set(id, session.endNanos);
     return true;
   }
 
@@ -190,29 +209,22 @@ public final class LeaseTable {
   }
 
   /**
-   * Marks the expired sessions as ending and returns them, so that the caller can log their end.
+   * Marks the expired sessions as ending and returns them, so that the caller can log their end. If
+   * there are many, {@link #nextEnd} stays in the past until further calls have returned all.
    */
   public List<SessionId> expire(long now) {
     List<SessionId> expired = new ArrayList<>();
-    sessions.forEach(
-        (id, session) -> {
-          if (!session.ending && now >= session.endNanos) {
-            session.ending = true;
-            expired.add(id);
-          }
-        });
+    while (ends.hasDue(now) && expired.size() < MAX_EXPIRED_AT_ONCE) {
+      SessionId id = ends.removeFirst();
+      known(id).ending = true;
+      expired.add(id);
+    }
     return expired;
   }
 
   /** The earliest expiry time of the sessions that are not ending, if there are any. */
   public Optional<Long> nextEnd() {
-    Long next = null;
-    for (Session session : sessions.values()) {
-      if (!session.ending && (next == null || session.endNanos < next)) {
-        next = session.endNanos;
-      }
-    }
-    return Optional.ofNullable(next);
+    return ends.isEmpty() ? Optional.empty() : Optional.of(ends.next());
   }
 
   /** Records a logged grant, replacing any older lease on the chunk. Idempotent. */
@@ -226,7 +238,9 @@ public final class LeaseTable {
     }
     Lease before = session.leases.put(lease.chunk(), lease);
     if (!lease.equals(before)) {
+      session.digest += lease.digestTerm();
       if (before != null) {
+        session.digest -= before.digestTerm();
         sent.remove(before.name());
       }
       Grant pendingGrant = session.unconfirmed.remove(lease.chunk());
@@ -248,8 +262,7 @@ public final class LeaseTable {
     }
     Lease current = session.leases.get(lease.chunk());
     if (current != null && current.version() <= lease.version()) {
-      session.leases.remove(lease.chunk());
-      session.unconfirmed.remove(lease.chunk());
+      session.remove(current);
     }
     news.add(lease.session());
     session.revocations.computeIfAbsent(
@@ -283,8 +296,7 @@ public final class LeaseTable {
     session.revocations.remove(name);
     Lease current = session.leases.get(name.chunk());
     if (current != null && current.version() == name.version()) {
-      session.leases.remove(name.chunk());
-      session.unconfirmed.remove(name.chunk());
+      session.remove(current);
     }
   }
 
@@ -345,7 +357,7 @@ public final class LeaseTable {
     List<Lease> grants = new ArrayList<>();
     // An ending session gets no grants.
     if (!session.ending) {
-      for (Grant grant : session.unconfirmed.values()) {
+      for (Grant grant : session.nextGrants()) {
         sent.add(grant.lease.name());
         grants.add(grant.lease);
       }
@@ -398,7 +410,7 @@ public final class LeaseTable {
     if (session == null || session.ending) {
       return false;
     }
-    for (Grant grant : session.unconfirmed.values()) {
+    for (Grant grant : session.nextGrants()) {
       if (!sent.contains(grant.lease.name())) {
         return true;
       }
@@ -450,25 +462,26 @@ public final class LeaseTable {
 
   /**
    * Matches the holder's digest against its possible states, and confirms the grants that it has
-   * received. Responses arrive in order and each carries everything outstanding, so the holder has
-   * applied a prefix of the grants and a prefix of the revocations. It still has all the leases
+   * received. Responses arrive in order and each begins with the oldest outstanding, so the holder
+   * has applied a prefix of the grants and a prefix of the revocations. It still has all the leases
    * that the remaining grants replace, or none of them if it has promised a higher version.
    */
   private static boolean confirm(Session session, long digest) {
     List<Grant> grants = List.copyOf(session.unconfirmed.values());
-    long confirmed = session.digest();
+    long confirmed = session.digest;
     for (Grant grant : grants) {
       confirmed -= grant.lease.digestTerm();
     }
     List<Revocation> revocations = List.copyOf(session.revocations.values());
+    Map<Long, Integer> prefixes = prefixesByDigest(grants);
     long held = confirmed;
     for (int unknown = 0; unknown <= revocations.size(); unknown++) {
       // Assume that the newest `unknown` revocations have not arrived.
       if (unknown > 0) {
         held += revocations.get(revocations.size() - unknown).lease.digestTerm();
       }
-      int received = receivedGrants(grants, digest - held);
-      if (received >= 0) {
+      Integer received = prefixes.get(digest - held);
+      if (received != null) {
         for (Grant grant : grants.subList(0, received)) {
           session.unconfirmed.remove(grant.lease.chunk());
         }
@@ -478,23 +491,25 @@ public final class LeaseTable {
     return false;
   }
 
-  /** The length of the prefix of the grants whose digest is {@code sum}, or -1 if there is none. */
-  private static int receivedGrants(List<Grant> grants, long sum) {
+  /**
+   * For each digest that a prefix of the grants can have, the length of the shortest such prefix.
+   */
+  private static Map<Long, Integer> prefixesByDigest(List<Grant> grants) {
+    Map<Long, Integer> prefixes = new HashMap<>();
     long replaced = 0;
     for (Grant grant : grants) {
       replaced += grant.replaced;
     }
     long received = 0;
     for (int count = 0; count <= grants.size(); count++) {
-      if (sum == received || sum == received + replaced) {
-        return count;
-      }
+      prefixes.putIfAbsent(received, count);
+      prefixes.putIfAbsent(received + replaced, count);
       if (count < grants.size()) {
         received += grants.get(count).lease.digestTerm();
         replaced -= grants.get(count).replaced;
       }
     }
-    return -1;
+    return prefixes;
   }
 
   private Session known(SessionId id) {

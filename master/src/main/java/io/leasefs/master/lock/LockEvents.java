@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Records the grants and ends of named locks. Range locks have no events. Control loop only. */
 final class LockEvents {
@@ -30,22 +31,11 @@ final class LockEvents {
   /**
    * Records the effects of a log entry.
    *
+   * @param names the locks that it may have changed
    * @param due those of its changes that the passing of time has caused
    */
-  void applied(List<LockUpdate> changes, List<LockUpdate> due, long ordinal) {
-    for (LockUpdate change : changes) {
-      switch (change) {
-        case LockUpdate.Acquire c -> check(c.request().name(), due, ordinal);
-        case LockUpdate.Release c -> check(c.name(), due, ordinal);
-        case LockUpdate.Revoke c -> check(c.name(), due, ordinal);
-        case LockUpdate.EndSession c ->
-            followed.values().stream()
-                .filter(claim -> claim.id().session().equals(c.session()))
-                .toList()
-                .forEach(claim -> check(claim.name(), due, ordinal));
-        case LockUpdate.SetRange _, LockUpdate.Elapsed _ -> {}
-      }
-    }
+  void applied(Set<String> names, List<LockUpdate> due, long ordinal) {
+    names.forEach(name -> check(name, due, ordinal));
   }
 
   /** The state may be ahead of the entry, whose grants have its ordinal as their token. */

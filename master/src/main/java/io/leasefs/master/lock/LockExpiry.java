@@ -2,12 +2,14 @@ package io.leasefs.master.lock;
 
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.lease.Deadlines;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.LockUpdate;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
@@ -19,6 +21,7 @@ import java.util.OptionalLong;
  */
 final class LockExpiry {
   private static final long MAX_RECORD_INTERVAL_NANOS = 30_000_000_000L;
+  private static final int MAX_RECORDS_AT_ONCE = 1_024;
 
   private static final class Timing {
     final long recordIntervalNanos;
@@ -34,6 +37,10 @@ final class LockExpiry {
   private final LeaseTerms terms;
   private final LeaseTable leases;
   private final Map<SessionId, Timing> sessions = new LinkedHashMap<>();
+
+  /** When the elapsed time of each session is to be logged next. */
+  private final Deadlines<SessionId> records = new Deadlines<>();
+
   private long nextDeadline = Long.MAX_VALUE;
 
   LockExpiry(LeaseTerms terms) {
@@ -59,11 +66,17 @@ final class LockExpiry {
   void remove(SessionId id) {
     leases.ended(id);
     sessions.remove(id);
+    records.remove(id);
   }
 
   /** Returns false if the session is unknown or its end has been proposed. */
   boolean renew(SessionId id, long now) {
-    return leases.heard(id, now);
+    Timing timing = sessions.get(id);
+    if (timing == null || !leases.heard(id, now)) {
+      return false;
+    }
+    records.set(id, nextRecord(id, timing));
+    return true;
   }
 
   /** Whether a renewal must reset the elapsed time in the log before it is answered. */
@@ -102,16 +115,15 @@ final class LockExpiry {
       nextDeadline = now + terms.heartbeatNanos() / 2;
       return updates;
     }
-    nextDeadline = Long.MAX_VALUE;
-    sessions.forEach(
-        (id, timing) -> {
-          if (now >= nextRecord(id, timing)) {
-            timing.recordedAt = OptionalLong.of(now);
-            long elapsed = now - leases.lastContact(id) - terms.readingErrorNanos();
-            updates.add(new LockUpdate.Elapsed(id, Math.max(0, elapsed)));
-          }
-          schedule(id, timing);
-        });
+    for (int i = 0; i < MAX_RECORDS_AT_ONCE && records.hasDue(now); i++) {
+      SessionId id = records.removeFirst();
+      Timing timing = Objects.requireNonNull(sessions.get(id));
+      timing.recordedAt = OptionalLong.of(now);
+      long elapsed = now - leases.lastContact(id) - terms.readingErrorNanos();
+      updates.add(new LockUpdate.Elapsed(id, Math.max(0, elapsed)));
+      records.set(id, nextRecord(id, timing));
+    }
+    nextDeadline = Math.min(records.next(), leases.nextEnd().orElse(Long.MAX_VALUE));
     return updates;
   }
 
@@ -120,6 +132,7 @@ final class LockExpiry {
   }
 
   private void schedule(SessionId id, Timing timing) {
+    records.set(id, nextRecord(id, timing));
     nextDeadline = Math.min(nextDeadline, Math.min(leases.endOf(id), nextRecord(id, timing)));
   }
 

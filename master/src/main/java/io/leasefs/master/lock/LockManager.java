@@ -28,8 +28,10 @@ import io.leasefs.master.term.TermTasks;
 import io.leasefs.server.events.EventSink;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -41,7 +43,7 @@ import java.util.stream.Stream;
  * of the next release. A contended lock therefore costs one write per hand-over.
  */
 public final class LockManager {
-  private static final int MAX_SESSIONS = 20_000;
+  private static final int MAX_SESSIONS = 40_000;
   private static final int MAX_CLAIMS = 100_000;
   private static final int MAX_RANGES = 100_000;
   private static final int MAX_RANGES_PER_NAME = 4_096;
@@ -65,6 +67,7 @@ public final class LockManager {
   private final WaitingRequests<ClaimId, Long> acquirers = new WaitingRequests<>();
   private final WaitingRequests<String, Optional<LockStatus>> observers = new WaitingRequests<>();
   private final WaitingRequests<String, Optional<LockRange>> rangeTests = new WaitingRequests<>();
+  private final EndingSessions ending = new EndingSessions();
   private final List<Pending> batch = new ArrayList<>();
   private long flushDeadline = Long.MAX_VALUE;
 
@@ -385,6 +388,11 @@ public final class LockManager {
     if (updates.isEmpty()) {
       return;
     }
+    for (LockUpdate update : updates) {
+      if (update instanceof LockUpdate.EndSession end) {
+        var _ = read(locks -> ending.add(end.session(), locks));
+      }
+    }
     CompletableFuture<Boolean> failed = new CompletableFuture<>();
     var _ = failed.whenComplete((_, failure) -> fail(requests, failure));
     log.propose(
@@ -392,8 +400,7 @@ public final class LockManager {
         failed,
         (committed, failure) -> {
           if (committed != null && committed.result().isApplied()) {
-            lockEvents.applied(updates, due, committed.ordinal());
-            applied(updates, requests);
+            applied(updates, requests, due, committed.ordinal());
             return;
           }
           failed.completeExceptionally(failure != null ? failure : term.notServing());
@@ -404,25 +411,40 @@ public final class LockManager {
         });
   }
 
-  private void applied(List<LockUpdate> updates, List<Pending> requests) {
+  private void applied(
+      List<LockUpdate> updates, List<Pending> requests, List<LockUpdate> due, long ordinal) {
+    Set<String> names = new LinkedHashSet<>();
+    Set<String> rangeNames = new LinkedHashSet<>();
+    List<ClaimId> removed = new ArrayList<>();
     for (LockUpdate update : updates) {
       switch (update) {
-        case LockUpdate.Acquire c -> wake(c.request().name());
-        case LockUpdate.Revoke c -> wake(c.name());
-        case LockUpdate.Release c -> {
-          wake(c.name());
-          acquirers.wake(c.claim());
+        case LockUpdate.Acquire c -> {
+          names.add(c.request().name());
+          ending.claimed(c.request().claim(), c.request().name());
         }
-        case LockUpdate.SetRange c -> rangeTests.wake(c.request().name());
-        case LockUpdate.EndSession c -> expiry.remove(c.session());
+        case LockUpdate.Revoke c -> names.add(c.name());
+        case LockUpdate.Release c -> {
+          names.add(c.name());
+          removed.add(c.claim());
+        }
+        case LockUpdate.SetRange c -> {
+          rangeNames.add(c.request().name());
+          ending.claimed(c.request().claim(), c.request().name());
+        }
+        case LockUpdate.EndSession c -> {
+          expiry.remove(c.session());
+          EndingSessions.Claimed claimed = ending.remove(c.session());
+          names.addAll(claimed.names());
+          rangeNames.addAll(claimed.names());
+          removed.addAll(claimed.claims());
+        }
         case LockUpdate.Elapsed _ -> {}
       }
     }
-    if (updates.stream().anyMatch(LockUpdate.EndSession.class::isInstance)) {
-      acquirers.wakeAll();
-      observers.wakeAll();
-      rangeTests.wakeAll();
-    }
+    lockEvents.applied(names, due, ordinal);
+    names.forEach(this::wake);
+    removed.forEach(acquirers::wake);
+    rangeNames.forEach(rangeTests::wake);
     requests.forEach(request -> request.onApplied().run());
     if (!batch.stream().allMatch(this::canWait)) {
       flush();

@@ -23,6 +23,7 @@ import java.util.function.Supplier;
  */
 final class WaitingRequests<K, T> {
   private static final int MAX_REQUESTS = 50_000;
+  private static final int MAX_EXPIRED_PER_TICK = 1_024;
 
   private record Request<K, T>(
       K key,
@@ -60,12 +61,8 @@ final class WaitingRequests<K, T> {
     recheck(byKey.getOrDefault(key, Set.of()));
   }
 
-  void wakeAll() {
-    recheck(byDeadline);
-  }
-
   void expire(long now) {
-    while (nextDeadline() <= now) {
+    for (int i = 0; i < MAX_EXPIRED_PER_TICK && nextDeadline() <= now; i++) {
       Request<K, T> request = byDeadline.first();
       remove(request);
       answer(request, true);

@@ -84,6 +84,17 @@ public final class LockTable {
     return Optional.ofNullable(sessions.get(id)).map(state -> List.copyOf(state.revoked));
   }
 
+  /** The locks that the session holds or waits for. */
+  public List<Claim> claimsOf(SessionId id) {
+    List<Claim> claims = new ArrayList<>();
+    SessionState state = sessions.get(id);
+    if (state != null) {
+      state.claimedNames.forEach(
+          (number, name) -> claims.add(claim(name, new ClaimId(id, number)).orElseThrow()));
+    }
+    return claims;
+  }
+
   public Optional<Claim> holder(String name) {
     return Optional.ofNullable(queues.get(name)).map(queue -> queue.firstEntry().getValue());
   }

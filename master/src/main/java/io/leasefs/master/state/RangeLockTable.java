@@ -75,6 +75,11 @@ public final class RangeLockTable {
     return Collections.unmodifiableSet(byName.tailMap(after, false).keySet());
   }
 
+  /** The names of which the session holds ranges, in order. */
+  public List<String> namesOf(SessionId session) {
+    return namesBySession.getOrDefault(session, Set.of()).stream().sorted().toList();
+  }
+
   /** The number of ranges of a name that each session holds. */
   public Map<SessionId, Integer> countsBySession(String name) {
     Map<SessionId, Integer> counts = new TreeMap<>();

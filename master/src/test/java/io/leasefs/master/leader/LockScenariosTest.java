@@ -187,4 +187,21 @@ class LockScenariosTest {
     assertThat(world.get(master.renewLockSession(holder.session()))).containsExactly(1L);
     assertThat(status().orElseThrow().token()).isEqualTo(token);
   }
+
+  @Test
+  void endOfASessionWakesTheWaiterBehindAClaimThatWasStillInFlight() {
+    ClaimId holder = contender(10);
+    ClaimId waiter = contender(10);
+    world.log.loseQuorum();
+    var _ = acquire(holder);
+    var token = acquire(waiter);
+    var _ = master.closeLockSession(holder.session());
+    world.settle();
+    for (int entry = 0; entry < 3; entry++) {
+      assertThat(token).isNotDone();
+      world.log.commitNext();
+      world.settle();
+    }
+    assertThat(token).isCompleted();
+  }
 }

@@ -12,6 +12,7 @@ import io.leasefs.master.lease.LeaseTable.Answer;
 import io.leasefs.master.lease.LeaseTable.Lease;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -262,5 +263,52 @@ class LeaseTableTest {
       sum += LeaseDigest.of(lease.chunk(), lease.version(), lease.token());
     }
     return sum;
+  }
+
+  @Test
+  void digestAndNextEndAgreeWithARecomputation() {
+    Random random = new Random(1);
+    List<SessionId> ids = List.of(S, new SessionId(6), new SessionId(7));
+    for (int step = 0; step < 2_000; step++) {
+      SessionId id = ids.get(random.nextInt(ids.size()));
+      Lease lease = new Lease(new ChunkHandle(1 + random.nextInt(5)), 1 + step / 50, 1, id);
+      switch (random.nextInt(12)) {
+        case 0 -> table.revoked(lease, false);
+        case 1 -> table.sealed(lease);
+        case 2 -> table.givenBack(id, lease.name());
+        case 3 -> table.ended(id);
+        case 4 -> table.heard(id, step);
+        default -> table.granted(lease);
+      }
+      table.open(id, 10 * SECOND, step);
+      long digest = table.leasesOf(id).stream().mapToLong(Lease::digestTerm).sum();
+      assertThat(table.answer(id, digest, Optional.empty()).needFull()).isFalse();
+      assertThat(table.nextEnd())
+          .isEqualTo(ids.stream().filter(table::knows).map(table::endOf).min(Long::compare));
+    }
+  }
+
+  @Test
+  void manySessionsExpireInBatches() {
+    for (int i = 0; i <= LeaseTable.MAX_EXPIRED_AT_ONCE; i++) {
+      table.open(new SessionId(i + 1), 10 * SECOND, 0);
+    }
+    assertThat(table.expire(grantorNanos)).hasSize(LeaseTable.MAX_EXPIRED_AT_ONCE);
+    assertThat(table.nextEnd()).contains(grantorNanos);
+    assertThat(table.expire(grantorNanos)).hasSize(1);
+  }
+
+  @Test
+  void grantsBeyondOneResponseFollowTheConfirmationOfTheFirst() {
+    table.open(S, 10 * SECOND, 0);
+    for (int i = 0; i <= LeaseTable.MAX_GRANTS_PER_RESPONSE; i++) {
+      table.granted(new Lease(new ChunkHandle(i + 1), 1, 1, S));
+    }
+    long digest =
+        table.answer(S, 0, Optional.empty()).grants().stream().mapToLong(Lease::digestTerm).sum();
+
+    assertThat(table.hasUnsent(S)).isFalse();
+    assertThat(table.answer(S, digest, Optional.empty()).grants())
+        .containsExactly(table.leasesOf(S).getLast());
   }
 }
