@@ -17,6 +17,12 @@ import java.util.function.BiConsumer;
  * any other chunk learns both with its next lease grant. Thread-safe.
  */
 final class EndedSessionNotifier {
+  /**
+   * The live sessions that fit in a FORGET mutation. Sessions that began after them are not
+   * forgotten.
+   */
+  static final int MAX_EXCEPTIONS = 32_768;
+
   private final Scheduler scheduler;
   private final long forgetNanos;
   private final BiConsumer<ChunkHandle, ReplicaEvent> deliver;
@@ -62,7 +68,12 @@ final class EndedSessionNotifier {
 
   private synchronized void forget(ReplicaEvent.SessionsDead ended) {
     forgetScheduled = false;
-    forgettable = new ReplicaEvent.SessionsDead(ended.watermark(), ended.living(), true);
+    List<SessionId> live = ended.living();
+    forgettable =
+        live.size() <= MAX_EXCEPTIONS
+            ? new ReplicaEvent.SessionsDead(ended.watermark(), live, true)
+            : new ReplicaEvent.SessionsDead(
+                live.get(MAX_EXCEPTIONS).value(), live.subList(0, MAX_EXCEPTIONS), true);
     notifyPrimaries(forgettable);
     if (!newest.equals(ended)) {
       scheduleForget(newest);

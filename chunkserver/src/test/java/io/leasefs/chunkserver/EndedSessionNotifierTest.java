@@ -17,6 +17,7 @@ import io.leasefs.common.model.SessionId;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class EndedSessionNotifierTest {
@@ -55,5 +56,18 @@ class EndedSessionNotifierTest {
     assertThat(notifier.leaseGranted(GRANT)).contains(new SessionsDead(10, living, true));
     time.pass(1_000);
     assertThat(notifier.leaseGranted(GRANT)).contains(new SessionsDead(10, List.of(), true));
+  }
+
+  @Test
+  void forgettingStopsAtTheFirstLiveSessionThatDoesNotFit() {
+    int limit = EndedSessionNotifier.MAX_EXCEPTIONS;
+    List<SessionId> living = LongStream.range(1, limit + 5).mapToObj(SessionId::new).toList();
+    notifier.sessionsEnded(2L * limit, living);
+    time.pass(1_100);
+
+    assertThat(notifier.leaseGranted(GRANT))
+        .containsExactly(
+            new SessionsDead(2L * limit, living, false),
+            new SessionsDead(limit + 1, living.subList(0, limit), true));
   }
 }

@@ -9,6 +9,8 @@ import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.model.SessionId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +36,9 @@ final class DedupTable {
   private final TreeMap<Long, Long> dead = new TreeMap<>();
 
   private long forgottenBelow;
-  private final TreeSet<Long> forgottenExceptions = new TreeSet<>();
+
+  /** Ascending. It has the live sessions of the whole cluster, so it is kept compact. */
+  private long[] forgottenExceptions;
 
   private static final class SessionRow {
     long committedFloor;
@@ -57,7 +61,8 @@ final class DedupTable {
     }
     snapshot.deadSessions().forEach(s -> dead.put(s.value(), snapshot.serial()));
     forgottenBelow = snapshot.forgottenBelow();
-    snapshot.forgottenExceptions().forEach(s -> forgottenExceptions.add(s.value()));
+    forgottenExceptions =
+        snapshot.forgottenExceptions().stream().mapToLong(SessionId::value).sorted().toArray();
   }
 
   /** Returns the committed or pending result of a client's write, or null if there is none. */
@@ -81,7 +86,8 @@ final class DedupTable {
 
   /** Whether the session's results were dropped, so that the outcome of its writes is unknown. */
   boolean forgotten(SessionId session) {
-    return session.value() < forgottenBelow && !forgottenExceptions.contains(session.value());
+    return session.value() < forgottenBelow
+        && Arrays.binarySearch(forgottenExceptions, session.value()) < 0;
   }
 
   /**
@@ -93,12 +99,12 @@ final class DedupTable {
       return false;
     }
     for (long session : rows.headMap(watermark).keySet()) {
-      if (!live.contains(new SessionId(session))) {
+      if (Collections.binarySearch(live, new SessionId(session)) < 0) {
         return true;
       }
     }
     for (long session : dead.headMap(watermark).keySet()) {
-      if (!live.contains(new SessionId(session))) {
+      if (Collections.binarySearch(live, new SessionId(session)) < 0) {
         return true;
       }
     }
@@ -194,8 +200,7 @@ final class DedupTable {
         .entrySet()
         .removeIf(e -> e.getValue() <= mutation.serial() && !live.contains(e.getKey()));
     forgottenBelow = watermark;
-    forgottenExceptions.clear();
-    forgottenExceptions.addAll(live.headSet(watermark));
+    forgottenExceptions = live.headSet(watermark).stream().mapToLong(Long::longValue).toArray();
   }
 
   /**
@@ -253,7 +258,7 @@ final class DedupTable {
   }
 
   List<SessionId> forgottenExceptions() {
-    return forgottenExceptions.stream().map(SessionId::new).toList();
+    return Arrays.stream(forgottenExceptions).mapToObj(SessionId::new).toList();
   }
 
   /**

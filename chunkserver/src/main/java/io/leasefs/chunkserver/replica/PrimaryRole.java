@@ -21,6 +21,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -402,7 +403,7 @@ final class PrimaryRole {
   }
 
   private boolean sessionDead(SessionId session) {
-    return session.value() < deadWatermark && !live.contains(session);
+    return session.value() < deadWatermark && Collections.binarySearch(live, session) < 0;
   }
 
   /**

@@ -51,7 +51,8 @@ public sealed interface ReplicaEvent {
   record Commanded(Heartbeat.Command command) implements ReplicaEvent {}
 
   /**
-   * All client sessions with ids below the watermark have ended, except those in {@code living}.
+   * All client sessions with ids below the watermark have ended, except those in {@code living},
+   * which is in ascending order.
    *
    * @param forget true ten minutes after they ended: their results may be dropped, and their writes
    *     are then refused permanently

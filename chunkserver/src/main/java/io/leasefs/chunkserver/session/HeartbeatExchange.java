@@ -25,6 +25,7 @@ final class HeartbeatExchange {
   private final LogPosition log;
   private final Consumer<SessionAction> actions;
   private final ReplicaReporter replicas;
+  private final LiveSessions sessions;
 
   /**
    * Updates about failovers. They are kept apart from replica changes, so that a backlog of those
@@ -34,7 +35,6 @@ final class HeartbeatExchange {
 
   private List<DiskReport> disks = List.of();
   private boolean sendSoon;
-  private long deadWatermark;
 
   /** While set, heartbeats list all held leases. Cleared when such a heartbeat is answered. */
   private boolean listDue;
@@ -55,6 +55,7 @@ final class HeartbeatExchange {
     this.self = self;
     this.log = log;
     this.actions = actions;
+    this.sessions = new LiveSessions(actions);
     this.replicas = new ReplicaReporter(inventory, log::sawOrdinal);
   }
 
@@ -175,12 +176,13 @@ final class HeartbeatExchange {
         log.ordinal(),
         replicas.epoch(),
         batch.page(),
-        deadWatermark,
+        sessions.known(),
         Copies.Report.NONE,
         Release.CURRENT,
         stopping,
         select(update, HeartbeatUpdate.Verified.class, HeartbeatUpdate.Verified::answer),
-        Heartbeat.Observations.NONE);
+        Heartbeat.Observations.NONE,
+        true);
   }
 
   private static <N, T> List<T> select(
@@ -199,11 +201,8 @@ final class HeartbeatExchange {
     } else if (!listDue) {
       listLeases();
     }
-    // The master sends the list of ended client sessions only if it is newer than this server's.
-    if (response.deadWatermark() > deadWatermark) {
-      deadWatermark = response.deadWatermark();
-      actions.accept(new SessionAction.SessionsDead(deadWatermark, response.deadExceptions()));
-    }
+    sessions.replace(response.deadWatermark(), response.deadExceptions());
+    response.sessionChanges().ifPresent(sessions::apply);
     long leftNanos = leases.endNanos() - now;
     for (HeldLeases.Granted granted : outcome.granted()) {
       actions.accept(new SessionAction.Granted(granted.grant(), granted.validity(), leftNanos));

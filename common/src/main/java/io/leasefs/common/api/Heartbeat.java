@@ -26,8 +26,10 @@ public final class Heartbeat {
    * @param highestOrdinal the highest position in the masters' log that the server has seen
    * @param inventoryEpoch raised when the server needs to send a new full report; 0 from a server
    *     that sends its full report in one request ({@code fullReport})
-   * @param knownDeadWatermark the newest {@link Response#deadWatermark} that it has received
+   * @param knownDeadWatermark the watermark of its list of live sessions; 0 if it needs a whole
+   *     list
    * @param stopping whether the server is shutting down in order
+   * @param acceptsSessionChanges whether it understands {@link Response#sessionChanges}
    */
   public record Request(
       String clusterId,
@@ -57,7 +59,70 @@ public final class Heartbeat {
       Release release,
       boolean stopping,
       List<VerifyAnswer> verifyAnswers,
-      Observations observations) {
+      Observations observations,
+      boolean acceptsSessionChanges) {
+    /** A request of a server that needs whole lists of live sessions. */
+    public Request(
+        String clusterId,
+        ServerId server,
+        long incarnation,
+        long sequence,
+        long highestTerm,
+        SessionId session,
+        long heldDigest,
+        Optional<List<HeldLease>> heldInFull,
+        List<LeaseName> released,
+        List<LeaseName> revocationsAcknowledged,
+        List<SealAnswer> sealAnswers,
+        List<VersionStarted> versionStarts,
+        List<FailedMember> failedMembers,
+        boolean fullReport,
+        List<ReplicaReport> replicas,
+        List<ChunkHandle> replicasGone,
+        List<DiskReport> disks,
+        long openChunks,
+        long pausesSeen,
+        long highestOrdinal,
+        long inventoryEpoch,
+        Optional<ReportPage> page,
+        long knownDeadWatermark,
+        Copies.Report copies,
+        Release release,
+        boolean stopping,
+        List<VerifyAnswer> verifyAnswers,
+        Observations observations) {
+      this(
+          clusterId,
+          server,
+          incarnation,
+          sequence,
+          highestTerm,
+          session,
+          heldDigest,
+          heldInFull,
+          released,
+          revocationsAcknowledged,
+          sealAnswers,
+          versionStarts,
+          failedMembers,
+          fullReport,
+          replicas,
+          replicasGone,
+          disks,
+          openChunks,
+          pausesSeen,
+          highestOrdinal,
+          inventoryEpoch,
+          page,
+          knownDeadWatermark,
+          copies,
+          release,
+          stopping,
+          verifyAnswers,
+          observations,
+          false);
+    }
+
     /** A request of this release that says nothing about copies. */
     public Request(
         String clusterId,
@@ -151,7 +216,8 @@ public final class Heartbeat {
           release,
           stopping,
           verifyAnswers,
-          observed);
+          observed,
+          acceptsSessionChanges);
     }
   }
 
@@ -313,6 +379,8 @@ public final class Heartbeat {
    * The master's reply, which delivers lease grants to the server.
    *
    * @param appliedOrdinal the position of the last applied log entry; 0 if not reported
+   * @param sessionChanges replaces {@code deadWatermark} and {@code deadExceptions} if the server
+   *     accepts it
    */
   public record Response(
       String clusterId,
@@ -334,7 +402,54 @@ public final class Heartbeat {
       boolean usesErasureCoding,
       Copies.Rate copyRate,
       FeatureLevel featureLevel,
-      List<ProbeTarget> probeTargets) {
+      List<ProbeTarget> probeTargets,
+      Optional<SessionChanges> sessionChanges) {
+    /** A response without changes of sessions. */
+    public Response(
+        String clusterId,
+        long term,
+        ServerId leader,
+        long number,
+        long answersSequence,
+        Status status,
+        Optional<ServerAddress> leaderHint,
+        long ttlNanos,
+        List<LeaseGrant> grants,
+        List<LeaseName> revocations,
+        List<Command> commands,
+        long deadWatermark,
+        List<SessionId> deadExceptions,
+        long appliedOrdinal,
+        Optional<PageRequest> pageRequest,
+        List<ChunkTokens.SigningKey> tokenKeys,
+        boolean usesErasureCoding,
+        Copies.Rate copyRate,
+        FeatureLevel featureLevel,
+        List<ProbeTarget> probeTargets) {
+      this(
+          clusterId,
+          term,
+          leader,
+          number,
+          answersSequence,
+          status,
+          leaderHint,
+          ttlNanos,
+          grants,
+          revocations,
+          commands,
+          deadWatermark,
+          deadExceptions,
+          appliedOrdinal,
+          pageRequest,
+          tokenKeys,
+          usesErasureCoding,
+          copyRate,
+          featureLevel,
+          probeTargets,
+          Optional.empty());
+    }
+
     /** A response with the default copy rate. */
     public Response(
         String clusterId,
@@ -436,7 +551,8 @@ public final class Heartbeat {
           usesErasureCoding,
           copyRate,
           featureLevel,
-          probeTargets);
+          probeTargets,
+          sessionChanges);
     }
   }
 

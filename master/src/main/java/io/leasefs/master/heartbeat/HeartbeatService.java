@@ -33,6 +33,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
+import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.EndedSessions;
 import io.leasefs.master.term.Leadership;
@@ -46,6 +47,7 @@ import io.leasefs.master.term.TermTasks;
 import io.leasefs.server.events.EventSink;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -83,6 +85,11 @@ public final class HeartbeatService {
   private final Runnable onRollback;
   private final ReportProcessor reports;
   private final ProbeRing probes;
+  private final Backlog<ServerId> updates;
+  private final Backlog<ServerId> repeats;
+
+  /** The servers whose last response left commands, grants or revocations outstanding. */
+  private final Set<ServerId> outstanding = new LinkedHashSet<>();
 
   /** The requests that the next barrier will confirm. */
   private Map<Stream, Request> unbacked = new LinkedHashMap<>();
@@ -106,7 +113,6 @@ public final class HeartbeatService {
       ServerRegistry registry,
       SlowServers slowServers,
       LeaseTable leaseTable,
-      EndedSessions endedSessions,
       ReplicaMap replicas,
       Outbox outbox,
       CopyPolicy copyPolicy,
@@ -124,7 +130,7 @@ public final class HeartbeatService {
     this.registry = registry;
     this.slowServers = slowServers;
     this.leaseTable = leaseTable;
-    this.endedSessions = endedSessions;
+    this.endedSessions = new EndedSessions(metadata);
     this.replicas = replicas;
     this.outbox = outbox;
     this.copyPolicy = copyPolicy;
@@ -134,6 +140,8 @@ public final class HeartbeatService {
     this.reconfigurator = reconfigurator;
     this.onRollback = onRollback;
     this.probes = new ProbeRing(settings.terms().ttlNanos());
+    this.updates = new Backlog<>(clock, tasks::background, this::sendUpdates);
+    this.repeats = new Backlog<>(clock, tasks::background, this::sendAgain);
     this.reports =
         new ReportProcessor(
             settings, clock, term, tasks, events, registry, replicas, this::answerServer);
@@ -211,6 +219,7 @@ public final class HeartbeatService {
     if (isLate(request)) {
       return;
     }
+    reconfigurator.adoptLeasesOf(request.session());
     Server server = servers.find(id);
     if (server == null || !leaseTable.heard(request.session(), clock.nanos())) {
       // The session's end is being logged; do not answer until the outcome is known.
@@ -403,27 +412,33 @@ public final class HeartbeatService {
           .flatMap(SessionEntry::server)
           .ifPresent(servers::add);
     }
-    for (ServerId server : servers) {
-      Stream stream = streams.get(server);
-      if (stream != null
-          && stream.newest != null
-          && (outbox.hasUpdates(server) || leaseTable.hasUnsent(stream.newest.session()))) {
-        answer(stream);
-      }
+    updates.addAll(servers);
+  }
+
+  private void sendUpdates(ServerId server) {
+    Stream stream = streams.get(server);
+    if (stream != null
+        && stream.newest != null
+        && (outbox.hasUpdates(server) || leaseTable.hasUnsent(stream.newest.session()))) {
+      answer(stream);
     }
   }
 
   /** Resends all outstanding commands, grants and revocations. */
   public void repeat() {
-    for (Map.Entry<ServerId, Stream> one : streams.entrySet()) {
-      Stream stream = one.getValue();
-      Request newest = stream.newest;
-      if (newest != null
-          && stream.backed != null
-          && (!outbox.isEmpty(one.getKey()) || leaseTable.hasUpdates(newest.session()))) {
-        answer(stream);
-      }
+    repeats.addAll(outstanding);
+  }
+
+  private void sendAgain(ServerId server) {
+    outstanding.remove(server);
+    Stream stream = streams.get(server);
+    if (stream != null && stream.newest != null && hasOutstanding(stream.newest)) {
+      answer(stream);
     }
+  }
+
+  private boolean hasOutstanding(Request request) {
+    return !outbox.isEmpty(request.server()) || leaseTable.hasUpdates(request.session());
   }
 
   /**
@@ -451,8 +466,11 @@ public final class HeartbeatService {
     boolean needFull =
         answer.needFull() || (!server.reportedInFull() && !ReportProcessor.isPaged(request));
     long now = clock.nanos();
-    EndedSessions.Notice ended = endedSessions.since(request.knownDeadWatermark(), now);
+    EndedSessions.Notice ended = notice(stream, request, now);
     List<Command> commands = outbox.take(request.server(), now);
+    if (hasOutstanding(request)) {
+      outstanding.add(request.server());
+    }
     stream.responses.accept(
         new Response(
             request.clusterId(),
@@ -474,7 +492,21 @@ public final class HeartbeatService {
             metadata.read(view -> view.stripes().areUsed()),
             copyPolicy.rate(),
             metadata.read(StateView::featureLevel),
-            probes.targets(server.id(), now)));
+            probes.targets(server.id(), now),
+            ended.changes()));
+  }
+
+  /** A server passes each notice to all its primaries, so it gets at most two per interval. */
+  private EndedSessions.Notice notice(Stream stream, Request request, long now) {
+    if (now < stream.nextNoticeNanos) {
+      return EndedSessions.Notice.NONE;
+    }
+    EndedSessions.Notice notice =
+        endedSessions.since(request.knownDeadWatermark(), request.acceptsSessionChanges(), now);
+    if (!notice.equals(EndedSessions.Notice.NONE)) {
+      stream.nextNoticeNanos = now + settings.terms().heartbeatNanos() / 2;
+    }
+    return notice;
   }
 
   private List<LeaseGrant> grants(Answer answer) {

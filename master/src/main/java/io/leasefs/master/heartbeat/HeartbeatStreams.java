@@ -29,6 +29,9 @@ public final class HeartbeatStreams {
      */
     @Nullable Request backed;
 
+    /** When the server may be told of ended sessions again. */
+    long nextNoticeNanos = Long.MIN_VALUE;
+
     Stream(Consumer<Response> responses, Consumer<String> broken) {
       this.responses = responses;
       this.broken = broken;

@@ -37,7 +37,6 @@ import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.CorruptionReports;
-import io.leasefs.master.term.EndedSessions;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.FeatureGate;
@@ -138,8 +137,6 @@ public final class LeaderState {
     SlowServers slowServers = new SlowServers();
     pauses = new PauseDetector(settings.terms(), term.startNanos());
     leaseTable = new LeaseTable(settings.terms());
-    EndedSessions endedSessions =
-        new EndedSessions(metadata, settings.terms().heartbeatNanos() / 2);
     replicas = new ReplicaMap(tasks::background);
     servers =
         new ServerView(
@@ -201,7 +198,7 @@ public final class LeaderState {
             writeStreams,
             environment.placement(),
             environment.random());
-    closer = new ChunkCloser(metadata, servers, outbox, reconfigurator);
+    closer = new ChunkCloser(clock, metadata, tasks, servers, outbox, reconfigurator);
     slowServerMonitor =
         new SlowServerMonitor(clock, metadata, servers, slowServers, writeStreams, placer, closer);
     opener = new ChunkOpener(clock, term, metadata, writePauses, reconfigurator, closer);
@@ -235,7 +232,6 @@ public final class LeaderState {
             registry,
             pauses,
             leaseTable,
-            endedSessions,
             replicas,
             reconfigurator,
             closer);
@@ -273,7 +269,6 @@ public final class LeaderState {
             registry,
             slowServers,
             leaseTable,
-            endedSessions,
             replicas,
             outbox,
             copyPolicy,

@@ -1,9 +1,12 @@
 package io.leasefs.master.leader;
 
+import com.google.common.collect.BiMap;
+import com.google.common.collect.HashBiMap;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cluster.ReplicaMap;
@@ -17,7 +20,6 @@ import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.term.ControlSettings;
-import io.leasefs.master.term.EndedSessions;
 import io.leasefs.master.term.PauseDetector;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
@@ -25,7 +27,7 @@ import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermTasks;
 import io.leasefs.server.events.EventSink;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +41,7 @@ import org.slf4j.LoggerFactory;
 final class SessionMonitor {
   private static final Logger logger = LoggerFactory.getLogger(SessionMonitor.class);
 
-  private final Map<ClientId, SessionId> clientSessions = new HashMap<>();
+  private final BiMap<ClientId, SessionId> clientSessions = HashBiMap.create();
   private volatile Set<ServerId> unreachable = Set.of();
   private final ControlSettings settings;
   private final Clock clock;
@@ -52,7 +54,6 @@ final class SessionMonitor {
   private final ServerRegistry registry;
   private final PauseDetector pauses;
   private final LeaseTable leaseTable;
-  private final EndedSessions endedSessions;
   private final ReplicaMap replicas;
   private final Reconfigurator reconfigurator;
   private final ChunkCloser closer;
@@ -69,7 +70,6 @@ final class SessionMonitor {
       ServerRegistry registry,
       PauseDetector pauses,
       LeaseTable leaseTable,
-      EndedSessions endedSessions,
       ReplicaMap replicas,
       Reconfigurator reconfigurator,
       ChunkCloser closer) {
@@ -84,7 +84,6 @@ final class SessionMonitor {
     this.registry = registry;
     this.pauses = pauses;
     this.leaseTable = leaseTable;
-    this.endedSessions = endedSessions;
     this.replicas = replicas;
     this.reconfigurator = reconfigurator;
     this.closer = closer;
@@ -100,7 +99,6 @@ final class SessionMonitor {
             : clientSessions.remove(client);
     if (before != null && !session.equals(Optional.of(before))) {
       leaseTable.ended(before);
-      endedSessions.refresh();
     }
     session.ifPresent(
         id -> {
@@ -122,11 +120,11 @@ final class SessionMonitor {
   private void endSessions(List<SessionId> sessions) {
     Map<SessionId, ServerId> servers = new LinkedHashMap<>();
     Map<SessionId, List<ChunkHandle>> held = new LinkedHashMap<>();
+    List<FileId> openFiles = new ArrayList<>();
     for (SessionId session : sessions) {
-      metadata
-          .read(view -> view.session(session))
-          .flatMap(SessionEntry::server)
-          .ifPresent(server -> servers.put(session, server));
+      Optional<SessionEntry> entry = metadata.read(view -> view.session(session));
+      entry.flatMap(SessionEntry::server).ifPresent(server -> servers.put(session, server));
+      openFiles.addAll(metadata.read(view -> view.openFiles(session)));
       held.put(session, metadata.read(view -> view.leasesOf(session)));
     }
     log.propose(
@@ -139,14 +137,13 @@ final class SessionMonitor {
           }
           for (SessionId session : sessions) {
             leaseTable.ended(session);
+            clientSessions.inverse().remove(session);
             ServerId server = servers.get(session);
             if (server != null) {
               ended(session, server, held.getOrDefault(session, List.of()), "ran out");
             }
           }
-          endedSessions.refresh();
-          clientSessions.values().removeIf(session -> !leaseTable.knows(session));
-          closer.closeChunks();
+          closer.writerLeft(openFiles);
         });
   }
 

@@ -1,20 +1,26 @@
 package io.leasefs.master.reconfig;
 
 import io.leasefs.common.api.Heartbeat.CloseCommand;
+import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
-import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermTasks;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /** Seals open chunks that no client is writing any more. */
 public final class ChunkCloser {
+  private static final int CHUNKS_PER_SCAN = 1_024;
+  private static final ChunkHandle START = new ChunkHandle(0);
+
   /** The version in which each chunk is being sealed. */
   private final Map<ChunkHandle, Long> closing = new TreeMap<>();
 
@@ -22,20 +28,46 @@ public final class ChunkCloser {
   private final ServerView servers;
   private final Outbox outbox;
   private final Reconfigurator reconfigurator;
+  private final Backlog<ChunkHandle> chunkChecks;
+  private final Backlog<FileId> fileChecks;
+  private ChunkHandle cursor = START;
 
   public ChunkCloser(
-      StateReads metadata, ServerView servers, Outbox outbox, Reconfigurator reconfigurator) {
+      Clock clock,
+      StateReads metadata,
+      TermTasks tasks,
+      ServerView servers,
+      Outbox outbox,
+      Reconfigurator reconfigurator) {
     this.metadata = metadata;
     this.servers = servers;
     this.outbox = outbox;
     this.reconfigurator = reconfigurator;
+    this.chunkChecks = new Backlog<>(clock, tasks::background, this::closeIfUnused);
+    this.fileChecks = new Backlog<>(clock, tasks::background, this::closeLastChunk);
   }
 
-  /** Checks all open chunks. */
+  /**
+   * Checks the chunks that are being sealed, and continues a scan of the open chunks. The scan
+   * finds those that lost their writer unnoticed, for example under an earlier leader.
+   */
   public void closeChunks() {
-    Set<ChunkHandle> chunks = new TreeSet<>(closing.keySet());
-    chunks.addAll(metadata.read(StateView::chunksToClose));
-    chunks.forEach(this::closeIfUnused);
+    List<ChunkHandle> open = metadata.read(view -> view.unsealedChunks(cursor, CHUNKS_PER_SCAN));
+    cursor = open.size() < CHUNKS_PER_SCAN ? START : open.getLast();
+    chunkChecks.poll(closing.keySet());
+    chunkChecks.addAll(open);
+  }
+
+  /** Called with the files that an ended session had open. */
+  public void writerLeft(List<FileId> files) {
+    fileChecks.addAll(files);
+  }
+
+  private void closeLastChunk(FileId id) {
+    metadata
+        .read(view -> view.file(id))
+        .filter(file -> !file.chunks().isEmpty())
+        .ifPresent(file -> closeIfUnused(file.chunks().getLast()));
   }
 
   /** Seals the chunk if its file has no writer; withdraws the command if it has one again. */

@@ -1,6 +1,8 @@
 package io.leasefs.master.reconfig;
 
+import com.google.common.collect.Lists;
 import io.leasefs.common.api.Heartbeat.LeaseName;
+import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.EventKind;
@@ -9,6 +11,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.WriteStreams;
+import io.leasefs.master.lease.Deadlines;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.Operation.EndLeases;
 import io.leasefs.master.log.Operation.ExpireRevocation;
@@ -25,15 +28,17 @@ import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermTasks;
 import io.leasefs.server.events.EventSink;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,24 +48,33 @@ import org.slf4j.LoggerFactory;
 public final class ChunkLeases {
   private static final Logger logger = LoggerFactory.getLogger(ChunkLeases.class);
 
-  /** Failover starts this long before a silent holder's lease ends, to be ready when it does. */
-  private static final long LEAD_NANOS = 500_000_000;
+  /** The most leases in one log entry, and the most that one tick ends. */
+  private static final int BATCH = 256;
+
+  private static final int SPARES_PER_CHECK = 1_024;
+  private static final long RETRY_NANOS = 50_000_000;
 
   /** The logged leases that the lease table has. */
-  private final Map<ChunkHandle, Lease> known = new TreeMap<>();
+  private final Map<ChunkHandle, Lease> known = new LinkedHashMap<>();
 
   /** Leases whose end is being logged. */
   private final Set<ChunkHandle> ending = new HashSet<>();
 
   /** The known leases that are on spare chunks. They cause no events and no failover. */
-  private final Set<ChunkHandle> spares = new TreeSet<>();
+  private final SequencedSet<ChunkHandle> spares = new LinkedHashSet<>();
+
+  /** Released leases whose log entry was lost. */
+  private final SequencedSet<ChunkHandle> unlogged = new LinkedHashSet<>();
+
+  /** The earliest time at which each revoked lease may have run out. */
+  private final Deadlines<ChunkHandle> revocations = new Deadlines<>();
 
   private final Term term;
   private final StateReads metadata;
   private final Proposer log;
   private final EventSink events;
   private final ServerView servers;
-  private final PauseDetector pauses;
+  private final SilentHolders silentHolders;
   private final LeaseTable leaseTable;
   private final Outbox outbox;
   private final WriteStreams writeStreams;
@@ -71,9 +85,11 @@ public final class ChunkLeases {
   private final Consumer<ChunkHandle> sync;
 
   ChunkLeases(
+      Clock clock,
       Term term,
       StateReads metadata,
       Proposer log,
+      TermTasks tasks,
       EventSink events,
       ServerView servers,
       PauseDetector pauses,
@@ -90,7 +106,7 @@ public final class ChunkLeases {
     this.log = log;
     this.events = events;
     this.servers = servers;
-    this.pauses = pauses;
+    this.silentHolders = new SilentHolders(clock, tasks, pauses, leaseTable, this::failOver);
     this.leaseTable = leaseTable;
     this.outbox = outbox;
     this.writeStreams = writeStreams;
@@ -106,9 +122,13 @@ public final class ChunkLeases {
     mirror(spare.chunk(), byPredecessor);
   }
 
-  /** Revokes the leases of the spares that can no longer be added to their files. */
+  /**
+   * Revokes the leases of the spares that can no longer be added to their files. If there are many
+   * spares, successive calls check them in turn.
+   */
   public void revokeUnusedSpares() {
-    for (ChunkHandle chunk : List.copyOf(spares)) {
+    for (ChunkHandle chunk : spares.stream().limit(SPARES_PER_CHECK).toList()) {
+      spares.addLast(chunk);
       sync.accept(chunk);
       metadata
           .read(view -> view.spare(chunk).filter(spare -> !view.isAwaited(spare)))
@@ -165,7 +185,9 @@ public final class ChunkLeases {
     LeaseTable.Lease lease = new LeaseTable.Lease(chunk, now.version(), now.token(), now.session());
     if (now.revoked()) {
       leaseTable.revoked(lease, byPredecessor);
+      revocations.set(chunk, Long.MIN_VALUE);
     } else {
+      silentHolders.watch(now.session());
       leaseTable.granted(lease);
       boolean granted = before == null || before.version() != now.version();
       if (granted && !byPredecessor) {
@@ -210,6 +232,7 @@ public final class ChunkLeases {
       }
       servers.countLeases(lease.server(), -1);
       writeStreams.closed(chunk);
+      revocations.remove(chunk);
     }
   }
 
@@ -262,20 +285,27 @@ public final class ChunkLeases {
 
   /** Proposes again the releases whose log entry was lost. */
   void endReleased() {
-    for (Map.Entry<ChunkHandle, Lease> one : new TreeMap<>(known).entrySet()) {
-      Lease lease = one.getValue();
-      if (leaseTable.isReleased(new LeaseName(one.getKey(), lease.version()))
-          && !ending.contains(one.getKey())) {
-        endLeases(
-            lease.server(), List.of(new LeaseId(one.getKey(), lease.version(), lease.session())));
+    for (int i = 0; i < BATCH && !unlogged.isEmpty(); i++) {
+      ChunkHandle chunk = unlogged.removeFirst();
+      Lease lease = releasedLease(chunk);
+      if (lease != null && !ending.contains(chunk)) {
+        logEnd(lease.server(), List.of(new LeaseId(chunk, lease.version(), lease.session())));
       }
     }
   }
 
+  private @Nullable Lease releasedLease(ChunkHandle chunk) {
+    Lease lease = known.get(chunk);
+    return lease != null && leaseTable.isReleased(new LeaseName(chunk, lease.version()))
+        ? lease
+        : null;
+  }
+
   private void endLeases(ServerId server, List<LeaseId> ended) {
-    if (ended.isEmpty()) {
-      return;
-    }
+    Lists.partition(ended, BATCH).forEach(batch -> logEnd(server, batch));
+  }
+
+  private void logEnd(ServerId server, List<LeaseId> ended) {
     ended.forEach(lease -> ending.add(lease.chunk()));
     log.propose(
         new EndLeases(term.number(), ended),
@@ -283,6 +313,9 @@ public final class ChunkLeases {
           for (LeaseId lease : ended) {
             ending.remove(lease.chunk());
             sync.accept(lease.chunk());
+            if (releasedLease(lease.chunk()) != null) {
+              unlogged.add(lease.chunk());
+            }
             handOver(lease.chunk(), server);
           }
         });
@@ -302,51 +335,47 @@ public final class ChunkLeases {
 
   /** Starts failover for leases about to expire; returns the next deadline. */
   long beginForUnresponsiveHolders(long now) {
-    long next = Long.MAX_VALUE;
-    for (Map.Entry<ChunkHandle, Lease> one : known.entrySet()) {
-      Lease lease = one.getValue();
-      if (lease.revoked() || spares.contains(one.getKey()) || !leaseTable.knows(lease.session())) {
-        continue;
-      }
-      long begin = leaseTable.endOf(lease.session()) - LEAD_NANOS + pauses.excusedNanos(now);
-      if (now < begin) {
-        next = Math.min(next, begin);
-      } else if (driver.moving(one.getKey()).isEmpty() && !requests.isQueued(one.getKey())) {
-        requests.want(
-            one.getKey(), ReconfigurationReason.PRIMARY_LOST, true, false, Set.of(lease.server()));
-      }
+    return silentHolders.tick(now);
+  }
+
+  private void failOver(LeaseTable.Lease expiring) {
+    ChunkHandle chunk = expiring.chunk();
+    Lease lease = known.get(chunk);
+    if (lease != null
+        && lease.session().equals(expiring.session())
+        && !lease.revoked()
+        && !spares.contains(chunk)
+        && driver.moving(chunk).isEmpty()
+        && !requests.isQueued(chunk)) {
+      requests.want(chunk, ReconfigurationReason.PRIMARY_LOST, true, false, Set.of(lease.server()));
     }
-    return next;
   }
 
   /** Ends revoked leases whose time has run out; returns the next deadline. */
   long expireRevocations(long now) {
-    long next = Long.MAX_VALUE;
-    for (Map.Entry<ChunkHandle, Lease> one : new TreeMap<>(known).entrySet()) {
-      Lease lease = one.getValue();
-      if (!lease.revoked()
-          || ending.contains(one.getKey())
-          || proposals.isInFlight(one.getKey())
-          || proposals.isPaused(one.getKey())) {
-        continue;
+    for (int i = 0; i < BATCH && revocations.hasDue(now); i++) {
+      ChunkHandle chunk = revocations.removeFirst();
+      Lease lease = known.get(chunk);
+      if (lease != null && lease.revoked()) {
+        expireIfDue(chunk, lease, now);
       }
-      Optional<Long> gate =
-          leaseTable.gate(
-              new LeaseTable.Lease(one.getKey(), lease.version(), lease.token(), lease.session()));
-      if (gate.isEmpty()) {
-        continue;
-      }
-      if (now < gate.get()) {
-        next = Math.min(next, gate.get());
-        continue;
-      }
-      proposals.propose(
-          one.getKey(),
-          new ExpireRevocation(
-              term.number(), new LeaseId(one.getKey(), lease.version(), lease.session())),
-          () -> event(EventKind.LEASE_EXPIRED, one.getKey(), lease, Map.of()));
     }
-    return next;
+    return revocations.next();
+  }
+
+  private void expireIfDue(ChunkHandle chunk, Lease lease, long now) {
+    Optional<Long> gate =
+        leaseTable.gate(
+            new LeaseTable.Lease(chunk, lease.version(), lease.token(), lease.session()));
+    // A revocation that has not been sent cannot take effect before the session's present end.
+    long earliest = gate.orElseGet(() -> leaseTable.endOf(lease.session()));
+    revocations.set(chunk, now < earliest ? earliest : now + RETRY_NANOS);
+    if (gate.isPresent() && now >= earliest && !ending.contains(chunk) && !proposals.isBusy()) {
+      proposals.propose(
+          chunk,
+          new ExpireRevocation(term.number(), new LeaseId(chunk, lease.version(), lease.session())),
+          () -> event(EventKind.LEASE_EXPIRED, chunk, lease, Map.of()));
+    }
   }
 
   /** The version of the chunk's lease when it was last synchronized; 0 if none. */

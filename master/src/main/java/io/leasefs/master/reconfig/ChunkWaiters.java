@@ -1,6 +1,7 @@
 package io.leasefs.master.reconfig;
 
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.master.lease.Deadlines;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.StateReads;
@@ -14,12 +15,13 @@ import java.util.function.Predicate;
 
 /** Requests that wait, with a deadline, for a chunk to reach some state. */
 public final class ChunkWaiters {
+  private static final int CHUNKS_PER_TICK = 256;
 
   private record Waiter(long deadlineNanos, Predicate<ChunkEntry> usable, Consumer<Boolean> done) {}
 
   private final Map<ChunkHandle, List<Waiter>> waiters = new TreeMap<>();
   private int count;
-  private long nextDeadline = Long.MAX_VALUE;
+  private final Deadlines<ChunkHandle> deadlines = new Deadlines<>();
   private final ControlSettings settings;
   private final Term term;
   private final StateReads metadata;
@@ -46,7 +48,7 @@ public final class ChunkWaiters {
           .computeIfAbsent(chunk, _ -> new ArrayList<>())
           .add(new Waiter(deadlineNanos, usable, done));
       count++;
-      nextDeadline = Math.min(nextDeadline, deadlineNanos);
+      deadlines.setIfEarlier(chunk, deadlineNanos);
     }
   }
 
@@ -58,23 +60,18 @@ public final class ChunkWaiters {
   }
 
   long nextDeadline() {
-    return nextDeadline;
+    return deadlines.next();
   }
 
   /** Releases the waiters whose deadline is not after {@code now}. */
   void expire(long now) {
-    if (now < nextDeadline) {
-      return;
+    for (int i = 0; i < CHUNKS_PER_TICK && deadlines.hasDue(now); i++) {
+      release(deadlines.removeFirst(), waiter -> waiter.deadlineNanos <= now, false);
     }
-    for (ChunkHandle chunk : List.copyOf(waiters.keySet())) {
-      release(chunk, waiter -> waiter.deadlineNanos <= now, false);
-    }
-    nextDeadline =
-        waiters.values().stream()
-            .flatMap(List::stream)
-            .mapToLong(Waiter::deadlineNanos)
-            .min()
-            .orElse(Long.MAX_VALUE);
+  }
+
+  void releaseAll() {
+    List.copyOf(waiters.keySet()).forEach(chunk -> release(chunk, _ -> true, false));
   }
 
   private void release(ChunkHandle chunk, Predicate<Waiter> due, boolean usable) {
@@ -88,6 +85,8 @@ public final class ChunkWaiters {
     } else {
       waiters.put(chunk, remaining);
     }
+    deadlines.remove(chunk);
+    remaining.forEach(waiter -> deadlines.setIfEarlier(chunk, waiter.deadlineNanos));
     count -= released.size();
     released.forEach(waiter -> waiter.done.accept(usable));
   }

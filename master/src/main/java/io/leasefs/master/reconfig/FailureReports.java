@@ -2,6 +2,7 @@ package io.leasefs.master.reconfig;
 
 import io.leasefs.common.api.Heartbeat.FailedMember;
 import io.leasefs.common.api.Heartbeat.MemberFailure;
+import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -12,8 +13,10 @@ import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.log.Operation.Seed;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Pending;
+import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermTasks;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,13 +45,17 @@ public final class FailureReports {
   /** The version whose primary a writer cannot reach. */
   private final Map<ChunkHandle, Long> silentFor = new TreeMap<>();
 
+  private final Backlog<ChunkHandle> blameChecks;
+  private final Backlog<ChunkHandle> silenceChecks;
   private final StateReads metadata;
   private final ServerView servers;
   private final ReconfigurationDriver driver;
   private final ReconfigurationRequests requests;
 
   FailureReports(
+      Clock clock,
       StateReads metadata,
+      TermTasks tasks,
       ServerView servers,
       ReconfigurationDriver driver,
       ReconfigurationRequests requests) {
@@ -56,6 +63,8 @@ public final class FailureReports {
     this.servers = servers;
     this.driver = driver;
     this.requests = requests;
+    this.blameChecks = new Backlog<>(clock, tasks::background, this::checkBlame);
+    this.silenceChecks = new Backlog<>(clock, tasks::background, this::checkSilence);
   }
 
   /** A member reports a broken pipeline, or a recovery source reports a failed target. */
@@ -211,25 +220,33 @@ public final class FailureReports {
 
   /** Acts on reports that still apply and discards the others. */
   void tick() {
-    for (Map.Entry<ChunkHandle, Blame> one : new TreeMap<>(blames).entrySet()) {
-      ChunkEntry entry = metadata.chunk(one.getKey());
-      if (entry == null || entry.isSealed() || entry.active().version() != one.getValue().version) {
-        blames.remove(one.getKey());
-      } else if (entry.pending().isEmpty() && !requests.isQueued(one.getKey())) {
-        replaceFailed(entry, one.getValue().members);
-      }
+    blameChecks.poll(blames.keySet());
+    silenceChecks.poll(silentFor.keySet());
+  }
+
+  private void checkBlame(ChunkHandle chunk) {
+    ChunkEntry entry = metadata.chunk(chunk);
+    Blame blame = blames.get(chunk);
+    if (entry == null
+        || blame == null
+        || entry.isSealed()
+        || entry.active().version() != blame.version) {
+      blames.remove(chunk);
+    } else if (entry.pending().isEmpty() && !requests.isQueued(chunk)) {
+      replaceFailed(entry, blame.members);
     }
-    for (ChunkHandle chunk : List.copyOf(silentFor.keySet())) {
-      ChunkEntry entry = metadata.chunk(chunk);
-      Long version = silentFor.get(chunk);
-      if (entry == null
-          || version == null
-          || entry.active().version() != version
-          || entry.lease().isEmpty()) {
-        silentFor.remove(chunk);
-      } else {
-        noteSilence(entry, false);
-      }
+  }
+
+  private void checkSilence(ChunkHandle chunk) {
+    ChunkEntry entry = metadata.chunk(chunk);
+    Long version = silentFor.get(chunk);
+    if (entry == null
+        || version == null
+        || entry.active().version() != version
+        || entry.lease().isEmpty()) {
+      silentFor.remove(chunk);
+    } else {
+      noteSilence(entry, false);
     }
   }
 

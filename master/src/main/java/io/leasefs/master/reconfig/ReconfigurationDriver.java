@@ -12,6 +12,7 @@ import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
+import io.leasefs.master.lease.Deadlines;
 import io.leasefs.master.lease.Reconfiguration;
 import io.leasefs.master.lease.Reconfiguration.Plan;
 import io.leasefs.master.lease.Reconfiguration.Settings;
@@ -26,12 +27,15 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Learner;
 import io.leasefs.master.state.chunk.ChunkEntry.Pending;
 import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermTasks;
 import io.leasefs.server.events.EventSink;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -62,6 +66,13 @@ public final class ReconfigurationDriver {
   /** Chunks whose unavailability has been recorded as an event. */
   private final Set<ChunkHandle> unavailable = new HashSet<>();
 
+  private final ChunksByServer involved = new ChunksByServer();
+  private final Backlog<ChunkHandle> checks;
+
+  /** When each waiting reconfiguration must be planned again, if it has such a time. */
+  private final Deadlines<ChunkHandle> deadlines = new Deadlines<>();
+
+  private final ReconfigurationSlots slots;
   private final FailedLinks links = new FailedLinks();
   private final AwaitedServers awaited;
   private final Clock clock;
@@ -78,12 +89,14 @@ public final class ReconfigurationDriver {
   ReconfigurationDriver(
       Clock clock,
       StateReads metadata,
+      TermTasks tasks,
       EventSink events,
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
       ChunkProposals proposals,
       SealTracker seals,
+      ReconfigurationSlots slots,
       FenceTable fences,
       RestoredChunks restored) {
     this.clock = clock;
@@ -94,8 +107,10 @@ public final class ReconfigurationDriver {
     this.outbox = outbox;
     this.proposals = proposals;
     this.seals = seals;
+    this.slots = slots;
     this.fences = fences;
     this.restored = restored;
+    this.checks = new Backlog<>(clock, tasks::background, this::check);
     this.awaited = new AwaitedServers(servers);
   }
 
@@ -158,16 +173,7 @@ public final class ReconfigurationDriver {
 
   /** Replans the reconfigurations that involve a server whose session or connection changed. */
   public void serverChanged(ServerId server) {
-    for (ChunkHandle chunk : List.copyOf(moving.keySet())) {
-      ChunkEntry entry = metadata.chunk(chunk);
-      if (entry != null && concerns(entry, server)) {
-        step(entry);
-      }
-    }
-  }
-
-  private static boolean concerns(ChunkEntry entry, ServerId server) {
-    return entry.active().memberAt(server).isPresent() || entry.learnerAt(server).isPresent();
+    checks.addAll(involved.at(server));
   }
 
   /** Starts or finishes tracking, according to the chunk's pending reconfiguration in the log. */
@@ -176,16 +182,14 @@ public final class ReconfigurationDriver {
     Reconfiguration reconfiguration = moving.get(chunk);
     if (entry.pending().isEmpty()) {
       if (reconfiguration != null) {
-        moving.remove(chunk);
-        waiting.remove(chunk);
-        unavailable.remove(chunk);
-        awaited.set(chunk, List.of());
+        stopTracking(chunk);
         rememberLeftBehind(entry, reconfiguration);
         outbox.replace(chunk, Outbox.Slot.RECONFIGURE, Map.of());
         finished(entry, reconfiguration);
       }
       return;
     }
+    involved.put(entry);
     long version = entry.pending().get().version();
     if (reconfiguration == null || reconfiguration.version() != version) {
       long now = clock.nanos();
@@ -274,6 +278,18 @@ public final class ReconfigurationDriver {
 
   /** Plans the next step of the chunk's reconfiguration and executes it. */
   void step(ChunkEntry entry) {
+    executePlan(entry);
+    releaseIdleSlots(entry.handle());
+  }
+
+  /** Lets other chunks have this one's slots, unless its servers are working on it. */
+  void releaseIdleSlots(ChunkHandle chunk) {
+    if (!proposals.isInFlight(chunk) && !isActive(chunk)) {
+      slots.release(chunk);
+    }
+  }
+
+  private void executePlan(ChunkEntry entry) {
     ChunkHandle chunk = entry.handle();
     Reconfiguration reconfiguration = moving.get(chunk);
     if (reconfiguration == null || entry.pending().isEmpty() || proposals.isInFlight(chunk)) {
@@ -287,8 +303,13 @@ public final class ReconfigurationDriver {
     Plan plan = reconfiguration.plan(entry, servers, settings(entry), clock.nanos());
     awaited.set(chunk, reconfiguration.awaitedDead());
     outbox.replace(chunk, Outbox.Slot.RECONFIGURE, plan.commands());
+    deadlines.remove(chunk);
     if (plan.waiting().isPresent()) {
-      waiting.put(chunk, plan.waiting().get());
+      Waiting on = plan.waiting().get();
+      waiting.put(chunk, on);
+      if (on.untilNanos() != Long.MAX_VALUE) {
+        deadlines.set(chunk, on.untilNanos());
+      }
     } else {
       waiting.remove(chunk);
     }
@@ -355,25 +376,33 @@ public final class ReconfigurationDriver {
         : operation;
   }
 
-  /** Steps the reconfigurations that are due; returns the next deadline. */
-  long tick(long now) {
+  /** Steps the reconfigurations that are due. */
+  void tick(long now) {
     links.expire(now);
-    long next = Long.MAX_VALUE;
-    for (ChunkHandle chunk : chunks()) {
-      ChunkEntry entry = metadata.chunk(chunk);
-      if (entry == null) {
-        forget(chunk);
-        continue;
-      }
-      step(entry); // An awaited server may have become suspect, which is no event.
-      Waiting on = waiting.get(chunk);
-      if (on != null) {
-        next = Math.min(next, on.untilNanos());
-        noteUnavailable(chunk, on, now);
-        abandonReopening(entry, on, now);
-      }
+    checks.poll(moving.keySet()); // An awaited server may have become suspect, which is no event.
+    List<ChunkHandle> due = new ArrayList<>();
+    while (deadlines.hasDue(now)) {
+      due.add(deadlines.removeFirst());
     }
-    return next;
+    checks.addAll(due);
+  }
+
+  long nextDeadline() {
+    return deadlines.next();
+  }
+
+  private void check(ChunkHandle chunk) {
+    ChunkEntry entry = metadata.chunk(chunk);
+    if (entry == null) {
+      forget(chunk);
+      return;
+    }
+    step(entry);
+    Waiting on = waiting.get(chunk);
+    if (on != null) {
+      noteUnavailable(chunk, on, clock.nanos());
+      abandonReopening(entry, on, clock.nanos());
+    }
   }
 
   private void noteUnavailable(ChunkHandle chunk, Waiting on, long now) {
@@ -428,9 +457,16 @@ public final class ReconfigurationDriver {
   }
 
   void forget(ChunkHandle chunk) {
+    stopTracking(chunk);
+    leftBehind.remove(chunk);
+    slots.release(chunk);
+  }
+
+  private void stopTracking(ChunkHandle chunk) {
     moving.remove(chunk);
     waiting.remove(chunk);
-    leftBehind.remove(chunk);
+    deadlines.remove(chunk);
+    involved.remove(chunk);
     unavailable.remove(chunk);
     awaited.set(chunk, List.of());
   }
@@ -455,7 +491,7 @@ public final class ReconfigurationDriver {
    * Whether the chunk has a reconfiguration that waits for neither a missing replica nor a lease's
    * end.
    */
-  boolean isActive(ChunkHandle chunk) {
+  private boolean isActive(ChunkHandle chunk) {
     Reconfiguration reconfiguration = moving.get(chunk);
     Waiting on = waiting.get(chunk);
     return reconfiguration != null

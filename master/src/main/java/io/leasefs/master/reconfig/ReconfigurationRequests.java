@@ -10,18 +10,20 @@ import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ChunkProposals;
-import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ServerView;
+import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 
 /** Queues requests for reconfigurations and begins them, a limited number per server. */
 public final class ReconfigurationRequests {
+  private static final int SLICE_CHUNKS = 256;
 
   private record Wanted(
       ReconfigurationReason reason,
@@ -36,11 +38,10 @@ public final class ReconfigurationRequests {
 
   private final Map<ChunkHandle, Wanted> wanted = new HashMap<>();
 
-  /** The wanted chunks that do not wait for a slot. */
-  private final Set<ChunkHandle> candidates = new LinkedHashSet<>();
+  /** The wanted chunks that wait neither for a slot nor for {@link #chunkChanged}. */
+  private final SequencedSet<ChunkHandle> candidates = new LinkedHashSet<>();
 
-  private final ReconfigurationSlots slots =
-      new ReconfigurationSlots(ControlSettings.MOVES_PER_SERVER);
+  private final ReconfigurationSlots slots;
   private final Clock clock;
   private final StateReads metadata;
   private final ServerView servers;
@@ -55,6 +56,7 @@ public final class ReconfigurationRequests {
       ServerView servers,
       ChunkProposals proposals,
       ReconfigurationDriver driver,
+      ReconfigurationSlots slots,
       FenceTable fences,
       RestoredChunks restored) {
     this.clock = clock;
@@ -62,6 +64,7 @@ public final class ReconfigurationRequests {
     this.servers = servers;
     this.proposals = proposals;
     this.driver = driver;
+    this.slots = slots;
     this.fences = fences;
     this.restored = restored;
   }
@@ -142,16 +145,29 @@ public final class ReconfigurationRequests {
     candidates.remove(chunk);
   }
 
-  void beginQueued() {
-    if (wanted.isEmpty()) {
-      return;
-    }
-    slots.release(chunk -> proposals.isInFlight(chunk) || driver.isActive(chunk), clock.nanos());
-    for (ChunkHandle chunk = slots.pollWaiting(); chunk != null; chunk = slots.pollWaiting()) {
+  /** Reconsiders a request that may have waited for a proposal or for the end of a pause. */
+  void chunkChanged(ChunkHandle chunk) {
+    if (isQueued(chunk)) {
       candidates.add(chunk);
-      tryBegin(chunk);
     }
-    List.copyOf(candidates).forEach(this::tryBegin);
+  }
+
+  /** Whether {@link #beginQueued} has work to do. */
+  boolean canBegin() {
+    return (slots.hasFreed() || !candidates.isEmpty()) && !proposals.isBusy();
+  }
+
+  void beginQueued() {
+    slots.expire(clock.nanos());
+    Slice slice = new Slice(clock, SLICE_CHUNKS);
+    while (canBegin() && slice.take()) {
+      ChunkHandle waiting = slots.pollWaiting();
+      if (waiting != null) {
+        tryBegin(waiting);
+      } else if (!candidates.isEmpty()) {
+        tryBegin(candidates.removeFirst());
+      }
+    }
   }
 
   private void tryBegin(ChunkHandle chunk) {
@@ -175,8 +191,7 @@ public final class ReconfigurationRequests {
     } else if (slots.tryAcquire(chunk, reachableMembers(entry), clock.nanos())) {
       dequeue(chunk);
       begin(entry, asked);
-    } else {
-      candidates.remove(chunk);
+      driver.releaseIdleSlots(chunk);
     }
   }
 

@@ -6,10 +6,11 @@ import com.google.common.collect.Multiset;
 import com.google.common.collect.SetMultimap;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.function.Predicate;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,11 +27,17 @@ final class ReconfigurationSlots {
   private record Held(List<ServerId> servers, long sinceNanos) {}
 
   private final int slotsPerServer;
-  private final Map<ChunkHandle, Held> held = new HashMap<>();
+
+  /** Oldest first. */
+  private final SequencedMap<ChunkHandle, Held> held = new LinkedHashMap<>();
+
   private final Multiset<ServerId> used = HashMultiset.create();
 
   /** The chunks that wait for a slot of each server, oldest first. */
   private final SetMultimap<ServerId, ChunkHandle> waiting = LinkedHashMultimap.create();
+
+  /** Includes every server that has both a free slot and a waiting chunk. */
+  private final SequencedSet<ServerId> freed = new LinkedHashSet<>();
 
   ReconfigurationSlots(int slotsPerServer) {
     this.slotsPerServer = slotsPerServer;
@@ -54,28 +61,37 @@ final class ReconfigurationSlots {
     return true;
   }
 
-  /**
-   * Frees the slots of the reconfigurations that are no longer active, or have held them for too
-   * long.
-   */
-  void release(Predicate<ChunkHandle> active, long now) {
-    for (var each = held.entrySet().iterator(); each.hasNext(); ) {
-      Map.Entry<ChunkHandle, Held> one = each.next();
-      if (now - one.getValue().sinceNanos() >= MAX_HOLD_NANOS || !active.test(one.getKey())) {
-        one.getValue().servers().forEach(used::remove);
-        each.remove();
-      }
+  /** Frees the chunk's slots, if it has any. */
+  void release(ChunkHandle chunk) {
+    Held slots = held.remove(chunk);
+    if (slots != null) {
+      slots.servers().forEach(used::remove);
+      slots.servers().stream().filter(waiting::containsKey).forEach(freed::add);
     }
+  }
+
+  /** Frees the slots that have been held for too long. */
+  void expire(long now) {
+    while (!held.isEmpty() && now - held.firstEntry().getValue().sinceNanos() >= MAX_HOLD_NANOS) {
+      release(held.firstEntry().getKey());
+    }
+  }
+
+  /** False if {@link #pollWaiting} would certainly find nothing. */
+  boolean hasFreed() {
+    return !freed.isEmpty();
   }
 
   /** Removes and returns a chunk whose server now has a free slot, if there is one. */
   @Nullable ChunkHandle pollWaiting() {
-    for (ServerId server : waiting.keySet()) {
-      if (used.count(server) < slotsPerServer) {
+    while (hasFreed()) {
+      ServerId server = freed.getFirst();
+      if (waiting.containsKey(server) && used.count(server) < slotsPerServer) {
         ChunkHandle oldest = waiting.get(server).iterator().next();
         waiting.remove(server, oldest);
         return oldest;
       }
+      freed.removeFirst();
     }
     return null;
   }

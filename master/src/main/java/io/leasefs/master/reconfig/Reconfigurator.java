@@ -1,8 +1,11 @@
 package io.leasefs.master.reconfig;
 
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.MultimapBuilder;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.WriteStreams;
 import io.leasefs.master.lease.LeaseTable;
@@ -10,7 +13,9 @@ import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.Spare;
+import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.ControlSettings;
@@ -22,17 +27,19 @@ import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermTasks;
 import io.leasefs.server.events.EventSink;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 
 /**
  * Keeps the parts of this package in step with the log. It is level-triggered: {@link #sync} brings
  * them up to date with one chunk's log record, whatever changed it. Control loop only.
  */
 public final class Reconfigurator {
+  private record LostLease(ChunkHandle chunk, ServerId holder) {}
+
   private final ControlSettings settings;
   private final StateReads metadata;
   private final ServerView servers;
@@ -47,6 +54,15 @@ public final class Reconfigurator {
   private final FailureReports failures;
   private final ChunkLeases leases;
   private final ChunkWaiters waiters;
+  private final Backlog<ChunkHandle> adoptions;
+  private final Backlog<ChunkHandle> syncs;
+  private final Backlog<LostLease> lostLeases;
+
+  /** The leases of earlier terms, until their holder's first heartbeat. */
+  private final ListMultimap<SessionId, ChunkHandle> inherited =
+      MultimapBuilder.linkedHashKeys().arrayListValues().build();
+
+  private boolean syncAllAgain;
   private long nextDeadline = Long.MAX_VALUE;
 
   public Reconfigurator(
@@ -83,17 +99,22 @@ public final class Reconfigurator {
             proposals,
             this::sync);
     this.seals = new SealTracker(clock, metadata, tasks, replicas, outbox, proposals);
+    ReconfigurationSlots slots = new ReconfigurationSlots(ControlSettings.MOVES_PER_SERVER);
     this.driver =
         new ReconfigurationDriver(
-            clock, metadata, events, servers, replicas, outbox, proposals, seals, fences, restored);
+            clock, metadata, tasks, events, servers, replicas, outbox, proposals, seals, slots,
+            fences, restored);
     this.requests =
-        new ReconfigurationRequests(clock, metadata, servers, proposals, driver, fences, restored);
-    this.failures = new FailureReports(metadata, servers, driver, requests);
+        new ReconfigurationRequests(
+            clock, metadata, servers, proposals, driver, slots, fences, restored);
+    this.failures = new FailureReports(clock, metadata, tasks, servers, driver, requests);
     this.leases =
         new ChunkLeases(
+            clock,
             term,
             metadata,
             log,
+            tasks,
             events,
             servers,
             pauses,
@@ -106,37 +127,54 @@ public final class Reconfigurator {
             requests,
             this::sync);
     this.waiters = new ChunkWaiters(settings, term, metadata);
+    this.adoptions = new Backlog<>(clock, tasks::background, this::adopt);
+    this.syncs = new Backlog<>(clock, tasks::background, this::sync);
+    this.lostLeases = new Backlog<>(clock, tasks::background, this::replacePrimary);
   }
 
-  /** Adopts the leases and pending reconfigurations of earlier terms. */
+  /** Begins to adopt the leases and pending reconfigurations of earlier terms. */
   public void start() {
-    for (ChunkHandle chunk : metadata.read(StateView::spares)) {
-      metadata.read(view -> view.spare(chunk)).ifPresent(spare -> leases.syncSpare(spare, true));
-    }
-    Set<ChunkHandle> chunks = new TreeSet<>();
-    metadata.read(
-        view -> {
-          chunks.addAll(view.leases());
-          chunks.addAll(view.pendingReconfigurations());
-          return chunks;
-        });
-    for (ChunkHandle chunk : chunks) {
-      ChunkEntry entry = metadata.chunk(chunk);
-      if (entry != null) {
-        leases.syncLease(entry, true);
-        driver.syncMoving(entry);
-      }
+    List<ChunkHandle> pending =
+        metadata.read(
+            view -> {
+              for (ChunkHandle chunk : view.spares()) {
+                inherited.put(view.spare(chunk).orElseThrow().lease().session(), chunk);
+              }
+              for (ServerEntry server : view.servers()) {
+                server.session().ifPresent(id -> inherited.putAll(id, view.leasesOf(id)));
+              }
+              return view.pendingReconfigurations();
+            });
+    adoptions.addAll(inherited.values());
+    adoptions.addAll(pending);
+  }
+
+  /** Must precede the session's heartbeats, which would otherwise seem to list unlogged leases. */
+  public void adoptLeasesOf(SessionId session) {
+    inherited.removeAll(session).forEach(adoptions::handleNow);
+  }
+
+  private void adopt(ChunkHandle chunk) {
+    metadata.read(view -> view.spare(chunk)).ifPresent(spare -> leases.syncSpare(spare, true));
+    ChunkEntry entry = metadata.chunk(chunk);
+    if (entry != null) {
+      leases.syncLease(entry, true);
+      driver.syncMoving(entry);
     }
   }
 
   /** Releases all waiting requests at the end of the term. */
   public void close() {
-    waiters.expire(Long.MAX_VALUE);
+    waiters.releaseAll();
   }
 
   /** Synchronizes every chunk that has, or had, a lease or a pending reconfiguration. */
   public void syncAll() {
-    Set<ChunkHandle> chunks = new TreeSet<>(leases.chunks());
+    syncAllAgain = !syncs.isEmpty();
+    if (syncAllAgain) {
+      return;
+    }
+    List<ChunkHandle> chunks = new ArrayList<>(leases.chunks());
     chunks.addAll(driver.chunks());
     chunks.addAll(metadata.read(StateView::spares));
     metadata.read(
@@ -145,7 +183,7 @@ public final class Reconfigurator {
           chunks.addAll(view.pendingReconfigurations());
           return chunks;
         });
-    chunks.forEach(this::sync);
+    syncs.addAll(chunks);
   }
 
   /** Called after a log entry has changed the chunk. */
@@ -153,6 +191,8 @@ public final class Reconfigurator {
     if (chunk.isHole()) {
       return;
     }
+    adoptions.handleNow(chunk);
+    requests.chunkChanged(chunk);
     // Read first, because a spare may become a chunk at any moment.
     Optional<Spare> spare = metadata.read(view -> view.spare(chunk));
     if (spare.isPresent()) {
@@ -198,24 +238,31 @@ public final class Reconfigurator {
 
   /** Finds new primaries for the chunks that a server's ended session held. */
   public void sessionEnded(List<ChunkHandle> held, ServerId server) {
-    for (ChunkHandle chunk : held) {
-      sync(chunk);
-      ChunkEntry entry = metadata.chunk(chunk);
-      if (entry != null
-          && entry.seal().isEmpty()
-          && entry.pending().isEmpty()
-          && entry.lease().isEmpty()) {
-        Set<ServerId> blamed = servers.status(server).isResponsive() ? Set.of() : Set.of(server);
-        requests.want(chunk, ReconfigurationReason.PRIMARY_LOST, false, false, blamed);
-      }
-    }
+    lostLeases.addAll(held.stream().map(chunk -> new LostLease(chunk, server)).toList());
     driver.serverChanged(server);
+  }
+
+  private void replacePrimary(LostLease lost) {
+    ChunkHandle chunk = lost.chunk();
+    ServerId server = lost.holder();
+    sync(chunk);
+    ChunkEntry entry = metadata.chunk(chunk);
+    if (entry != null
+        && entry.seal().isEmpty()
+        && entry.pending().isEmpty()
+        && entry.lease().isEmpty()) {
+      Set<ServerId> blamed = servers.status(server).isResponsive() ? Set.of() : Set.of(server);
+      requests.want(chunk, ReconfigurationReason.PRIMARY_LOST, false, false, blamed);
+    }
   }
 
   /** Does everything that is due by time. */
   public void tick(long now) {
+    if (syncAllAgain) {
+      syncAll();
+    }
     long next = leases.beginForUnresponsiveHolders(now);
-    next = Math.min(next, driver.tick(now));
+    driver.tick(now);
     leases.endReleased();
     failures.tick();
     next = Math.min(next, proposals.tick(now));
@@ -226,7 +273,10 @@ public final class Reconfigurator {
 
   /** When the next tick is needed. */
   public long nextDeadline(long now) {
-    long next = Math.min(nextDeadline, waiters.nextDeadline());
+    if (requests.canBegin() || (syncAllAgain && syncs.isEmpty())) {
+      return now;
+    }
+    long next = Math.min(nextDeadline, Math.min(driver.nextDeadline(), waiters.nextDeadline()));
     boolean busy = driver.count() > 0 || !failures.isEmpty() || proposals.hasPaused();
     return busy ? Math.min(next, now + settings.terms().heartbeatNanos() / 10) : next;
   }

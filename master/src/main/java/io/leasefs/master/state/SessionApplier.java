@@ -30,8 +30,10 @@ import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.state.session.SessionTable;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 
 /** Applies the operations on servers, sessions and clients (protocol, section 1). */
@@ -185,10 +187,11 @@ final class SessionApplier {
   }
 
   private void checkDisks(RegisterServer operation) {
+    Set<DiskId> disks = new HashSet<>(operation.disks());
     for (ServerEntry other : sessions.servers().values()) {
       if (!other.server().equals(operation.server())) {
-        for (DiskId disk : operation.disks()) {
-          if (other.disks().contains(disk)) {
+        for (DiskId disk : other.disks()) {
+          if (disks.contains(disk)) {
             throw invalid(operation.server() + ": disk " + disk + " belongs to " + other.server());
           }
         }
@@ -256,7 +259,7 @@ final class SessionApplier {
     if (entry == null) {
       return;
     }
-    sessions.end(session);
+    sessions.end(session, ordinal);
     identities.removeSession(session);
     if (entry.server().isPresent()) {
       chunkApplier.endSession(session);

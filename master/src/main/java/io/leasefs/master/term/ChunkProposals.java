@@ -2,13 +2,13 @@ package io.leasefs.master.term;
 
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.master.lease.Deadlines;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult.Rejected;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Map;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,6 +23,9 @@ public final class ChunkProposals {
   /** The first rejections in a row are usually due to stale state, so their pause does not grow. */
   private static final int PROMPT_RETRIES = 3;
 
+  /** A few entries of the log. More would only delay clients' changes. */
+  private static final int BUSY_PROPOSALS = 1_024;
+
   private record Rejections(int count, long lastNanos) {
     long pauseNanos() {
       int doublings = Math.clamp(count - PROMPT_RETRIES, 0, Integer.SIZE);
@@ -30,14 +33,18 @@ public final class ChunkProposals {
     }
   }
 
-  private final Map<ChunkHandle, Rejections> rejections = new HashMap<>();
+  /** Least recently rejected first. */
+  private final SequencedMap<ChunkHandle, Rejections> rejections = new LinkedHashMap<>();
 
   private final Set<ChunkHandle> inFlight = new HashSet<>();
-  private final Map<ChunkHandle, Long> pausedUntil = new TreeMap<>();
+  private final Deadlines<ChunkHandle> pausedUntil = new Deadlines<>();
   private final Clock clock;
   private final Proposer log;
   private final ServerView servers;
   private final Consumer<ChunkHandle> sync;
+
+  /** When to read the servers from the log again, once for all recent rejections. */
+  private long serverSyncNanos = Long.MAX_VALUE;
 
   public ChunkProposals(Clock clock, Proposer log, ServerView servers, Consumer<ChunkHandle> sync) {
     this.clock = clock;
@@ -68,8 +75,8 @@ public final class ChunkProposals {
             return;
           }
           // The decision was based on stale state.
-          pausedUntil.put(chunk, clock.nanos() + pause);
-          servers.sync();
+          serverSyncNanos = Math.min(serverSyncNanos, clock.nanos() + FIRST_PAUSE_NANOS);
+          pausedUntil.set(chunk, clock.nanos() + pause);
           sync.accept(chunk);
         });
   }
@@ -78,7 +85,7 @@ public final class ChunkProposals {
   private long rejected(ChunkHandle chunk, Operation operation, Rejected result) {
     Rejections before = rejections.getOrDefault(chunk, new Rejections(0, 0));
     Rejections now = new Rejections(before.count() + 1, clock.nanos());
-    rejections.put(chunk, now);
+    rejections.putLast(chunk, now);
     if (now.pauseNanos() < MAX_PAUSE_NANOS) {
       logger.info("rejected chunk={} op={} reason={}", chunk, operation, result.message());
     } else if (before.pauseNanos() < MAX_PAUSE_NANOS) {
@@ -96,8 +103,12 @@ public final class ChunkProposals {
   }
 
   public boolean isPaused(ChunkHandle chunk) {
-    Long until = pausedUntil.get(chunk);
-    return until != null && clock.nanos() < until;
+    return pausedUntil.isAfter(chunk, clock.nanos());
+  }
+
+  /** Whether so many proposals wait for the log that no new work should begin. */
+  public boolean isBusy() {
+    return inFlight.size() >= BUSY_PROPOSALS;
   }
 
   public boolean hasPaused() {
@@ -106,16 +117,18 @@ public final class ChunkProposals {
 
   /** Resumes chunks whose back-off is over; returns the next deadline. */
   public long tick(long now) {
-    rejections.values().removeIf(last -> now - last.lastNanos() > 2 * MAX_PAUSE_NANOS);
-    long next = Long.MAX_VALUE;
-    for (Map.Entry<ChunkHandle, Long> pause : new TreeMap<>(pausedUntil).entrySet()) {
-      if (pause.getValue() <= now) {
-        pausedUntil.remove(pause.getKey());
-        sync.accept(pause.getKey());
-      } else {
-        next = Math.min(next, pause.getValue());
-      }
+    while (!rejections.isEmpty()
+        && now - rejections.firstEntry().getValue().lastNanos() > 2 * MAX_PAUSE_NANOS) {
+      rejections.pollFirstEntry();
     }
-    return next;
+    if (now >= serverSyncNanos) {
+      serverSyncNanos = Long.MAX_VALUE;
+      servers.sync();
+    }
+    Slice slice = new Slice(clock, BUSY_PROPOSALS);
+    while (pausedUntil.hasDue(now) && slice.take()) {
+      sync.accept(pausedUntil.removeFirst());
+    }
+    return pausedUntil.next();
   }
 }

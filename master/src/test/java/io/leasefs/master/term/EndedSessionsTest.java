@@ -3,6 +3,7 @@ package io.leasefs.master.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SessionChanges;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
@@ -32,7 +33,7 @@ class EndedSessionsTest {
         }
       };
 
-  private final EndedSessions ended = new EndedSessions(reads, 100);
+  private final EndedSessions ended = new EndedSessions(reads);
 
   private void beginSession() {
     entries++;
@@ -46,12 +47,24 @@ class EndedSessionsTest {
                 new ClientCall(id, 1), path, new PathChange.Mkdir(false, 0755), 0));
   }
 
+  private SessionId endOldest() {
+    SessionId oldest = state.read(StateView::sessions).getFirst().session();
+    var _ = state.apply(++entries, 1, new Operation.EndSessions(1, List.of(oldest), 0));
+    return oldest;
+  }
+
+  private void beginSessions(int count) {
+    for (int i = 0; i < count; i++) {
+      beginSession();
+    }
+  }
+
   @Test
   void sessionThatBeginsWhileOthersExpireIsNotReportedAsDead() {
     beginSession();
 
-    ended.refresh();
-    EndedSessions.Notice notice = ended.since(0, 0);
+    endOldest();
+    EndedSessions.Notice notice = ended.since(0, false, 0);
 
     assertThat(entries).isGreaterThan(1);
     List<SessionId> alive =
@@ -65,13 +78,43 @@ class EndedSessionsTest {
   }
 
   @Test
-  void noticeIsSentOnceAndRenewedAtMostOncePerInterval() {
+  void wholeListIsSentOnlyAfterASessionHasEnded() {
     beginSession();
-    ended.refresh();
-    long known = ended.since(0, 0).watermark();
-    ended.refresh();
-    assertThat(ended.since(known, 99)).isEqualTo(EndedSessions.Notice.NONE);
-    assertThat(ended.since(known, 100).watermark()).isGreaterThan(known);
+    endOldest();
+    long known = ended.since(0, false, 0).watermark();
+    assertThat(ended.since(known, false, 0)).isEqualTo(EndedSessions.Notice.NONE);
+    endOldest();
+    assertThat(ended.since(known, false, 0).watermark()).isGreaterThan(known);
+  }
+
+  @Test
+  void newLeaderSendsOnlyWhatHasChangedAmongManySessions() {
+    beginSessions(20_001);
+    endOldest();
+    SessionChanges whole = ended.since(0, true, 0).changes().orElseThrow();
+    assertThat(whole.begun()).hasSize(20_000);
+    SessionId gone = endOldest();
+
+    SessionChanges next =
+        new EndedSessions(reads).since(whole.watermark(), true, 0).changes().orElseThrow();
+
+    assertThat(next.ended()).containsExactly(gone);
+    assertThat(next.begun()).hasSize(1);
+    assertThat(next.digest() - whole.digest())
+        .isEqualTo(
+            SessionChanges.digestOf(next.begun().getFirst()) - SessionChanges.digestOf(gone));
+    assertThat(ended.since(next.watermark(), true, 0)).isEqualTo(EndedSessions.Notice.NONE);
+  }
+
+  @Test
+  void longListsForManyServersAreSpreadOverTime() {
+    beginSessions(1_000);
+    endOldest();
+    for (int server = 0; server < 200; server++) {
+      var _ = ended.since(0, true, 0);
+    }
+    assertThat(ended.since(0, true, 0).changes()).isEmpty();
+    assertThat(ended.since(0, true, 10_000_000).changes()).isPresent();
   }
 
   @Test
@@ -79,8 +122,8 @@ class EndedSessionsTest {
     while (entries < EndedSessions.MAX_LIVE_SESSIONS + 5) {
       beginSession();
     }
-    ended.refresh();
-    EndedSessions.Notice notice = ended.since(0, 0);
+    endOldest();
+    EndedSessions.Notice notice = ended.since(0, false, 0);
     List<SessionId> below =
         state.read(StateView::sessions).stream()
             .map(SessionEntry::session)

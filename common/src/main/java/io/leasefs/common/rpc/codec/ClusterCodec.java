@@ -6,6 +6,7 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SessionChanges;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
@@ -37,6 +38,7 @@ import io.leasefs.proto.v1.ReplicaReportProto;
 import io.leasefs.proto.v1.ReplicaStateProto;
 import io.leasefs.proto.v1.SealAnswerProto;
 import io.leasefs.proto.v1.SealCommandProto;
+import io.leasefs.proto.v1.SessionChangesProto;
 import io.leasefs.proto.v1.SettledCommandProto;
 import io.leasefs.proto.v1.TargetProto;
 import io.leasefs.proto.v1.VerifyAnswerProto;
@@ -146,6 +148,7 @@ public final class ClusterCodec {
             .setHighestOrdinal(value.highestOrdinal())
             .setInventoryEpoch(value.inventoryEpoch())
             .setKnownDeadWatermark(value.knownDeadWatermark())
+            .setAcceptsSessionChanges(value.acceptsSessionChanges())
             .setCopies(CopiesCodec.toProto(value.copies()))
             .setStopping(value.stopping())
             .setWallMillis(value.observations().wallMillis())
@@ -197,7 +200,8 @@ public final class ClusterCodec {
         new Heartbeat.Observations(
             value.getWallMillis(),
             each(value.getPeersReachedList(), ServerId::new),
-            each(value.getPeersNotReachedList(), ServerId::new)));
+            each(value.getPeersNotReachedList(), ServerId::new)),
+        value.getAcceptsSessionChanges());
   }
 
   public static HeldLeaseProto toProto(Heartbeat.HeldLease value) {
@@ -431,6 +435,7 @@ public final class ClusterCodec {
             .addAllTokenKeys(each(value.tokenKeys(), TokenCodec::toProto))
             .addAllDeadExceptions(each(value.deadExceptions(), SessionId::value))
             .setAppliedOrdinal(value.appliedOrdinal());
+    value.sessionChanges().ifPresent(changes -> builder.setSessionChanges(toProto(changes)));
     value.pageRequest().ifPresent(page -> builder.setPageRequest(ReportPageCodec.toProto(page)));
     value.leaderHint().ifPresent(hint -> builder.setLeaderHint(ProtoCodec.toProto(hint)));
     return builder.build();
@@ -461,7 +466,29 @@ public final class ClusterCodec {
         value.getUsesErasureCoding(),
         CopiesCodec.toModel(value.getCopyRate()),
         new FeatureLevel(value.getFeatureLevel()),
-        each(value.getProbeTargetsList(), ClusterCodec::toModel));
+        each(value.getProbeTargetsList(), ClusterCodec::toModel),
+        value.hasSessionChanges()
+            ? Optional.of(toModel(value.getSessionChanges()))
+            : Optional.empty());
+  }
+
+  private static SessionChangesProto toProto(SessionChanges value) {
+    return SessionChangesProto.newBuilder()
+        .setSince(value.since())
+        .setWatermark(value.watermark())
+        .addAllBegun(each(value.begun(), SessionId::value))
+        .addAllEnded(each(value.ended(), SessionId::value))
+        .setDigest(value.digest())
+        .build();
+  }
+
+  private static SessionChanges toModel(SessionChangesProto value) {
+    return new SessionChanges(
+        value.getSince(),
+        value.getWatermark(),
+        each(value.getBegunList(), SessionId::new),
+        each(value.getEndedList(), SessionId::new),
+        value.getDigest());
   }
 
   private static ProbeTargetProto toProto(Heartbeat.ProbeTarget value) {

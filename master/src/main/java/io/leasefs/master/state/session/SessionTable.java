@@ -1,5 +1,6 @@
 package io.leasefs.master.state.session;
 
+import io.leasefs.common.api.SessionChanges;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
@@ -29,6 +30,8 @@ public final class SessionTable {
   private final Reservations reservations = new Reservations();
   private final SpareTable spares = new SpareTable(reservations);
   private final MaintenanceTable maintenance = new MaintenanceTable();
+  private final RecentEnds recentEnds = new RecentEnds();
+  private long digest;
 
   private record LastRegistration(long incarnation, long mark) {}
 
@@ -60,6 +63,15 @@ public final class SessionTable {
     return sessions;
   }
 
+  public RecentEnds recentEnds() {
+    return recentEnds;
+  }
+
+  /** The {@link SessionChanges#digest} of the live sessions. */
+  public long digest() {
+    return digest;
+  }
+
   public void put(ServerEntry server) {
     ServerEntry old = servers.put(server.server(), server);
     if (old != null && old.incarnation() != server.incarnation()) {
@@ -83,10 +95,13 @@ public final class SessionTable {
 
   public void add(SessionEntry session) {
     sessions.put(session.session(), session);
+    digest += SessionChanges.digestOf(session.session());
   }
 
-  public void end(SessionId session) {
+  public void end(SessionId session, long ordinal) {
     sessions.remove(session);
+    digest -= SessionChanges.digestOf(session);
+    recentEnds.add(session, ordinal);
     reservations.endSession(session);
     spares.endSession(session);
   }
@@ -211,6 +226,7 @@ public final class SessionTable {
   }
 
   public void invariant() {
+    check(digest == sessions.keySet().stream().mapToLong(SessionChanges::digestOf).sum(), "digest");
     check(sessions.keySet().containsAll(reservations.owners()), "reservation of an ended session");
     check(sessions.keySet().containsAll(spares.holders()), "spare leased to an ended session");
     for (ServerEntry server : servers.values()) {

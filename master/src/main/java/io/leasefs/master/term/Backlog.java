@@ -1,0 +1,94 @@
+package io.leasefs.master.term;
+
+import io.leasefs.common.edge.Clock;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * Applies one action to many items without holding up the control loop. As many as fit in a {@link
+ * Slice} are handled at once, and the rest in background tasks. An item that is waiting is not
+ * added again, so the action must read the current state. Control loop only.
+ */
+public final class Backlog<T> {
+  private static final int SLICE_ITEMS = 1_024;
+
+  /** Calls within this time share a slice, because they may all come from one task. */
+  private static final long SHARED_SLICE_NANOS = 20_000_000;
+
+  /** Limits {@link #poll} to 10,000 items per second. */
+  private static final long POLL_NANOS_PER_ITEM = 100_000;
+
+  private final SequencedSet<T> waiting = new LinkedHashSet<>();
+  private final Clock clock;
+  private final Executor background;
+  private final Consumer<T> action;
+  private Slice slice;
+  private long sharedUntilNanos = Long.MIN_VALUE;
+  private long nextPollNanos = Long.MIN_VALUE;
+  private boolean scheduled;
+
+  public Backlog(Clock clock, Executor background, Consumer<T> action) {
+    this.clock = clock;
+    this.background = background;
+    this.action = action;
+    this.slice = new Slice(clock, SLICE_ITEMS);
+  }
+
+  public void addAll(Collection<? extends T> items) {
+    waiting.addAll(items);
+    if (!waiting.isEmpty() && clock.nanos() >= sharedUntilNanos) {
+      startSlice();
+    }
+    work();
+  }
+
+  /**
+   * For items that are checked again and again: adds them unless the last round is too recent. The
+   * more items there are, the less often each is checked.
+   */
+  public void poll(Collection<? extends T> items) {
+    long now = clock.nanos();
+    if (now >= nextPollNanos) {
+      nextPollNanos = now + items.size() * POLL_NANOS_PER_ITEM;
+      addAll(items);
+    }
+  }
+
+  /** Handles the item out of turn, if it is waiting. */
+  public void handleNow(T item) {
+    if (waiting.remove(item)) {
+      action.accept(item);
+    }
+  }
+
+  public boolean isEmpty() {
+    return waiting.isEmpty();
+  }
+
+  private void startSlice() {
+    slice = new Slice(clock, SLICE_ITEMS);
+    sharedUntilNanos = clock.nanos() + SHARED_SLICE_NANOS;
+  }
+
+  private void work() {
+    try {
+      while (!waiting.isEmpty() && slice.take()) {
+        action.accept(waiting.removeFirst());
+      }
+    } finally {
+      if (!waiting.isEmpty() && !scheduled) {
+        scheduled = true;
+        background.execute(this::resume);
+      }
+    }
+  }
+
+  private void resume() {
+    scheduled = false;
+    startSlice();
+    work();
+  }
+}
