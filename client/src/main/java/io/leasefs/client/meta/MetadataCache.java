@@ -39,6 +39,9 @@ public final class MetadataCache {
   /** How long lookups bypass the cache after the master has refused a session. */
   private static final long REFUSED_NANOS = 60_000_000_000L;
 
+  /** The same if the master was only overloaded, which uncached lookups would prolong. */
+  private static final long BUSY_NANOS = 1_000_000_000L;
+
   private static final long CLOSE_NANOS = 1_000_000_000L;
 
   private final ClientEdges edges;
@@ -351,7 +354,8 @@ public final class MetadataCache {
             result.completeExceptionally(failure);
           } else {
             log.warn("continuing without the metadata cache: {}", failure.getMessage());
-            edges.scheduler().after(REFUSED_NANOS, this::reset);
+            long pauseNanos = failure.code() == ErrorCode.BUSY ? BUSY_NANOS : REFUSED_NANOS;
+ edges.scheduler().after(pauseNanos, this::reset);
             result.complete(Optional.empty());
           }
         });

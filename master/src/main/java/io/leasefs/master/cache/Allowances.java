@@ -9,9 +9,9 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.master.lease.CacheLeaseTable;
-import io.leasefs.master.lease.CacheLeaseTable.Holder;
+import io.leasefs.master.lease.CacheHolder;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.lease.DelegationTable;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.term.FeatureGate;
@@ -35,7 +35,7 @@ public final class Allowances {
   private final Proposer log;
   private final FeatureGate features;
   private final CacheLeases caches;
-  private final CacheLeaseTable table;
+  private final DelegationTable table;
 
   Allowances(
       Term term,
@@ -43,7 +43,7 @@ public final class Allowances {
       Proposer log,
       FeatureGate features,
       CacheLeases caches,
-      CacheLeaseTable table) {
+      DelegationTable table) {
     this.term = term;
     this.metadata = metadata;
     this.log = log;
@@ -56,7 +56,7 @@ public final class Allowances {
   public void request(
       Caching.Session session, FilePath directory, CompletableFuture<Allowance> reply) {
     features.require(Feature.ALLOWANCES);
-    Holder holder = caches.findActive(session);
+    CacheHolder holder = caches.findActive(session);
     if (holder == null || !table.delegationOf(holder, directory).equals(Optional.of(directory))) {
       throw LeaseFsException.at(
           directory.text(), ErrorCode.FENCED, "is not delegated to this session");
@@ -84,7 +84,7 @@ public final class Allowances {
   }
 
   /** Runs at each renewal, which also repeats a release that could not be logged. */
-  void releaseReturned(Holder holder) {
+  void releaseReturned(CacheHolder holder) {
     SessionId session = holder.session().session();
     for (FilePath directory : metadata.read(view -> view.allowances(session))) {
       // Under a wider delegation, the holder may have moved the quota to where no recall finds it.

@@ -3,8 +3,8 @@ package io.leasefs.master.cache;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.master.lease.CacheLeaseTable;
-import io.leasefs.master.lease.CacheLeaseTable.Holder;
+import io.leasefs.master.lease.CacheHolder;
+import io.leasefs.master.lease.DelegationTable;
 import io.leasefs.master.term.ClientLeaseEvents;
 import io.leasefs.master.term.ClientLeaseEvents.Subject;
 import io.leasefs.master.term.Term;
@@ -14,7 +14,7 @@ import io.leasefs.server.events.EventSink;
  * Records and counts what happens to delegations and to sessions of shared leases. A single shared
  * lease has no events. Control loop only.
  */
-final class CacheEvents implements CacheLeaseTable.DelegationListener {
+final class CacheEvents implements DelegationTable.Listener {
   private final ClientLeaseEvents delegations;
   private final ClientLeaseEvents sessions;
   private int held;
@@ -28,7 +28,7 @@ final class CacheEvents implements CacheLeaseTable.DelegationListener {
   }
 
   @Override
-  public void granted(Holder holder, FilePath directory) {
+  public void granted(CacheHolder holder, FilePath directory) {
     held++;
     grants++;
     delegations.granted(
@@ -36,29 +36,29 @@ final class CacheEvents implements CacheLeaseTable.DelegationListener {
   }
 
   @Override
-  public void recalled(Holder holder, FilePath directory) {
+  public void recalled(CacheHolder holder, FilePath directory) {
     recalls++;
     delegations.changed(EventKind.DELEGATION_RECALLED, subject(holder, directory));
   }
 
   @Override
-  public void ended(Holder holder, FilePath directory) {
+  public void ended(CacheHolder holder, FilePath directory) {
     held--;
     delegations.ended(EventKind.DELEGATION_RETURNED, subject(holder, directory));
   }
 
-  void opened(Holder holder) {
+  void opened(CacheHolder holder) {
     if (!holder.session().delegates()) {
       sessions.granted(EventKind.CACHE_SESSION_OPENED, subject(holder), holder.session().name());
     }
   }
 
-  void closed(Holder holder) {
+  void closed(CacheHolder holder) {
     sessions.ended(EventKind.CACHE_SESSION_CLOSED, subject(holder));
   }
 
   /** Every expiry has at least one event, because others may have waited for it. */
-  void expired(Holder holder) {
+  void expired(CacheHolder holder) {
     String name = holder.session().name();
     if (!holder.session().delegates()) {
       if (!sessions.ended(EventKind.CACHE_SESSION_EXPIRED, subject(holder))) {
@@ -68,7 +68,7 @@ final class CacheEvents implements CacheLeaseTable.DelegationListener {
     }
     expiries++;
     boolean recorded = false;
-    for (FilePath directory : holder.paths()) {
+    for (FilePath directory : holder.directories()) {
       recorded |= delegations.ended(EventKind.DELEGATION_EXPIRED, subject(holder, directory));
     }
     if (!recorded) {
@@ -80,11 +80,11 @@ final class CacheEvents implements CacheLeaseTable.DelegationListener {
     return new CacheStats.Delegations(held, grants, recalls, expiries);
   }
 
-  private static Subject subject(Holder holder) {
+  private static Subject subject(CacheHolder holder) {
     return new Subject(holder.session().session(), "");
   }
 
-  private static Subject subject(Holder holder, FilePath directory) {
+  private static Subject subject(CacheHolder holder, FilePath directory) {
     return new Subject(holder.session().session(), directory.text());
   }
 }

@@ -1,5 +1,6 @@
 package io.leasefs.master.cache;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.edge.Clock;
@@ -8,9 +9,12 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.cache.Waiters.Waiter;
+import io.leasefs.master.lease.Blocker;
+import io.leasefs.master.lease.CacheHolder;
 import io.leasefs.master.lease.CacheLeaseTable;
-import io.leasefs.master.lease.CacheLeaseTable.Holder;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.lease.FlushRequest;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.state.StateView;
@@ -18,12 +22,8 @@ import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.ProposalGate;
 import io.leasefs.master.term.StateReads;
-import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermTasks;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +31,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,61 +38,42 @@ import org.jspecify.annotations.Nullable;
  * have ended. Does no work while there is no session. Control loop only.
  */
 public final class CacheGate implements ProposalGate {
-  /**
-   * An operation or another request at the gate.
-   *
-   * @param blocker revokes what is in its way, and returns a holder to wait for, or null
-   * @param refuse fails it instead; empty for the master's own work, which no client would repeat
-   */
-  private record Waiter(
-      Supplier<@Nullable Holder> blocker,
-      Runnable proceed,
-      Optional<Consumer<LeaseFsException>> refuse,
-      CompletableFuture<?> result) {}
+  /** After a change of leader every mount may wait, and repeat its request while it does. */
+  private static final int WAITERS_PER_SESSION = 3;
 
   private final ControlSettings settings;
   private final Clock clock;
-  private final Term term;
   private final StateReads metadata;
   private final LeaderCheck leaderCheck;
   private final TermTasks tasks;
   private final CacheLeaseTable table;
   private final BooleanSupplier hasSessions;
-  private final Runnable publish;
+  private final Waiters waiters;
   final PendingWrites pending = new PendingWrites();
 
   /** The requests that are not operations, and keep delegations from being granted. */
   final PendingWrites recalling = new PendingWrites();
 
-  /** Each waiter, under one of the holders that block it. */
-  private final Map<Holder, List<Waiter>> waiting = new LinkedHashMap<>();
-
-  private int waitingChanges;
-  private long delayedChanges;
-
   /**
    * @param hasSessions also counts those that are being logged
-   * @param publish sends new revocations
    */
   CacheGate(
       ControlSettings settings,
       Clock clock,
-      Term term,
       StateReads metadata,
       LeaderCheck leaderCheck,
       TermTasks tasks,
       CacheLeaseTable table,
       BooleanSupplier hasSessions,
-      Runnable publish) {
+      Waiters waiters) {
     this.settings = settings;
     this.clock = clock;
-    this.term = term;
     this.metadata = metadata;
     this.leaderCheck = leaderCheck;
     this.tasks = tasks;
     this.table = table;
     this.hasSessions = hasSessions;
-    this.publish = publish;
+    this.waiters = waiters;
   }
 
   @Override
@@ -105,11 +85,10 @@ public final class CacheGate implements ProposalGate {
     }
     WriteSet writes = metadata.read(view -> new WriteSet(operation, view));
     pending.add(writes);
-    writes.scopes.forEach(table::revoke);
     CompletableFuture<Committed> result = new CompletableFuture<>();
-    enter(
+    waiters.enter(
         new Waiter(
-            () -> blocker(operation, writes),
+            more -> blocker(operation, writes, more),
             () -> appendPending(writes, append.apply(operation), result),
             Authors.isFromClient(operation)
                 ? Optional.of(
@@ -120,22 +99,23 @@ public final class CacheGate implements ProposalGate {
     return result;
   }
 
-  private @Nullable Holder blocker(Operation operation, WriteSet writes) {
+  private @Nullable Blocker blocker(Operation operation, WriteSet writes, BooleanSupplier more) {
     if (Authors.delegationOf(operation).filter(this::needsNoCheck).isPresent()) {
       return null;
     }
-    Predicate<Holder> isAuthor =
+    Predicate<CacheHolder> isAuthor =
         holder -> metadata.read(view -> Authors.isFrom(holder.session(), operation, view));
-    Holder sharing = table.blocker(writes.scopes, isAuthor);
-    if (!table.hasDelegations()) {
+    Blocker sharing = table.revoke(writes.scopes, isAuthor, more);
+    if (sharing instanceof Blocker.Work || !table.delegations().mayHaveAny()) {
       return sharing;
     }
     // What it names by id may have moved since it arrived.
-    Holder delegate =
-        table.recall(
+    Blocker delegate =
+        table.delegations().recall(
             metadata.read(view -> new WriteSet(operation, view)).reach,
             isAuthor,
             holder -> Authors.demandOn(holder.session(), operation),
+ more,
             clock.nanos());
     return delegate != null ? delegate : sharing;
   }
@@ -145,9 +125,9 @@ public final class CacheGate implements ProposalGate {
    * kept all other leases out.
    */
   private boolean needsNoCheck(SessionId author) {
-    Holder holder = table.find(author);
+    CacheHolder holder = table.holders().find(author);
     return holder != null
-        ? table.isInherited(holder)
+        ? holder.isInherited()
         : metadata.read(
             view -> author.value() <= view.lastApplied() && view.cacheSession(author).isEmpty());
   }
@@ -186,14 +166,14 @@ public final class CacheGate implements ProposalGate {
       Delegating.Demand demand,
       CompletableFuture<T> reply,
       Consumer<CompletableFuture<T>> request) {
-    Optional<Holder> own =
-        holder.map(table::find).filter(one -> one.session().delegates() && !one.isEnding());
+    Optional<CacheHolder> own =
+        holder.map(table.holders()::find).filter(one -> one.session().delegates() && !one.isEnding());
     if (holder.isPresent() && own.isEmpty()) {
       throw new LeaseFsException(
           ErrorCode.FENCED, "the delegations of session " + holder.get() + " have ended");
     }
     WriteSet reads = metadata.read(view -> WriteSet.recalling(view, reach.apply(view)));
-    if (reads.reach.isEmpty() || own.filter(table::isInherited).isPresent()) {
+    if (reads.reach.isEmpty() || own.filter(CacheHolder::isInherited).isPresent()) {
       request.accept(reply);
       return;
     }
@@ -211,11 +191,11 @@ public final class CacheGate implements ProposalGate {
             });
     admit(
         ended,
-        () ->
-            table.recall(
+ more ->
+            table.delegations().recall(
                 resolve(reach),
                 one -> holder.equals(Optional.of(one.session().session())),
-                _ -> demand,
+                _ -> demand, more,
                 clock.nanos()),
         () -> {
           if (reply.isDone()) {
@@ -231,11 +211,11 @@ public final class CacheGate implements ProposalGate {
    */
   public void beforeLookup(
       Optional<Caching.Session> session, Scope scope, CompletableFuture<?> reply, Runnable lookup) {
-    if (table.hasDelegations()) {
-      var reader = new CacheLeaseTable.Reader(session);
+    if (table.delegations().mayHaveAny()) {
+      FlushRequest flush = table.delegations().flushFor(session);
       admit(
           reply,
-          () -> table.flush(resolve(_ -> List.of(scope)), reader, clock.nanos()),
+          more -> flush.advance(Iterables.getOnlyElement(resolve(_ -> List.of(scope))), more, clock.nanos()),
           () -> {
             if (!reply.isDone()) {
               lookup.run();
@@ -253,10 +233,9 @@ public final class CacheGate implements ProposalGate {
       throw tooManyWaiters();
     }
     pending.add(tree);
-    tree.scopes.forEach(table::revoke);
     admit(
         reply,
-        () -> table.blocker(tree.scopes, _ -> false),
+        more -> table.revoke(tree.scopes, _ -> false, more),
         () -> {
           pending.remove(tree);
           request.run();
@@ -268,10 +247,9 @@ public final class CacheGate implements ProposalGate {
   }
 
   private void admit(
-      CompletableFuture<?> reply, Supplier<@Nullable Holder> blocker, Runnable request) {
-    if (isFull() && blocker.get() != null) {
+      CompletableFuture<?> reply, Waiters.Check check, Runnable request) {
+    if (isFull() && waiters.isBlocked(check)) {
       leaderCheck.refuse(reply, tooManyWaiters());
-      publish.run();
       return;
     }
     Runnable guarded =
@@ -282,12 +260,12 @@ public final class CacheGate implements ProposalGate {
             leaderCheck.refuse(reply, failure);
           }
         };
-    enter(new Waiter(blocker, guarded, Optional.of(reply::completeExceptionally), reply));
+    waiters.enter(new Waiter(check, guarded, Optional.of(reply::completeExceptionally), reply));
   }
 
   /** Operations need no such check, because their proposers bound them. */
   private boolean isFull() {
-    return waitingChanges >= settings.maxPending();
+    return waiters.count() >= Math.max(settings.maxPending(), WAITERS_PER_SESSION * table.holders().count());
   }
 
   private static LeaseFsException tooManyWaiters() {
@@ -295,72 +273,20 @@ public final class CacheGate implements ProposalGate {
         ErrorCode.BUSY, "too many requests are waiting for leases to end", "try again");
   }
 
-  private void enter(Waiter waiter) {
-    if (!proceedOrWait(waiter)) {
-      delayedChanges++;
-    }
-    publish.run();
-  }
-
-  private boolean proceedOrWait(Waiter waiter) {
-    Holder blocker = waiter.blocker().get();
-    if (blocker != null) {
-      waiting.computeIfAbsent(blocker, _ -> new ArrayList<>()).add(waiter);
-      waitingChanges++;
-      return false;
-    }
-    waiter.proceed().run();
-    return true;
-  }
-
-  void resumeChanges(Holder holder) {
-    List<Waiter> waiters = waiting.remove(holder);
-    if (waiters != null) {
-      waitingChanges -= waiters.size();
-      waiters.forEach(this::proceedOrWait);
-    }
-  }
-
   /**
    * A live holder may take longer than its waiters' timeouts. They are told to ask again, which
    * also discards the attempts that their clients have given up.
    */
-  void reportSlowReturn(Holder holder) {
+  void reportSlowReturn(CacheHolder holder) {
     if (!holder.session().delegates()
-        || table.returningNanos(holder, clock.nanos()) < holder.session().ttlNanos() / 2) {
+        || waiters.countFor(holder) == 0 || holder.returningNanos(clock.nanos()) < holder.session().ttlNanos() / 2) {
       return;
     }
-    List<Waiter> waiters = waiting.get(holder);
-    if (waiters == null) {
-      return;
-    }
-    var refusals = waiters.stream().flatMap(waiter -> waiter.refuse().stream()).toList();
-    waiters.removeIf(waiter -> waiter.refuse().isPresent());
-    waitingChanges -= refusals.size();
     LeaseFsException slow =
         new LeaseFsException(
             ErrorCode.TIMED_OUT,
             ErrorReason.WAITING_FOR_DELEGATION,
             "waiting for a mount to send its delayed changes; 'leasefs why PATH' names it");
-    refusals.forEach(refuse -> refuse.accept(slow));
-    publish.run();
-  }
-
-  int waitingFor(Holder holder) {
-    return waiting.getOrDefault(holder, List.of()).size();
-  }
-
-  int waitingChanges() {
-    return waitingChanges;
-  }
-
-  long delayedChanges() {
-    return delayedChanges;
-  }
-
-  void close() {
-    waiting.values().stream()
-        .flatMap(List::stream)
-        .forEach(change -> change.result().completeExceptionally(term.notServing()));
+    waiters.refuse(holder, slow);
   }
 }

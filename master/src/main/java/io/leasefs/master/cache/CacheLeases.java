@@ -2,39 +2,43 @@ package io.leasefs.master.cache;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.edge.Clock;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
+import io.leasefs.master.cache.PendingRenewals.Poll;
+import io.leasefs.master.lease.CacheHolder;
 import io.leasefs.master.lease.CacheLeaseTable;
-import io.leasefs.master.lease.CacheLeaseTable.Holder;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.lease.HolderSearch;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.CacheSessionEntry;
 import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.PauseDetector;
 import io.leasefs.master.term.Proposer;
+import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermTasks;
 import io.leasefs.server.events.EventSink;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -51,12 +55,10 @@ public final class CacheLeases {
   /** Short enough for a lookup to outlast a silent holder within its client's timeout. */
   private static final long MAX_DELEGATION_TTL_NANOS = 10_000_000_000L;
 
-  private static final int MAX_SESSIONS = 4_096;
-  private static final long MAX_LEASE_BYTES = 32 << 20;
+  /** The most sessions that are being logged, so that they leave room in the log's queue. */
+  private static final int MAX_OPENING = 4_096;
 
-  /** A renewal whose reply waits for revocations. */
-  private record Poll(
-      long acknowledged, boolean renewed, CompletableFuture<Caching.Renewal> reply) {}
+  private static final long LEASE_BYTES_IN_FULL_HEAP = 32 << 20;
 
   private final ControlSettings settings;
   private final Clock clock;
@@ -69,9 +71,11 @@ public final class CacheLeases {
   private final PauseDetector pauses;
   private final CacheLeaseTable table;
   private final CacheGate gate;
-  private final Map<Holder, Poll> polls = new LinkedHashMap<>();
-  private final Set<Holder> toNotify = new LinkedHashSet<>();
-
+  private final HeapGuard heap;
+  private final Waiters waiters;
+  private final PendingRenewals renewals;
+  private final SessionEnds ends;
+  private final SlicedJob purging;
   private final DelegationGrants grants;
   private final Allowances allowances;
   private final CacheEvents cacheEvents;
@@ -80,6 +84,7 @@ public final class CacheLeases {
   private volatile long servedTerm;
 
   private int opening;
+  private boolean leasesUnpublished;
   private long timerNanos = Long.MAX_VALUE;
   private long revocations;
   private long expiredSessions;
@@ -107,47 +112,52 @@ public final class CacheLeases {
     this.features = features;
     this.pauses = pauses;
     this.cacheEvents = new CacheEvents(clock, term, events);
+    this.heap = heap;
+    this.renewals = new PendingRenewals(clock, tasks, this::slice);
+    this.waiters = new Waiters(tasks, this::slice, this::publish);
+    this.ends = new SessionEnds(log, tasks, this::removeFenced);
     this.table =
         new CacheLeaseTable(
             settings.terms(),
-            MAX_LEASE_BYTES,
+            settings.caches().leaseBytes(),
             holder -> {
               revocations++;
-              toNotify.add(holder);
+              renewals.revoked(holder);
             },
             cacheEvents);
+    this.purging = new SlicedJob(tasks, () -> table.purge(slice()::take));
     this.gate =
         new CacheGate(
             settings,
             clock,
-            term,
             metadata,
             leaderCheck,
             tasks,
             table,
-            () -> table.sessionCount() + opening > 0,
-            this::publish);
+            () -> table.holders().count() + opening > 0,
+            waiters);
     this.grants =
         new DelegationGrants(
-            clock, metadata, tasks, heap, this, table, List.of(gate.pending, gate.recalling));
-    this.allowances = new Allowances(term, metadata, log, features, this, table);
+            clock, metadata, tasks, heap, this, table.delegations(), List.of(gate.pending, gate.recalling));
+    this.allowances = new Allowances(term, metadata, log, features, this, table.delegations());
   }
 
   /** Must run before the first proposal of the term. */
   public void start() {
     log.setGate(gate);
     for (CacheSessionEntry session : metadata.read(StateView::cacheSessions)) {
-      table.inherit(session, term.startNanos());
+      table.holders().inherit(session, term.startNanos());
     }
     servedTerm = term.number();
     scheduleExpiry();
     publish();
   }
 
-  /** Fails everything that is waiting when the term ends. */
+  /** Fails everything that is waiting when the term ends, each reply in a task of its own. */
   public void close() {
-    polls.values().forEach(poll -> poll.reply().completeExceptionally(term.notServing()));
-    gate.close();
+    for (CompletableFuture<?> reply : Iterables.concat(renewals.replies(), waiters.results())) {
+      tasks.background(reply, () -> reply.completeExceptionally(term.notServing()));
+    }
   }
 
   public CacheGate gate() {
@@ -156,7 +166,7 @@ public final class CacheLeases {
 
   /** Whether others may be waiting for this client to send its delayed changes. */
   public boolean isRecalling(ClientId client) {
-    return table.isRecalling(client);
+    return table.holders().isRecalling(client);
   }
 
   public DelegationGrants grants() {
@@ -169,13 +179,13 @@ public final class CacheLeases {
 
   /** Whether a lookup in this term may have to wait for a recall. Any thread. */
   public boolean hasDelegations(long currentTerm) {
-    return servedTerm != currentTerm || table.hasDelegations();
+    return servedTerm != currentTerm || table.delegations().mayHaveAny();
   }
 
   /** Like {@link #hasDelegations}, for one scope. */
   public boolean mayBeDelegated(long currentTerm, StateView view, Scope scope) {
     return servedTerm != currentTerm
-        || WriteSet.recalling(view, List.of(scope)).reach.stream().anyMatch(table::mayBeDelegated);
+        || WriteSet.recalling(view, List.of(scope)).reach.stream().anyMatch(table.delegations()::mayBeDelegated);
   }
 
   /** Opens a session of shared leases. */
@@ -224,16 +234,7 @@ public final class CacheLeases {
               + Caching.MAX_NAME_CHARS
               + " characters");
     }
-    if (table.sessionCount() + opening >= MAX_SESSIONS) {
-      throw invalid(
-          "the master already serves " + MAX_SESSIONS + " caching clients",
-          "continue without a cache");
-    }
-    metadata.read(
-        view -> {
-          view.identities().checkRoom(IdentityTable.SessionKind.CACHE, operation.creator());
-          return true;
-        });
+    requireRoom(operation.creator());
     opening++;
     log.propose(
         operation,
@@ -250,17 +251,36 @@ public final class CacheLeases {
             reply.completeExceptionally(term.notServing()); // A later leader has ended it.
             return;
           }
-          cacheEvents.opened(table.open(entry, maxLeases, clock.nanos()));
+          cacheEvents.opened(table.holders().open(entry, maxLeases, clock.nanos()));
           scheduleExpiry();
           publish();
           opened.accept(entry);
         });
   }
 
+  /** Inherited sessions have room of their own, because their clients are replacing them. */
+  private void requireRoom(Optional<Identity> creator) {
+    CacheLimits limits = settings.caches();
+    int inherited = Math.min(table.holders().inheritedCount(), limits.sessions());
+    if (table.holders().count() - inherited + opening >= limits.sessions()) {
+      throw invalid(
+          "the master already has " + limits.sessions() + " sessions of caching clients",
+          "continue without a cache");
+    }
+    if (opening >= MAX_OPENING) {
+      throw new LeaseFsException(ErrorCode.BUSY, "too many cache sessions are being opened", "try again");
+    }
+    metadata.read(
+        view -> {
+          view.identities().checkRoom(IdentityTable.SessionKind.CACHE, creator, limits.sessionsPerIdentity());
+          return true;
+        });
+  }
+
   /** Takes acknowledgements at once, and replies only after leadership has been confirmed. */
   public void renewSession(
       Caching.Session session, long acknowledged, CompletableFuture<Caching.Renewal> reply) {
-    Holder holder = findActive(session);
+    CacheHolder holder = findActive(session);
     if (holder == null) {
       leaderCheck.answer(
           reply,
@@ -271,8 +291,10 @@ public final class CacheLeases {
       return;
     }
     Poll poll = new Poll(acknowledged, table.renew(holder, acknowledged, clock.nanos()), reply);
-    allowances.releaseReturned(holder);
-    gate.resumeChanges(holder);
+    if (holder.session().delegates()) {
+ allowances.releaseReturned(holder);
+}
+    waiters.resume(List.of(holder));
     publish();
     log.afterBarrier(
         (leading, failure) -> {
@@ -281,57 +303,32 @@ public final class CacheLeases {
           } else if (findActive(session) == null) {
             reply.complete(Caching.Renewal.ENDED);
           } else {
-            park(holder, poll, session.pollNanos());
+            renewals.park(holder, poll, session.pollNanos());
             gate.reportSlowReturn(holder);
           }
         });
   }
 
   private void renewInherited(Caching.Session session) {
-    Holder holder = find(session);
-    if (holder != null && table.isInherited(holder) && !holder.isEnding()) {
+    CacheHolder holder = find(session);
+    if (holder != null && holder.isInherited() && !holder.isEnding()) {
       table.renewInherited(holder, clock.nanos());
       gate.reportSlowReturn(holder);
     }
   }
 
-  private void park(Holder holder, Poll poll, long nanos) {
-    answerPoll(holder);
-    polls.put(holder, poll);
-    if (holder.revocations() > poll.acknowledged()) {
-      answerPoll(holder);
-      return;
-    }
-    tasks.after(
-        nanos,
-        () -> {
-          if (poll.equals(polls.get(holder))) {
-            answerPoll(holder);
-          }
-        });
-  }
-
-  private void answerPoll(Holder holder) {
-    Poll poll = polls.remove(holder);
-    if (poll != null) {
-      List<FilePath> revoked = table.send(holder, poll.acknowledged(), clock.nanos());
-      List<Delegating.Demand> demands =
-          holder.session().delegates() ? table.demands(holder, revoked.size()) : List.of();
-      poll.reply().complete(new Caching.Renewal(false, poll.renewed(), revoked, demands));
-    }
-  }
-
   public void closeSession(Caching.Session session) {
-    Holder holder = find(session);
+    CacheHolder holder = find(session);
     if (holder != null && !holder.isEnding()) {
       cacheEvents.closed(holder);
-      end(List.of(holder), false);
+      end(holder, false);
+ afterEnding(List.of(holder));
     }
   }
 
   /** Ends shared leases that the author of a change has dropped. */
   public void release(Caching.Release release) {
-    Holder holder = findActive(release.session());
+    CacheHolder holder = findActive(release.session());
     if (holder != null && !holder.session().delegates()) {
       table.release(holder, release.session().releases(), release.released());
     }
@@ -340,7 +337,7 @@ public final class CacheLeases {
   /** Leases the result of a lookup, which was read from this view, if nothing can change it. */
   public Caching.Lookup lease(
       Caching.Session session, StateView view, FilePath path, Optional<FileLayout> found) {
-    Holder holder = findActive(session);
+    CacheHolder holder = findActive(session);
     if (holder == null) {
       return new Caching.Lookup(found, false, 0);
     }
@@ -348,8 +345,7 @@ public final class CacheLeases {
       FilePath canonical = PendingWrites.leadsTo(view, path);
       List<Delegating.Condition> conditions = view.conditions(canonical);
       boolean held =
-          table
-                  .delegationOf(holder, canonical)
+          table.delegations().delegationOf(holder, canonical)
                   .filter(root -> view.isPlain(canonical, root))
                   .isPresent()
               && (session.cooperative() || conditions.isEmpty());
@@ -358,26 +354,48 @@ public final class CacheLeases {
     table.release(holder, session.releases(), List.of()); // A late release must not end this lease.
     boolean cacheable = view.isCacheable(path);
     if (cacheable) {
-      table.countRead(holder, path, clock.nanos());
+      table.delegations().countRead(holder, path, clock.nanos());
     }
     boolean leased =
         cacheable
             && !gate.pending.mayChange(view, path, found.map(FileLayout::status))
             && table.grant(holder, path);
-    tasks.background(this::publish); // outside the state's lock
+    if (!leasesUnpublished) {
+      leasesUnpublished = true;
+      tasks.background(this::afterLeasing); // outside the state's lock
+    }
     return new Caching.Lookup(found, leased, holder.revocations());
   }
 
-  public List<Caching.Holder> holders(FilePath path) {
-    return table.describe(path, clock.nanos());
+  /** Files take precedence over leases when the heap is nearly full. */
+  private void afterLeasing() {
+    leasesUnpublished = false;
+    long maxBytes = settings.caches().leaseBytes();
+    table.limitLeaseBytes(heap.isNearlyFull() ? Math.min(maxBytes, LEASE_BYTES_IN_FULL_HEAP) : maxBytes);
+    publish();
+  }
+
+  /** See {@link HolderSearch}. */
+  public CompletableFuture<List<Caching.Holder>> holders(FilePath path) {
+    CompletableFuture<List<Caching.Holder>> reply = new CompletableFuture<>();
+    continueSearch(table.listing().holdersOf(path), reply);
+    return reply;
+  }
+
+  private void continueSearch(HolderSearch search, CompletableFuture<List<Caching.Holder>> reply) {
+    if (search.advance(slice()::take)) {
+      reply.complete(search.result(clock.nanos()));
+    } else {
+      tasks.background(reply, () -> continueSearch(search, reply));
+    }
   }
 
   public List<ClientLease> listDelegations(String after) {
-    return table.listDelegations(after, clock.nanos());
+    return table.listing().delegations(after, clock.nanos());
   }
 
   public List<ClientLease> listShared() {
-    return table.listShared(clock.nanos());
+    return table.listing().sharingSessions(clock.nanos());
   }
 
   /** Any thread. */
@@ -386,13 +404,13 @@ public final class CacheLeases {
   }
 
   /** A session that may obtain leases. */
-  @Nullable Holder findActive(Caching.Session session) {
-    Holder holder = find(session);
-    return holder == null || table.isInherited(holder) || holder.isEnding() ? null : holder;
+  @Nullable CacheHolder findActive(Caching.Session session) {
+    CacheHolder holder = find(session);
+    return holder == null || holder.isInherited() || holder.isEnding() ? null : holder;
   }
 
-  private @Nullable Holder find(Caching.Session session) {
-    Holder holder = table.find(session.id());
+  private @Nullable CacheHolder find(Caching.Session session) {
+    CacheHolder holder = table.holders().find(session.id());
     return holder != null
             && holder.session().client().equals(session.client())
             && holder.session().ttlNanos() == session.ttlNanos()
@@ -401,7 +419,7 @@ public final class CacheLeases {
   }
 
   private void scheduleExpiry() {
-    scheduleExpiry(table.nextExpiry().orElse(Long.MAX_VALUE));
+    scheduleExpiry(table.holders().nextExpiry());
   }
 
   private void scheduleExpiry(long due) {
@@ -421,19 +439,23 @@ public final class CacheLeases {
     timerNanos = Long.MAX_VALUE;
     long now = clock.nanos();
     long excused = pauses.excusedNanos(now);
-    List<Holder> expired = table.expired(now - excused);
-    for (Holder holder : expired) {
+    List<CacheHolder> expired = new ArrayList<>();
+    Slice slice = slice();
+    CacheHolder holder = table.holders().firstExpired(now - excused);
+    for (; holder != null && slice.take(); holder = table.holders().firstExpired(now - excused)) {
       expiredSessions++;
       cacheEvents.expired(holder);
       logger.info(
           "cache session expired client={} waitingChanges={}",
           holder.session().client(),
-          gate.waitingFor(holder));
+          waiters.countFor(holder));
+ end(holder, true);
+ expired.add(holder);
     }
     if (!expired.isEmpty()) {
-      end(expired, true);
+      afterEnding(expired);
     }
-    if (excused > 0) {
+    if (excused > 0 && holder == null) {
       scheduleExpiry(now + settings.terms().heartbeatNanos() / 2);
     } else {
       scheduleExpiry();
@@ -441,50 +463,44 @@ public final class CacheLeases {
   }
 
   /** Delegations last until their end is logged, because only that fences the holder. */
-  private void end(List<Holder> holders, boolean expired) {
-    for (Holder holder : holders) {
-      if (holder.session().delegates()) {
-        table.markEnding(holder);
-      } else {
-        table.remove(holder);
-      }
-      Poll poll = polls.remove(holder);
-      if (poll != null) {
-        poll.reply().complete(Caching.Renewal.ENDED);
-      }
+  private void end(CacheHolder holder, boolean expired) {
+    if (holder.session().delegates()) {
+      table.holders().markEnding(holder);
+    } else {
+      table.remove(holder);
+      purging.runLater();
     }
-    logEnd(holders, expired && holders.stream().anyMatch(Holder::isEnding));
-    holders.forEach(gate::resumeChanges);
+    renewals.end(holder);
+    ends.add(holder, expired);
+  }
+
+  private void afterEnding(List<CacheHolder> holders) {
+    ends.propose();
+    waiters.resume(holders);
     publish();
   }
 
-  private void logEnd(List<Holder> holders, boolean expiresOpenings) {
-    log.propose(
-        new Operation.EndCacheSessions(
-            holders.stream().map(holder -> holder.session().session()).toList(), expiresOpenings),
-        (committed, _) -> {
-          if (committed == null) {
-            tasks.after(MAX_TTL_NANOS, () -> logEnd(holders, expiresOpenings));
-            return;
-          }
-          List<Holder> fenced = holders.stream().filter(Holder::isEnding).toList();
-          fenced.forEach(table::remove);
-          fenced.forEach(gate::resumeChanges);
-          publish();
-        });
+  private void removeFenced(List<CacheHolder> logged) {
+    List<CacheHolder> fenced = logged.stream().filter(CacheHolder::isEnding).toList();
+    fenced.forEach(table::remove);
+    waiters.resume(fenced);
+    publish();
+  }
+
+  private Slice slice() {
+    return new Slice(clock, settings.caches().sliceItems());
   }
 
   /** Sends new revocations and updates the statistics. */
   void publish() {
-    toNotify.forEach(this::answerPoll);
-    toNotify.clear();
+    renewals.sendRevocations();
     stats =
         new CacheStats(
-            table.sessionCount(),
+            table.holders().count(),
             table.leaseCount(),
-            gate.waitingChanges(),
+            waiters.count(),
             revocations,
-            gate.delayedChanges(),
+            waiters.delayed(),
             expiredSessions,
             cacheEvents.stats());
   }

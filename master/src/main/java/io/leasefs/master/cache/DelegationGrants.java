@@ -7,8 +7,8 @@ import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
-import io.leasefs.master.lease.CacheLeaseTable;
-import io.leasefs.master.lease.CacheLeaseTable.Holder;
+import io.leasefs.master.lease.CacheHolder;
+import io.leasefs.master.lease.DelegationTable;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.StateReads;
@@ -24,7 +24,7 @@ public final class DelegationGrants {
   private final TermTasks tasks;
   private final HeapGuard heap;
   private final CacheLeases caches;
-  private final CacheLeaseTable table;
+  private final DelegationTable table;
   private final List<PendingWrites> pending;
 
   DelegationGrants(
@@ -33,7 +33,7 @@ public final class DelegationGrants {
       TermTasks tasks,
       HeapGuard heap,
       CacheLeases caches,
-      CacheLeaseTable table,
+      DelegationTable table,
       List<PendingWrites> pending) {
     this.clock = clock;
     this.metadata = metadata;
@@ -65,7 +65,7 @@ public final class DelegationGrants {
 
   private Caching.Lookup grant(
       Caching.Session session, StateView view, FilePath directory, Optional<Identity> caller) {
-    Holder holder = caches.findActive(session);
+    CacheHolder holder = caches.findActive(session);
     Optional<FilePath> path = grantable(session, view, directory, caller);
     if (holder == null
         || path.isEmpty()
@@ -87,7 +87,7 @@ public final class DelegationGrants {
    */
   private Optional<FilePath> grantable(
       Caching.Session session, StateView view, FilePath directory, Optional<Identity> caller) {
-    Holder holder = caches.findActive(session);
+    CacheHolder holder = caches.findActive(session);
     FilePath path = PendingWrites.leadsTo(view, directory);
     boolean grantable =
         holder != null

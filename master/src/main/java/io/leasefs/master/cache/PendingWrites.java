@@ -1,5 +1,6 @@
 package io.leasefs.master.cache;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -7,11 +8,14 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.lease.CacheLeaseTable;
 import io.leasefs.master.state.StateView;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The write sets of operations that are waiting or not yet applied. Nothing they may reach is
@@ -26,6 +30,15 @@ final class PendingWrites {
   private final Map<FileId, Integer> files = new HashMap<>();
   private final Map<FileId, Integer> moved = new HashMap<>();
 
+  /**
+   * Where the ids lead in one state. A listing asks about a thousand paths in the same state.
+   *
+   * @param losingEntries the directories of the files that are being moved
+   */
+  private record Resolved(long ordinal, NavigableMap<String, Integer> anchored, Set<FilePath> losingEntries) {}
+
+  private @Nullable Resolved resolved;
+
   void add(WriteSet write) {
     count(write, 1);
   }
@@ -35,12 +48,7 @@ final class PendingWrites {
   }
 
   boolean mayChange(StateView view, FilePath path, Optional<FileStatus> status) {
-    FilePath above = path;
-    while (!above.isRoot() && !paths.containsKey(above.text())) {
-      above = above.parent();
-    }
-    return paths.containsKey(above.text())
-        || !CacheLeaseTable.below(paths, path).isEmpty()
+    return overlaps(paths, path)
         || reachedById(view, path)
         || status
             .filter(
@@ -59,9 +67,19 @@ final class PendingWrites {
 
   private boolean reachedById(StateView view, FilePath path) {
     return anchored.size() > MAX_MOVES_CHECKED
-        || anchored.keySet().stream()
-            .map(named -> leadsTo(view, named))
-            .anyMatch(reached -> path.isWithin(reached) || reached.isWithin(path));
+        || (!anchored.isEmpty() && overlaps(resolve(view).anchored(), path));
+  }
+
+  /** Whether one of these paths is at, above or below the other. */
+  private static boolean overlaps(NavigableMap<String, Integer> paths, FilePath path) {
+    if (paths.isEmpty()) {
+      return false;
+    }
+    FilePath above = path;
+    while (!above.isRoot() && !paths.containsKey(above.text())) {
+      above = above.parent();
+    }
+    return paths.containsKey(above.text()) || !CacheLeaseTable.below(paths, path).isEmpty();
   }
 
   /**
@@ -77,12 +95,26 @@ final class PendingWrites {
 
   private boolean losesEntry(StateView view, FilePath directory) {
     return moved.size() > MAX_MOVES_CHECKED
-        || moved.keySet().stream()
-            .flatMap(file -> view.path(file).stream())
-            .anyMatch(path -> path.parent().equals(directory));
+        || (!moved.isEmpty() && resolve(view).losingEntries().contains(directory));
+  }
+
+  private Resolved resolve(StateView view) {
+    if (resolved == null || resolved.ordinal() != view.lastApplied()) {
+      NavigableMap<String, Integer> reached = new TreeMap<>();
+      for (FilePath named : Iterables.limit(anchored.keySet(), MAX_MOVES_CHECKED)) {
+        count(reached, leadsTo(view, named).text(), 1);
+      }
+      Set<FilePath> parents = new HashSet<>();
+      for (FileId file : Iterables.limit(moved.keySet(), MAX_MOVES_CHECKED)) {
+        view.path(file).ifPresent(path -> parents.add(path.parent()));
+      }
+      resolved = new Resolved(view.lastApplied(), reached, parents);
+    }
+    return resolved;
   }
 
   private void count(WriteSet write, int sign) {
+    resolved = null;
     write.paths.forEach(path -> count(paths, path.text(), sign));
     write.anchored.forEach(path -> count(anchored, path, sign));
     write.files.forEach(file -> count(files, file, sign));

@@ -276,7 +276,7 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
-    return query(leader -> leader.caches().holders(path));
+    return query(leader -> leader.caches().holders(path)).thenCompose(found -> found);
   }
 
   @Override

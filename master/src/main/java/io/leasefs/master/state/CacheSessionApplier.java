@@ -92,11 +92,10 @@ final class CacheSessionApplier {
   }
 
   private boolean hasSuccessor(CacheSessionEntry ended) {
-    return sessions.all().stream()
+    return sessions.of(ended.client()).stream()
         .anyMatch(
             other ->
                 other.delegates()
-                    && other.isOf(ended.client())
                     && hasSameOwner(other.session(), ended));
   }
 

@@ -1,5 +1,7 @@
 package io.leasefs.master.state;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
@@ -16,12 +18,23 @@ import java.util.TreeMap;
 final class CacheSessionTable {
   private final Map<SessionId, CacheSessionEntry> sessions = new TreeMap<>();
 
+  /** By the part of the client's id that its writers share. */
+  private final ListMultimap<Long, CacheSessionEntry> byClient = ArrayListMultimap.create();
+
   void add(CacheSessionEntry entry) {
     sessions.put(entry.session(), entry);
+    byClient.put(entry.client().high(), entry);
   }
 
   void remove(SessionId session) {
-    sessions.remove(session);
+    CacheSessionEntry entry = sessions.remove(session);
+    if (entry != null) {
+      byClient.remove(entry.client().high(), entry);
+    }
+  }
+
+  List<CacheSessionEntry> of(ClientId client) {
+    return List.copyOf(byClient.get(client.high()));
   }
 
   /** Rejects a change from an earlier term: it was not checked against the current leases. */

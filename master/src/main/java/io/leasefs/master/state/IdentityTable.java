@@ -28,10 +28,10 @@ import java.util.function.Predicate;
 public final class IdentityTable {
   private static final int MAX_REVOKED = 10_000;
 
-  /** The kinds of client session, and how many of each one identity may have. */
+  /** The kinds of client session, and how many of each one identity may have by default. */
   public enum SessionKind {
-    WRITE(10_000),
-    LOCK(5_000),
+    WRITE(20_000),
+    LOCK(20_000),
     CACHE(1_024);
 
     private final int limit;
@@ -66,13 +66,18 @@ public final class IdentityTable {
 
   /** Fails with NO_SPACE if the caller may not open another session. */
   public void checkRoom(SessionKind kind, Optional<Identity> caller) {
+    checkRoom(kind, caller, kind.limit);
+  }
+
+  /** The same, with another limit than the default. */
+  public void checkRoom(SessionKind kind, Optional<Identity> caller, int limit) {
     if (caller.isPresent()
-        && sessionCounts.getOrDefault(new Owner(caller.get().name(), kind), 0) >= kind.limit) {
+        && sessionCounts.getOrDefault(new Owner(caller.get().name(), kind), 0) >= limit) {
       throw new LeaseFsException(
           ErrorCode.NO_SPACE,
           caller.get()
               + " has reached the limit of "
-              + kind.limit
+              + limit
               + " "
               + kind.name().toLowerCase(Locale.ROOT)
               + " sessions",

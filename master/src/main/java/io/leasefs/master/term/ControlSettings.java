@@ -22,6 +22,7 @@ import io.leasefs.common.model.ServerId;
  * @param copySlice the most inodes and chunks that one log entry of a snapshot or clone copies
  * @param copyRate applies unless an operator has set another
  * @param initialLevel the feature level of a new cluster
+ * @param caches the limits on caching clients
  */
 public record ControlSettings(
     ServerId self,
@@ -37,7 +38,8 @@ public record ControlSettings(
     int maxPending,
     int copySlice,
     Copies.Rate copyRate,
-    FeatureLevel initialLevel) {
+    FeatureLevel initialLevel,
+    CacheLimits caches) {
   /** Takes some tens of milliseconds to apply. */
   public static final int COPY_SLICE = 8192;
 
@@ -46,6 +48,25 @@ public record ControlSettings(
 
   /** The maximum number of concurrent reconfigurations per server. */
   public static final int MOVES_PER_SERVER = 64;
+
+  /** Settings with {@link CacheLimits#DEFAULT}. */
+  public ControlSettings(
+    ServerId self,
+    String clusterId,
+    String version,
+    LeaseTerms terms,
+    long clientTtlNanos,
+    long chunkBytes,
+    int replication,
+    long trashExpiryMillis,
+    long quarantineNanos,
+    RepairDelays repairDelays,
+    int maxPending,
+    int copySlice,
+    Copies.Rate copyRate,
+    FeatureLevel initialLevel) {
+ this(self, clusterId, version, terms, clientTtlNanos, chunkBytes, replication, trashExpiryMillis, quarantineNanos, repairDelays, maxPending, copySlice, copyRate, initialLevel, CacheLimits.DEFAULT);
+}
 
   /** The minimum number of members of an active configuration, for this replication factor. */
   public static int minReplicas(int goal) {

@@ -42,6 +42,11 @@ public final class TermTasks {
     var _ = scheduler.after(delayNanos, () -> background(task));
   }
 
+  /** Like {@link #after}, but ahead of queued requests. For a short task that keeps a lease. */
+  public void urgentlyAfter(long delayNanos, Runnable task) {
+    var _ = scheduler.after(delayNanos, () -> queue.urgent(inThisTerm(task)));
+  }
+
   private Runnable inThisTerm(Runnable task) {
     return () -> {
       if (term.serving()) {

@@ -7,7 +7,6 @@ import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.master.lease.CacheLeaseTable.Holder;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.state.CacheSessionEntry;
 import java.util.List;
@@ -19,38 +18,38 @@ class CacheLeaseTableTest {
   private static final FilePath A = new FilePath("/a");
 
   private final CacheLeaseTable table =
-      new CacheLeaseTable(TERMS, 5_000, _ -> {}, new CacheLeaseTable.DelegationListener() {});
+      new CacheLeaseTable(TERMS, 3_000, _ -> {}, new DelegationTable.Listener() {});
 
   @Test
   void aSubtreeExcludesSiblingsWithTheSamePrefix() {
-    Holder holder = open(1, 10);
+    CacheHolder holder = open(1, 10);
     List.of("/", "/a", "/a.b", "/a/b", "/a0")
         .forEach(path -> table.grant(holder, new FilePath(path)));
-    table.revoke(new Scope(A, true));
-    assertThat(table.send(holder, 0, 0)).containsExactly(A, A.child("b"));
+    table.revoke(List.of(new Scope(A, true)), _ -> false, () -> true);
+    assertThat(holder.send(0, 0)).containsExactly(A, A.child("b"));
   }
 
   @Test
   void aHolderThatRenewsWithoutAcknowledgingExpires() {
-    Holder holder = open(1, 10);
+    CacheHolder holder = open(1, 10);
     table.grant(holder, A);
-    table.revoke(new Scope(A, false));
-    table.send(holder, 0, 0);
+    table.revoke(List.of(new Scope(A, false)), _ -> false, () -> true);
+    holder.send(0, 0);
     assertThat(table.renew(holder, 0, TTL / 2)).isFalse();
     assertThatThrownBy(() -> table.renew(holder, 2, TTL / 2)).hasMessageContaining("1 were sent");
-    assertThat(table.expired(TERMS.grantorValidityNanos() - 1)).isEmpty();
-    assertThat(table.expired(TERMS.grantorValidityNanos())).containsExactly(holder);
+    assertThat(table.holders().firstExpired(TERMS.grantorValidityNanos() - 1)).isNull();
+    assertThat(table.holders().firstExpired(TERMS.grantorValidityNanos())).isSameAs(holder);
   }
 
   @Test
   void aFullTableTakesLeasesFromTheLargestHolder() {
-    Holder large = open(1, 1_000);
-    Holder small = open(2, 1_000);
+    CacheHolder large = open(1, 1_000);
+    CacheHolder small = open(2, 1_000);
     for (int i = 0; i < 12; i++) {
       assertThat(table.grant(large, A.child("" + i))).isTrue();
     }
     assertThat(table.grant(small, A)).isFalse();
-    assertThat(table.send(large, 0, 0)).containsExactly(A.child("0"));
+    assertThat(large.send(0, 0)).containsExactly(A.child("0"));
     table.renew(large, 1, 0);
     assertThat(table.grant(small, A)).isTrue();
     table.remove(large);
@@ -59,17 +58,17 @@ class CacheLeaseTableTest {
 
   @Test
   void aSilentHolderGetsAtMostTwiceItsLimit() {
-    Holder holder = open(1, 2);
+    CacheHolder holder = open(1, 2);
     for (int i = 0; i < 10; i++) {
       table.grant(holder, A.child("" + i));
     }
     assertThat(table.leaseCount()).isEqualTo(4);
-    assertThat(table.send(holder, 0, 0)).containsExactly(A.child("0"), A.child("1"));
+    assertThat(holder.send(0, 0)).containsExactly(A.child("0"), A.child("1"));
   }
 
   @Test
   void aReleaseEndsLeasesWithoutRevocationsUnlessItIsLate() {
-    Holder holder = open(1, 10);
+    CacheHolder holder = open(1, 10);
     table.grant(holder, A);
     table.release(holder, 2, List.of(A));
     assertThat(table.leaseCount()).isZero();
@@ -82,8 +81,8 @@ class CacheLeaseTableTest {
     assertThat(table.leaseCount()).isEqualTo(1);
   }
 
-  private Holder open(int id, int maxLeases) {
-    return table.open(
+  private CacheHolder open(int id, int maxLeases) {
+    return table.holders().open(
         new CacheSessionEntry(new SessionId(id), new ClientId(0, id), "test", TTL), maxLeases, 0);
   }
 }

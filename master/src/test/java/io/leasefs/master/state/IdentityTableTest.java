@@ -66,7 +66,7 @@ class IdentityTableTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"WRITE,10000", "LOCK,5000", "CACHE,1024"})
+  @CsvSource({"WRITE,20000", "LOCK,20000", "CACHE,1024"})
   void sessionsAreOwnedAndLimitedAcrossACheckpoint(SessionKind kind, int limit) throws IOException {
     SessionId first = open(kind);
     for (int i = 1; i < limit; i++) {

@@ -4,7 +4,6 @@ import static com.google.common.base.Preconditions.checkArgument;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.edge.Clock;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.clock.SkewedClock;
@@ -92,7 +91,7 @@ public final class ServerKeys {
               "audit log of secure mode, instead of audit.jsonl in the data directory")
           .optional();
 
-  static final ConfigKey<Long> MAX_CALLS =
+  public static final ConfigKey<Long> MAX_CALLS =
       ConfigKey.number(
               "limit.calls",
               "most open calls and streams of one user in secure mode",

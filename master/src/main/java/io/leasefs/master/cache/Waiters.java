@@ -1,0 +1,152 @@
+package io.leasefs.master.cache;
+
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.master.lease.Blocker;
+import io.leasefs.master.lease.CacheHolder;
+import io.leasefs.master.term.Slice;
+import io.leasefs.master.term.TermTasks;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The operations and requests that wait at the {@link CacheGate}. Control loop only. */
+final class Waiters {
+  /** Revokes one slice of what is in a request's way. */
+  interface Check {
+    /** Returns null if the request may proceed. */
+    @Nullable Blocker blocker(BooleanSupplier more);
+  }
+
+  /**
+   * An operation or another request.
+   *
+   * @param refuse fails it instead; empty for the master's own work, which no client would repeat
+   */
+  record Waiter(
+      Check check,
+      Runnable proceed,
+      Optional<Consumer<LeaseFsException>> refuse,
+      CompletableFuture<?> result) {}
+
+  private final TermTasks tasks;
+  private final Supplier<Slice> slices;
+  private final Runnable publish;
+  private final SlicedJob checking;
+
+  /** Each waiter that is not due, under one of the holders that block it. */
+  private final Map<CacheHolder, List<Waiter>> byHolder = new LinkedHashMap<>();
+
+  /** Those whose holder has answered or ended, and those with more to revoke. */
+  private final Queue<Waiter> due = new ArrayDeque<>();
+
+  private int count;
+  private long delayed;
+
+  /**
+   * @param publish sends new revocations
+   */
+  Waiters(TermTasks tasks, Supplier<Slice> slices, Runnable publish) {
+    this.tasks = tasks;
+    this.slices = slices;
+    this.publish = publish;
+    this.checking = new SlicedJob(tasks, this::checkSome);
+  }
+
+  void enter(Waiter waiter) {
+    if (!proceedOrWait(waiter)) {
+      delayed++;
+    }
+    publish.run();
+  }
+
+  /** Checks a request that cannot wait. */
+  boolean isBlocked(Check check) {
+    boolean blocked = check.blocker(slices.get()::take) != null;
+    publish.run();
+    return blocked;
+  }
+
+  /** Checks those again that wait for these holders. */
+  void resume(List<CacheHolder> holders) {
+    for (CacheHolder holder : holders) {
+      List<Waiter> waiters = byHolder.remove(holder);
+      if (waiters != null) {
+        due.addAll(waiters);
+      }
+    }
+    if (!due.isEmpty()) {
+      checking.run();
+    }
+  }
+
+  /** Fails the clients' requests that wait for a holder, each in a task of its own. */
+  void refuse(CacheHolder holder, LeaseFsException reason) {
+    List<Waiter> waiters = byHolder.get(holder);
+    if (waiters == null) {
+      return;
+    }
+    for (Waiter waiter : waiters) {
+      if (waiter.refuse().isPresent()) {
+        count--;
+        tasks.background(waiter.result(), () -> waiter.refuse().get().accept(reason));
+      }
+    }
+    waiters.removeIf(waiter -> waiter.refuse().isPresent());
+    publish.run();
+  }
+
+  int countFor(CacheHolder holder) {
+    return byHolder.getOrDefault(holder, List.of()).size();
+  }
+
+  int count() {
+    return count;
+  }
+
+  /** How many have had to wait in this term. */
+  long delayed() {
+    return delayed;
+  }
+
+  List<CompletableFuture<?>> results() {
+    return Stream.concat(due.stream(), byHolder.values().stream().flatMap(List::stream))
+        .<CompletableFuture<?>>map(Waiter::result)
+        .toList();
+  }
+
+  private boolean checkSome() {
+    Slice slice = slices.get();
+    for (int left = due.size(); left > 0 && slice.take(); left--) {
+      count--;
+      proceedOrWait(due.remove());
+    }
+    publish.run();
+    return due.isEmpty();
+  }
+
+  private boolean proceedOrWait(Waiter waiter) {
+    Blocker blocker = waiter.check().blocker(slices.get()::take);
+    if (blocker == null) {
+      waiter.proceed().run();
+      return true;
+    }
+    count++;
+    if (blocker instanceof CacheHolder holder) {
+      byHolder.computeIfAbsent(holder, _ -> new ArrayList<>()).add(waiter);
+    } else {
+      due.add(waiter);
+      checking.runLater();
+    }
+    return false;
+  }
+}
