@@ -27,6 +27,7 @@ import io.leasefs.master.log.ratis.RatisSettings;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.service.IdentityService;
 import io.leasefs.master.state.session.ServerEntry;
+import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.server.admin.AdminServer;
@@ -88,7 +89,11 @@ public final class MasterMain {
 
   private static final long LEADER_NANOS = 10_000_000_000L;
   private static final long LOOK_NANOS = 10_000_000;
-  private static final int MAX_PENDING = 10_000;
+  private static final int MIN_PENDING = 10_000;
+
+  /** Leaves room in the log's queue for the master's own operations. */
+  private static final int MAX_PENDING = 24_000;
+
   private static final long STOP_NANOS = 1_000_000_000L;
 
   private MasterMain() {}
@@ -257,6 +262,9 @@ public final class MasterMain {
 
   private static ControlSettings settings(
       Config config, MasterConfig mine, String proposedCluster) {
+    CacheLimits caches =
+        CacheLimits.of(Runtime.getRuntime().maxMemory(), config.get(ServerKeys.MAX_CALLS));
+    int writingMounts = caches.sessions() / 2;
     return new ControlSettings(
         mine.self(),
         proposedCluster,
@@ -268,10 +276,11 @@ public final class MasterMain {
         mine.trashExpiryMillis(),
         mine.quarantineNanos(),
         mine.repairDelays(),
-        MAX_PENDING,
+        Math.clamp(writingMounts, MIN_PENDING, MAX_PENDING),
         ControlSettings.COPY_SLICE,
         mine.copyRate(),
-        new FeatureLevel(config.get(MasterConfig.INITIAL_FEATURE_LEVEL).intValue()));
+        new FeatureLevel(config.get(MasterConfig.INITIAL_FEATURE_LEVEL).intValue()),
+        caches);
   }
 
   private static Master master(
