@@ -48,34 +48,44 @@ public final class AdminService implements AdminApi {
   private static final long MAX_WAIT_NANOS = 60_000_000_000L;
   private static final int MAX_PAGE = 10_000;
 
-  private final long startedNanos;
   private final ControlLoop loop;
   private final Layouts layouts;
   private final EventLog events;
-  private final LastReassignment lastReassignment;
   private final Scheduler scheduler;
   private final LongSupplier nanos;
+  private final SharedQuery<ClusterStatus> status;
+  private final SharedQuery<List<NodeStatus>> nodes;
+  private final SharedQuery<Space> space;
 
   public AdminService(
       ControlLoop loop, Layouts layouts, EventLog events, Scheduler scheduler, LongSupplier nanos) {
     this.loop = loop;
     this.layouts = layouts;
     this.events = events;
-    this.lastReassignment = new LastReassignment(events);
     this.scheduler = scheduler;
     this.nanos = nanos;
-    this.startedNanos = nanos.getAsLong();
+    long startedNanos = nanos.getAsLong();
+    LongSupplier upMillis = () -> (nanos.getAsLong() - startedNanos) / 1_000_000;
+    LastReassignment reassignment = new LastReassignment(events);
+    this.status =
+        shared(leader -> ClusterSummary.status(leader, upMillis.getAsLong(), reassignment.find()));
+    this.nodes = shared(leader -> List.copyOf(ClusterSummary.nodes(leader, layouts)));
+    this.space = shared(leader -> Space.of(ClusterSummary.nodes(leader, layouts)));
   }
 
   @Override
   public CompletableFuture<ClusterStatus> status() {
-    long upMillis = (nanos.getAsLong() - startedNanos) / 1_000_000;
-    return query(leader -> ClusterSummary.status(leader, upMillis, lastReassignment.find()));
+    return status.current();
   }
 
   @Override
   public CompletableFuture<List<NodeStatus>> nodes() {
-    return query(leader -> ClusterSummary.nodes(leader, layouts));
+    return nodes.current();
+  }
+
+  @Override
+  public CompletableFuture<Space> space() {
+    return space.recent();
   }
 
   @Override
@@ -396,6 +406,16 @@ public final class AdminService implements AdminApi {
   /** Answers only after a quorum has confirmed that this master still leads. */
   private <T> CompletableFuture<T> query(Function<LeaderState, T> query) {
     return loop.alone() ? loop.ask(query) : loop.barrier().thenCompose(_ -> loop.ask(query));
+  }
+
+  private <T> SharedQuery<T> shared(Function<LeaderState, T> visit) {
+    return new SharedQuery<>(
+        scheduler,
+        nanos,
+        () ->
+            query(
+                leader ->
+                    new SharedQuery.Answer<T>(visit.apply(leader), leader.servers().all().size())));
   }
 
   private static int pageSize(int limit) {
