@@ -121,7 +121,9 @@ final class Sessions {
         },
         failure -> {
           disabled = true;
-          boolean refused = failure.code().reaction() != ErrorCode.Reaction.RETRY && failure.code() != ErrorCode.BUSY;
+          boolean refused =
+              failure.code().reaction() != ErrorCode.Reaction.RETRY
+                  && failure.code() != ErrorCode.BUSY;
           holder.monitor.after(refused ? REFUSED_NANOS : RETRY_NANOS, () -> disabled = false);
           failed.run();
         });

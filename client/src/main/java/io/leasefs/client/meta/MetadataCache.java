@@ -355,7 +355,7 @@ public final class MetadataCache {
           } else {
             log.warn("continuing without the metadata cache: {}", failure.getMessage());
             long pauseNanos = failure.code() == ErrorCode.BUSY ? BUSY_NANOS : REFUSED_NANOS;
- edges.scheduler().after(pauseNanos, this::reset);
+            edges.scheduler().after(pauseNanos, this::reset);
             result.complete(Optional.empty());
           }
         });

@@ -111,12 +111,14 @@ public final class CacheGate implements ProposalGate {
     }
     // What it names by id may have moved since it arrived.
     Blocker delegate =
-        table.delegations().recall(
-            metadata.read(view -> new WriteSet(operation, view)).reach,
-            isAuthor,
-            holder -> Authors.demandOn(holder.session(), operation),
- more,
-            clock.nanos());
+        table
+            .delegations()
+            .recall(
+                metadata.read(view -> new WriteSet(operation, view)).reach,
+                isAuthor,
+                holder -> Authors.demandOn(holder.session(), operation),
+                more,
+                clock.nanos());
     return delegate != null ? delegate : sharing;
   }
 
@@ -167,7 +169,9 @@ public final class CacheGate implements ProposalGate {
       CompletableFuture<T> reply,
       Consumer<CompletableFuture<T>> request) {
     Optional<CacheHolder> own =
-        holder.map(table.holders()::find).filter(one -> one.session().delegates() && !one.isEnding());
+        holder
+            .map(table.holders()::find)
+            .filter(one -> one.session().delegates() && !one.isEnding());
     if (holder.isPresent() && own.isEmpty()) {
       throw new LeaseFsException(
           ErrorCode.FENCED, "the delegations of session " + holder.get() + " have ended");
@@ -191,12 +195,15 @@ public final class CacheGate implements ProposalGate {
             });
     admit(
         ended,
- more ->
-            table.delegations().recall(
-                resolve(reach),
-                one -> holder.equals(Optional.of(one.session().session())),
-                _ -> demand, more,
-                clock.nanos()),
+        more ->
+            table
+                .delegations()
+                .recall(
+                    resolve(reach),
+                    one -> holder.equals(Optional.of(one.session().session())),
+                    _ -> demand,
+                    more,
+                    clock.nanos()),
         () -> {
           if (reply.isDone()) {
             ended.cancel(false);
@@ -215,7 +222,9 @@ public final class CacheGate implements ProposalGate {
       FlushRequest flush = table.delegations().flushFor(session);
       admit(
           reply,
-          more -> flush.advance(Iterables.getOnlyElement(resolve(_ -> List.of(scope))), more, clock.nanos()),
+          more ->
+              flush.advance(
+                  Iterables.getOnlyElement(resolve(_ -> List.of(scope))), more, clock.nanos()),
           () -> {
             if (!reply.isDone()) {
               lookup.run();
@@ -246,8 +255,7 @@ public final class CacheGate implements ProposalGate {
     return metadata.read(view -> WriteSet.recalling(view, reach.apply(view)).reach);
   }
 
-  private void admit(
-      CompletableFuture<?> reply, Waiters.Check check, Runnable request) {
+  private void admit(CompletableFuture<?> reply, Waiters.Check check, Runnable request) {
     if (isFull() && waiters.isBlocked(check)) {
       leaderCheck.refuse(reply, tooManyWaiters());
       return;
@@ -265,7 +273,8 @@ public final class CacheGate implements ProposalGate {
 
   /** Operations need no such check, because their proposers bound them. */
   private boolean isFull() {
-    return waiters.count() >= Math.max(settings.maxPending(), WAITERS_PER_SESSION * table.holders().count());
+    return waiters.count()
+        >= Math.max(settings.maxPending(), WAITERS_PER_SESSION * table.holders().count());
   }
 
   private static LeaseFsException tooManyWaiters() {
@@ -279,7 +288,8 @@ public final class CacheGate implements ProposalGate {
    */
   void reportSlowReturn(CacheHolder holder) {
     if (!holder.session().delegates()
-        || waiters.countFor(holder) == 0 || holder.returningNanos(clock.nanos()) < holder.session().ttlNanos() / 2) {
+        || waiters.countFor(holder) == 0
+        || holder.returningNanos(clock.nanos()) < holder.session().ttlNanos() / 2) {
       return;
     }
     LeaseFsException slow =

@@ -138,7 +138,13 @@ public final class CacheLeases {
             waiters);
     this.grants =
         new DelegationGrants(
-            clock, metadata, tasks, heap, this, table.delegations(), List.of(gate.pending, gate.recalling));
+            clock,
+            metadata,
+            tasks,
+            heap,
+            this,
+            table.delegations(),
+            List.of(gate.pending, gate.recalling));
     this.allowances = new Allowances(term, metadata, log, features, this, table.delegations());
   }
 
@@ -185,7 +191,8 @@ public final class CacheLeases {
   /** Like {@link #hasDelegations}, for one scope. */
   public boolean mayBeDelegated(long currentTerm, StateView view, Scope scope) {
     return servedTerm != currentTerm
-        || WriteSet.recalling(view, List.of(scope)).reach.stream().anyMatch(table.delegations()::mayBeDelegated);
+        || WriteSet.recalling(view, List.of(scope)).reach.stream()
+            .anyMatch(table.delegations()::mayBeDelegated);
   }
 
   /** Opens a session of shared leases. */
@@ -268,11 +275,13 @@ public final class CacheLeases {
           "continue without a cache");
     }
     if (opening >= MAX_OPENING) {
-      throw new LeaseFsException(ErrorCode.BUSY, "too many cache sessions are being opened", "try again");
+      throw new LeaseFsException(
+          ErrorCode.BUSY, "too many cache sessions are being opened", "try again");
     }
     metadata.read(
         view -> {
-          view.identities().checkRoom(IdentityTable.SessionKind.CACHE, creator, limits.sessionsPerIdentity());
+          view.identities()
+              .checkRoom(IdentityTable.SessionKind.CACHE, creator, limits.sessionsPerIdentity());
           return true;
         });
   }
@@ -292,8 +301,8 @@ public final class CacheLeases {
     }
     Poll poll = new Poll(acknowledged, table.renew(holder, acknowledged, clock.nanos()), reply);
     if (holder.session().delegates()) {
- allowances.releaseReturned(holder);
-}
+      allowances.releaseReturned(holder);
+    }
     waiters.resume(List.of(holder));
     publish();
     log.afterBarrier(
@@ -322,7 +331,7 @@ public final class CacheLeases {
     if (holder != null && !holder.isEnding()) {
       cacheEvents.closed(holder);
       end(holder, false);
- afterEnding(List.of(holder));
+      afterEnding(List.of(holder));
     }
   }
 
@@ -345,7 +354,9 @@ public final class CacheLeases {
       FilePath canonical = PendingWrites.leadsTo(view, path);
       List<Delegating.Condition> conditions = view.conditions(canonical);
       boolean held =
-          table.delegations().delegationOf(holder, canonical)
+          table
+                  .delegations()
+                  .delegationOf(holder, canonical)
                   .filter(root -> view.isPlain(canonical, root))
                   .isPresent()
               && (session.cooperative() || conditions.isEmpty());
@@ -371,15 +382,14 @@ public final class CacheLeases {
   private void afterLeasing() {
     leasesUnpublished = false;
     long maxBytes = settings.caches().leaseBytes();
-    table.limitLeaseBytes(heap.isNearlyFull() ? Math.min(maxBytes, LEASE_BYTES_IN_FULL_HEAP) : maxBytes);
+    table.limitLeaseBytes(
+        heap.isNearlyFull() ? Math.min(maxBytes, LEASE_BYTES_IN_FULL_HEAP) : maxBytes);
     publish();
   }
 
   /** See {@link HolderSearch}. */
-  public CompletableFuture<List<Caching.Holder>> holders(FilePath path) {
-    CompletableFuture<List<Caching.Holder>> reply = new CompletableFuture<>();
-    continueSearch(table.listing().holdersOf(path), reply);
-    return reply;
+  public void findHolders(FilePath path, CompletableFuture<List<Caching.Holder>> reply) {
+    leaderCheck.answer(reply, () -> continueSearch(table.listing().holdersOf(path), reply));
   }
 
   private void continueSearch(HolderSearch search, CompletableFuture<List<Caching.Holder>> reply) {
@@ -449,8 +459,8 @@ public final class CacheLeases {
           "cache session expired client={} waitingChanges={}",
           holder.session().client(),
           waiters.countFor(holder));
- end(holder, true);
- expired.add(holder);
+      end(holder, true);
+      expired.add(holder);
     }
     if (!expired.isEmpty()) {
       afterEnding(expired);

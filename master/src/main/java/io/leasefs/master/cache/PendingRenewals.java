@@ -89,7 +89,8 @@ final class PendingRenewals {
     if (poll != null) {
       List<FilePath> revoked = holder.send(poll.acknowledged(), clock.nanos());
       poll.reply()
-          .complete(new Caching.Renewal(false, poll.renewed(), revoked, holder.demands(revoked.size())));
+          .complete(
+              new Caching.Renewal(false, poll.renewed(), revoked, holder.demands(revoked.size())));
     }
   }
 

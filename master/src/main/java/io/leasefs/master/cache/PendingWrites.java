@@ -35,7 +35,8 @@ final class PendingWrites {
    *
    * @param losingEntries the directories of the files that are being moved
    */
-  private record Resolved(long ordinal, NavigableMap<String, Integer> anchored, Set<FilePath> losingEntries) {}
+  private record Resolved(
+      long ordinal, NavigableMap<String, Integer> anchored, Set<FilePath> losingEntries) {}
 
   private @Nullable Resolved resolved;
 

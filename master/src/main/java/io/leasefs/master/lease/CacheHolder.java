@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One cache session at the leader, with the numbered revocations that it has yet to acknowledge. */
+/**
+ * One cache session at the leader, with the numbered revocations that it has yet to acknowledge.
+ */
 public final class CacheHolder implements Blocker {
   /** The most revocations in one reply. */
   private static final int PAGE = 256;

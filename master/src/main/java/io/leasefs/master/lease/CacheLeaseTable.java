@@ -61,7 +61,10 @@ public final class CacheLeaseTable {
    * @param onRevocation must not call back into the table
    */
   public CacheLeaseTable(
-      LeaseTerms terms, long maxBytes, Consumer<CacheHolder> onRevocation, DelegationTable.Listener listener) {
+      LeaseTerms terms,
+      long maxBytes,
+      Consumer<CacheHolder> onRevocation,
+      DelegationTable.Listener listener) {
     this.holders = new CacheHolders(terms);
     this.shared = new SharedLeases(maxBytes, onRevocation);
     this.delegations = new DelegationTable(holders, shared, maxBytes, onRevocation, listener);

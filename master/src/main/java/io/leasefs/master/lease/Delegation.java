@@ -27,7 +27,7 @@ final class Delegation {
     this.holder = holder;
     this.directory = directory;
     this.grant = grant;
- this.firstGrant = firstGrant;
+    this.firstGrant = firstGrant;
   }
 
   /** Whether its holder has yet to return or flush it. */

@@ -50,7 +50,8 @@ public final class HolderSearch {
   private @Nullable FilePath above;
   private @Nullable String below;
 
-  HolderSearch(CacheHolders holders, SharedLeases shared, DelegationIndex delegated, FilePath path) {
+  HolderSearch(
+      CacheHolders holders, SharedLeases shared, DelegationIndex delegated, FilePath path) {
     this.path = path;
     this.byPath = shared.byPath();
     this.delegations = delegated.reachedBy(new Scope(path, true)).iterator();

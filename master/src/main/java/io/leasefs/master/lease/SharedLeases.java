@@ -69,7 +69,10 @@ final class SharedLeases {
     return Collections.unmodifiableNavigableMap(all);
   }
 
-  /** Grants a lease if there is room. Otherwise revokes an old one to make room for later, unless {@link #purge} is about to make some. */
+  /**
+   * Grants a lease if there is room. Otherwise revokes an old one to make room for later, unless
+   * {@link #purge} is about to make some.
+   */
   boolean grant(CacheHolder holder, FilePath path) {
     LeasedPath leased = all.get(path.text());
     SharedLease held = leased == null ? null : leased.find(holder);
@@ -253,7 +256,8 @@ final class SharedLeases {
     holder.granted += change;
     int after = Integer.highestOneBit(holder.granted);
     if (before != after) {
-      bySize.computeIfPresent(before, (_, same) -> same.remove(holder) && same.isEmpty() ? null : same);
+      bySize.computeIfPresent(
+          before, (_, same) -> same.remove(holder) && same.isEmpty() ? null : same);
       if (after > 0) {
         bySize.computeIfAbsent(after, _ -> new LinkedHashSet<>()).add(holder);
       }

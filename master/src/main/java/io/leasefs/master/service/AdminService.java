@@ -286,7 +286,7 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
-    return query(leader -> leader.caches().holders(path)).thenCompose(found -> found);
+    return loop.later((leader, reply) -> leader.caches().findHolders(path, reply));
   }
 
   @Override

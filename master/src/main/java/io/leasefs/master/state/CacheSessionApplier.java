@@ -93,10 +93,7 @@ final class CacheSessionApplier {
 
   private boolean hasSuccessor(CacheSessionEntry ended) {
     return sessions.of(ended.client()).stream()
-        .anyMatch(
-            other ->
-                other.delegates()
-                    && hasSameOwner(other.session(), ended));
+        .anyMatch(other -> other.delegates() && hasSameOwner(other.session(), ended));
   }
 
   private void markOpenings(CacheSessionEntry holder, boolean expired) {

@@ -51,22 +51,37 @@ public record ControlSettings(
 
   /** Settings with {@link CacheLimits#DEFAULT}. */
   public ControlSettings(
-    ServerId self,
-    String clusterId,
-    String version,
-    LeaseTerms terms,
-    long clientTtlNanos,
-    long chunkBytes,
-    int replication,
-    long trashExpiryMillis,
-    long quarantineNanos,
-    RepairDelays repairDelays,
-    int maxPending,
-    int copySlice,
-    Copies.Rate copyRate,
-    FeatureLevel initialLevel) {
- this(self, clusterId, version, terms, clientTtlNanos, chunkBytes, replication, trashExpiryMillis, quarantineNanos, repairDelays, maxPending, copySlice, copyRate, initialLevel, CacheLimits.DEFAULT);
-}
+      ServerId self,
+      String clusterId,
+      String version,
+      LeaseTerms terms,
+      long clientTtlNanos,
+      long chunkBytes,
+      int replication,
+      long trashExpiryMillis,
+      long quarantineNanos,
+      RepairDelays repairDelays,
+      int maxPending,
+      int copySlice,
+      Copies.Rate copyRate,
+      FeatureLevel initialLevel) {
+    this(
+        self,
+        clusterId,
+        version,
+        terms,
+        clientTtlNanos,
+        chunkBytes,
+        replication,
+        trashExpiryMillis,
+        quarantineNanos,
+        repairDelays,
+        maxPending,
+        copySlice,
+        copyRate,
+        initialLevel,
+        CacheLimits.DEFAULT);
+  }
 
   /** The minimum number of members of an active configuration, for this replication factor. */
   public static int minReplicas(int goal) {

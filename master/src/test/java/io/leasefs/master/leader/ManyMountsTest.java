@@ -32,7 +32,8 @@ class ManyMountsTest {
     assertThat(made).isCompleted();
     assertThat(world.state.cacheSessions()).isEmpty();
     assertThat(world.log.appended)
-        .noneMatch(one -> one instanceof Operation.EndCacheSessions end && end.sessions().size() > 64);
+        .noneMatch(
+            one -> one instanceof Operation.EndCacheSessions end && end.sessions().size() > 64);
   }
 
   @Test
@@ -48,7 +49,8 @@ class ManyMountsTest {
 
     world.heapNearlyFull = false;
     world.get(world.client.cacheLookup(session, deep.child("first"), 0));
-    assertThat(world.get(world.client.cacheLookup(session, deep.child("second"), 0)).leased()).isTrue();
+    assertThat(world.get(world.client.cacheLookup(session, deep.child("second"), 0)).leased())
+        .isTrue();
   }
 
   @Test

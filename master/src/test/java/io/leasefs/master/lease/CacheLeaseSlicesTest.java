@@ -28,13 +28,16 @@ import org.junit.jupiter.api.Test;
 class CacheLeaseSlicesTest {
   private static final long TTL = 1_000_000_000;
   private static final List<FilePath> PATHS =
-      Stream.of("/", "/a", "/a.b", "/a/b", "/a/b/c", "/a/d", "/a0", "/é/€").map(FilePath::new).toList();
+      Stream.of("/", "/a", "/a.b", "/a/b", "/a/b/c", "/a/d", "/a0", "/é/€")
+          .map(FilePath::new)
+          .toList();
 
   /** What a client knows of its session. */
   private record Client(CacheHolder holder, Set<FilePath> cached) {}
 
   private final CacheLeaseTable table =
-      new CacheLeaseTable(LeaseTerms.ofTtl(TTL), 10_000, _ -> {}, new DelegationTable.Listener() {});
+      new CacheLeaseTable(
+          LeaseTerms.ofTtl(TTL), 10_000, _ -> {}, new DelegationTable.Listener() {});
   private final DelegationTable delegations = table.delegations();
   private final List<Client> clients = new ArrayList<>();
   private final Random random = new Random(1);
@@ -48,7 +51,8 @@ class CacheLeaseSlicesTest {
         clients.add(new Client(open(Optional.empty()), new HashSet<>()));
       }
       step(clients.get(random.nextInt(clients.size())), PATHS.get(random.nextInt(PATHS.size())));
-      assertThat(table.leaseCount()).isEqualTo(clients.stream().mapToInt(one -> one.cached.size()).sum());
+      assertThat(table.leaseCount())
+          .isEqualTo(clients.stream().mapToInt(one -> one.cached.size()).sum());
       assertThat(table.leaseBytes()).isBetween(0L, 10_000L);
       assertThat(table.holders().nextExpiry())
           .isEqualTo(clients.stream().mapToLong(one -> one.holder.endNanos).min().orElseThrow());
@@ -180,7 +184,9 @@ class CacheLeaseSlicesTest {
   private CacheHolder open(Optional<FileId> firstId) {
     sessions++;
     long ttl = TTL + 100L * random.nextInt(2);
-    var entry = new CacheSessionEntry(new SessionId(sessions), new ClientId(sessions, 1), "test", ttl, firstId);
+    var entry =
+        new CacheSessionEntry(
+            new SessionId(sessions), new ClientId(sessions, 1), "test", ttl, firstId);
     return table.holders().open(entry, 5, now);
   }
 

@@ -82,7 +82,11 @@ class CacheLeaseTableTest {
   }
 
   private CacheHolder open(int id, int maxLeases) {
-    return table.holders().open(
-        new CacheSessionEntry(new SessionId(id), new ClientId(0, id), "test", TTL), maxLeases, 0);
+    return table
+        .holders()
+        .open(
+            new CacheSessionEntry(new SessionId(id), new ClientId(0, id), "test", TTL),
+            maxLeases,
+            0);
   }
 }
