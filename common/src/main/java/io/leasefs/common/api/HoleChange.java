@@ -5,8 +5,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 /** An atomic change that adds holes to a file, and marks it as sparse. */
 public sealed interface HoleChange {
   /**
-   * A hole cannot extend a file to more chunks. This bounds the memory that one request can take,
-   * and the time to find an offset.
+   * A hole cannot extend a file to more chunks. This bounds the memory that one request can take.
    */
   int MAX_CHUNKS = 1 << 18;
 

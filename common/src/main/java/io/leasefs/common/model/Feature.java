@@ -24,6 +24,7 @@ public enum Feature {
   PRESERVING_CLONES(2, "clones that keep owners and times"),
   COMMITS_DURING_DRAINS(2, "committing small files that a draining server has stored"),
   REFUSAL_TAG(3, "logging refusals under their own tag"),
+  DELETION_IN_STEPS(3, "freeing large files and a large trash in steps"),
   LOGGED_REBALANCE(3, "continuing a rebalance under a new leader");
 
   private final int level;

@@ -20,6 +20,7 @@ import io.leasefs.master.term.StateReads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -27,8 +28,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Deletes replicas that the log does not list, or quarantines them if the log may be at fault. */
 public final class OrphanCollector {
-  /** Replicas of a purged chunk that is no longer remembered go through quarantine. */
+  /**
+   * Above this size, purged chunks without reported replicas are forgotten. If a server reports one
+   * later, that replica goes through quarantine.
+   */
   private static final long MAX_PURGED_BYTES = 8 << 20;
+
+  /** How many chunks are then examined for each one that is added. */
+  private static final int SWEEP = 4;
 
   /** What to do with a replica of a chunk that is not in the log. */
   private enum Disposal {
@@ -38,8 +45,8 @@ public final class OrphanCollector {
   }
 
   private final QuarantineIndex quarantine = new QuarantineIndex();
-  private ChunkSet purged = new ChunkSet();
-  private ChunkSet purgedEarlier = new ChunkSet();
+  private final ChunkSet purged = new ChunkSet();
+  private ChunkHandle swept = new ChunkHandle(0);
   private final ControlSettings settings;
   private final Clock clock;
   private final StateReads metadata;
@@ -100,9 +107,11 @@ public final class OrphanCollector {
 
   /** Notes that this leader purged the chunk, so its replicas need no quarantine. */
   public void purged(ChunkHandle chunk) {
-    if (purged.heapBytes() >= MAX_PURGED_BYTES / 2) {
-      purgedEarlier = purged;
-      purged = new ChunkSet();
+    for (int i = 0; i < SWEEP && purged.heapBytes() >= MAX_PURGED_BYTES; i++) {
+      swept = Objects.requireNonNullElseGet(purged.higher(swept), purged::first);
+      if (replicas.of(swept).isEmpty()) {
+        purged.remove(swept);
+      }
     }
     purged.add(chunk);
   }
@@ -176,7 +185,7 @@ public final class OrphanCollector {
   }
 
   private Disposal disposal(ServerId server, ChunkHandle chunk) {
-    if (purged.contains(chunk) || purgedEarlier.contains(chunk)) {
+    if (purged.contains(chunk)) {
       return Disposal.DELETE;
     }
     // One read: a small chunk is stored before it is logged, and may be logged at any moment.

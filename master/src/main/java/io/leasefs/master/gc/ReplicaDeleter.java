@@ -11,8 +11,10 @@ import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Outbox;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -28,14 +30,25 @@ public final class ReplicaDeleter {
   /** Fewer commands than this for deleted chunks wait for the server's next heartbeat. */
   private static final int URGENT_BATCH = MAX_IN_FLIGHT_PER_SERVER / 4;
 
+  /** This many deletions may wait for a slot, and more for each server that is deleting. */
+  private static final int BACKLOG = 20_000;
+
+  private static final int BACKLOG_PER_SERVER = 2 * MAX_IN_FLIGHT_PER_SERVER;
+
   private static final class Window {
-    /** When each unconfirmed command was last sent. */
-    final Map<ChunkHandle, Long> inFlight = new LinkedHashMap<>();
+    /** When each unconfirmed command was last sent, oldest first. */
+    final LinkedHashMap<ChunkHandle, Long> inFlight = new LinkedHashMap<>();
 
     final ChunkSet waiting = new ChunkSet();
   }
 
   private final Map<ServerId, Window> windows = new TreeMap<>();
+
+  /** The windows that may have both waiting chunks and a free slot. */
+  private final Set<Window> refillable = new LinkedHashSet<>();
+
+  /** The number of waiting chunks in all windows. */
+  private long backlog;
 
   /** Replicas that still exist although a command was sent. One that timed out may yet arrive. */
   private final Map<ServerId, ChunkSet> ordered = new HashMap<>();
@@ -83,10 +96,11 @@ public final class ReplicaDeleter {
     long now = clock.nanos();
     Long sent = window.inFlight.get(chunk);
     if (sent == null && window.inFlight.size() >= MAX_IN_FLIGHT_PER_SERVER) {
+      backlog += window.waiting.contains(chunk) ? 0 : 1;
       window.waiting.add(chunk);
     } else if (sent == null || now - sent >= RESEND_NANOS) {
-      window.waiting.remove(chunk);
-      window.inFlight.put(chunk, now);
+      backlog -= window.waiting.remove(chunk) ? 1 : 0;
+      window.inFlight.putLast(chunk, now);
       if (urgent || window.inFlight.size() >= URGENT_BATCH) {
         send(server, report);
       } else {
@@ -127,39 +141,49 @@ public final class ReplicaDeleter {
     if (wasOrdered(server, chunk) && replicas.find(chunk, server).isEmpty()) {
       ordered.computeIfPresent(
           server, (_, left) -> left.remove(chunk) && left.isEmpty() ? null : left);
-      Optional.ofNullable(windows.get(server)).ifPresent(window -> window.inFlight.remove(chunk));
+      Optional.ofNullable(windows.get(server)).ifPresent(window -> freeSlot(window, chunk));
       outbox.drop(server, chunk, Outbox.Slot.DELETE);
+    }
+  }
+
+  private void freeSlot(Window window, ChunkHandle chunk) {
+    window.inFlight.remove(chunk);
+    if (!window.waiting.isEmpty()) {
+      refillable.add(window);
     }
   }
 
   /** Queues waiting chunks for another check, one for each free slot. */
   public void refill() {
-    for (Window window : windows.values()) {
+    for (Window window : refillable) {
       int free = MAX_IN_FLIGHT_PER_SERVER - window.inFlight.size();
       for (; free > 0 && !window.waiting.isEmpty(); free--) {
+        backlog--;
         chunkUpdates.announce(window.waiting.removeFirst());
       }
     }
-    windows.values().removeIf(window -> window.inFlight.isEmpty() && window.waiting.isEmpty());
+    // A check may decide against a deletion, so a window stays until its slots are in use.
+    refillable.removeIf(
+        window -> window.waiting.isEmpty() || window.inFlight.size() >= MAX_IN_FLIGHT_PER_SERVER);
   }
 
   /** Withdraws commands that were not confirmed in time. */
   public void expire(long now) {
     windows.forEach(
-        (server, window) ->
-            new LinkedHashMap<>(window.inFlight)
-                .forEach(
-                    (chunk, sent) -> {
-                      if (now - sent >= TIMEOUT_NANOS) {
-                        window.inFlight.remove(chunk);
-                        outbox.drop(server, chunk, Outbox.Slot.DELETE);
-                        chunkUpdates.announce(chunk);
-                      }
-                    }));
+        (server, window) -> {
+          while (!window.inFlight.isEmpty()
+              && now - window.inFlight.firstEntry().getValue() >= TIMEOUT_NANOS) {
+            ChunkHandle chunk = window.inFlight.firstEntry().getKey();
+            freeSlot(window, chunk);
+            outbox.drop(server, chunk, Outbox.Slot.DELETE);
+            chunkUpdates.announce(chunk);
+          }
+        });
+    windows.values().removeIf(window -> window.inFlight.isEmpty() && window.waiting.isEmpty());
   }
 
-  /** The number of deletions waiting for a slot. */
-  long backlog() {
-    return windows.values().stream().mapToLong(window -> window.waiting.size()).sum();
+  /** Whether more deletions wait for a slot than are needed to keep the servers busy. */
+  boolean isBehind() {
+    return backlog >= BACKLOG + (long) BACKLOG_PER_SERVER * windows.size();
   }
 }

@@ -48,7 +48,7 @@ public final class RetentionPolicy {
    */
   boolean keeps(StateView view, FileId file) {
     ChunkReferences.Retained kept = view.references().retention(file).orElse(null);
-    if (kept == null && !view.mayBeOpen(file)) {
+    if (kept == null && (!view.mayBeOpen(file) || view.isPartlyPurged(file))) {
       return false;
     }
     long now = clock.nanos();

@@ -14,15 +14,15 @@ import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Pending;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.namespace.Trash;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermTasks;
-import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -34,13 +34,12 @@ import org.jspecify.annotations.Nullable;
 public final class TrashCollector {
   private static final int BATCH = 1_000;
 
-  /**
-   * Purging slows to one batch per tick while this many deletions wait. If the master restarted
-   * now, those replicas would stay in quarantine instead.
-   */
-  private static final int MAX_DELETE_BACKLOG = 20_000;
+  /** How soon purging looks again whether the chunkservers have caught up. */
+  private static final long BACKLOG_PAUSE_NANOS = 20_000_000;
 
-  private boolean inFlight;
+  private boolean expiring;
+  private boolean purging;
+  private boolean paused;
   private final ControlSettings settings;
   private final ExpiryClock expiry;
   private final StateReads metadata;
@@ -88,17 +87,29 @@ public final class TrashCollector {
     sealDeletedChunks();
     evictor.tick();
     long before = expiry.millis(settings.trashExpiryMillis()) - settings.trashExpiryMillis();
-    if (!inFlight && metadata.read(StateView::oldestTrashMillis).orElse(before) < before) {
-      inFlight = true;
-      log.propose(
-          new EmptyTrash(Optional.empty(), before),
-          (_, _) -> {
-            inFlight = false;
-            tasks.background(this::purgeBatch);
-          });
-    } else {
-      purgeBatch();
+    expireBatch(before);
+    purgeBatch();
+  }
+
+  private void expireBatch(long beforeMillis) {
+    if (expiring
+        || metadata.read(StateView::oldestTrashMillis).orElse(beforeMillis) >= beforeMillis) {
+      return;
     }
+    List<Trash.Entry> oldest =
+        metadata.read(view -> view.oldestTrash(beforeMillis, Optional.empty(), BATCH));
+    boolean more = oldest.size() == BATCH;
+    expiring = true;
+    log.propose(
+        new EmptyTrash(
+            Optional.empty(), more ? oldest.getLast().deletedMillis() + 1 : beforeMillis),
+        (committed, _) -> {
+          expiring = false;
+          purgeUnlessBehind();
+          if (more && removedAny(committed)) {
+            tasks.background(() -> expireBatch(beforeMillis));
+          }
+        });
   }
 
   /**
@@ -123,42 +134,59 @@ public final class TrashCollector {
   }
 
   private void purgeBatch() {
-    List<FileId> files =
-        inFlight
-            ? List.of()
-            : metadata.read(view -> view.purgeable(BATCH, file -> retention.keeps(view, file)));
-    if (files.isEmpty()) {
+    if (purging) {
       return;
     }
-    List<FileId> batch = new ArrayList<>();
-    List<ChunkHandle> chunks = new ArrayList<>();
-    for (int i = 0; i < files.size() && chunks.size() < BATCH; i++) {
-      FileId file = files.get(i);
-      batch.add(file);
-      metadata.read(view -> view.file(file)).map(FileEntry::chunks).ifPresent(chunks::addAll);
+    List<FileId> batch =
+        metadata.read(view -> view.purgeable(BATCH, file -> retention.keeps(view, file)));
+    if (batch.isEmpty() && !metadata.read(StateView::hasDetachedChunks)) {
+      return;
     }
+    Set<ChunkHandle> chunks = new LinkedHashSet<>();
+    batch.forEach(file -> chunks.addAll(metadata.read(view -> view.nextToPurge(file))));
     chunks.removeIf(ChunkHandle::isHole);
     Set<ChunkHandle> quarantined = new HashSet<>(chunks);
     quarantined.removeIf(chunk -> !orphans.hasQuarantinedReplica(chunk));
-    inFlight = true;
+    purging = true;
     log.propose(
         new PurgeFiles(batch),
         (committed, _) -> {
-          inFlight = false;
+          purging = false;
           batch.forEach(retention::forget);
+          if (committed != null) {
+            chunks.addAll(committed.freed());
+          }
           for (ChunkHandle chunk : chunks) {
             if (metadata.chunk(chunk) == null && !quarantined.contains(chunk)) {
               orphans.purged(chunk);
             }
             reconfigurator.sync(chunk);
           }
-          if (purgedAny(committed) && deleter.backlog() < MAX_DELETE_BACKLOG) {
-            tasks.background(this::purgeBatch);
+          if (removedAny(committed)) {
+            purgeUnlessBehind();
           }
         });
   }
 
-  private static boolean purgedAny(@Nullable Committed committed) {
+  /**
+   * Purging slows to one batch per tick while many deletions wait. If the master restarted now,
+   * those replicas would stay in quarantine instead.
+   */
+  private void purgeUnlessBehind() {
+    if (!deleter.isBehind()) {
+      tasks.background(this::purgeBatch);
+    } else if (!paused) {
+      paused = true;
+      tasks.after(
+          BACKLOG_PAUSE_NANOS,
+          () -> {
+            paused = false;
+            purgeUnlessBehind();
+          });
+    }
+  }
+
+  private static boolean removedAny(@Nullable Committed committed) {
     return committed != null
         && committed.result() instanceof OperationResult.Applied(Counted(long count))
         && count > 0;

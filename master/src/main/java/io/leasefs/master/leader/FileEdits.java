@@ -12,14 +12,13 @@ import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.restore.Origins;
 import io.leasefs.master.snapshot.CopyOnWrite;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.Truncation;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
+import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermTasks;
@@ -27,6 +26,7 @@ import io.leasefs.master.term.WritePauses;
 import io.leasefs.server.events.EventSink;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,12 +48,15 @@ public final class FileEdits {
    */
   private static final long IDLE_NANOS = 3_000_000_000L;
 
+  private static final int SLICE_CHUNKS = 1_000;
+
   private final Map<ChunkHandle, Long> lastWrite = new HashMap<>();
   private final Map<FileId, Integer> truncations = new HashMap<>();
   private final Set<ChunkHandle> watched = new HashSet<>();
   private final Clock clock;
   private final Term term;
   private final StateReads metadata;
+  private final TermTasks tasks;
   private final WritePauses writePauses;
   private final Reconfigurator reconfigurator;
   private final ChunkCloser closer;
@@ -78,6 +81,7 @@ public final class FileEdits {
     this.clock = clock;
     this.term = term;
     this.metadata = metadata;
+    this.tasks = tasks;
     this.writePauses = writePauses;
     this.reconfigurator = reconfigurator;
     this.closer = closer;
@@ -177,14 +181,18 @@ public final class FileEdits {
 
   /** The chunks that a truncation to this length could shorten or remove. */
   public List<ChunkHandle> chunksFrom(FileId file, long length) {
-    return metadata.read(
-        view -> {
-          List<ChunkHandle> all = view.file(file).map(FileEntry::chunks).orElse(List.of());
-          // Starting at the last byte kept includes empty chunks at the new end.
-          int first =
-              length == 0 ? 0 : view.chunkAt(file, length - 1).map(ChunkEntry::index).orElse(0);
-          return List.copyOf(all.subList(first, all.size()));
-        });
+    return metadata.read(view -> view.chunksFrom(file, length));
+  }
+
+  /** Passes on the changes that an edit has made to these chunks, in slices if there are many. */
+  public void chunksChanged(Iterator<ChunkHandle> chunks) {
+    Slice slice = new Slice(clock, SLICE_CHUNKS);
+    while (chunks.hasNext() && slice.take()) {
+      reconfigurator.sync(chunks.next());
+    }
+    if (chunks.hasNext()) {
+      tasks.background(() -> chunksChanged(chunks));
+    }
   }
 
   /**
@@ -192,9 +200,8 @@ public final class FileEdits {
    */
   public void prepareTruncate(FileId file, long length, long deadline, Runnable then) {
     ChunkEntry busy = null;
-    for (ChunkHandle handle : chunksFrom(file, length)) {
-      ChunkEntry chunk = metadata.chunk(handle);
-      if (chunk != null && term.serving() && !Truncation.isQuiescent(chunk)) {
+    for (ChunkEntry chunk : metadata.read(view -> view.busyAmong(view.chunksFrom(file, length)))) {
+      if (term.serving()) {
         seal(chunk);
         busy = chunk;
       }
@@ -304,11 +311,7 @@ public final class FileEdits {
   }
 
   private List<ChunkHandle> fixedChunks(FileId file) {
-    return metadata.read(
-        view ->
-            view.fixedChunks().stream()
-                .filter(chunk -> view.chunk(chunk).orElseThrow().spec().file().equals(file))
-                .toList());
+    return metadata.read(view -> view.fixedChunks(file));
   }
 
   private void settle(ChunkHandle handle) {

@@ -445,8 +445,14 @@ public sealed interface Operation {
 
   /**
    * Marks the trash entries with these ordinals for purging, if they are expendable and not held.
+   *
+   * @param anyKind marks the others too, as one step of emptying a large trash
    */
-  record EvictVersions(List<Long> deletions) implements Operation {
+  record EvictVersions(List<Long> deletions, boolean anyKind) implements Operation {
+    public EvictVersions(List<Long> deletions) {
+      this(deletions, false);
+    }
+
     public EvictVersions {
       deletions = List.copyOf(deletions);
     }
@@ -455,6 +461,8 @@ public sealed interface Operation {
   /**
    * Removes permanently deleted files with their chunks, and permanently deleted directories. Skips
    * a directory that is not empty, and a file with a chunk that is unsealed, leased or changing.
+   * From feature level 3, a large file takes several such entries, and each entry also frees some
+   * of the chunks that large truncations have left.
    */
   record PurgeFiles(List<FileId> files) implements Operation {
     public PurgeFiles {

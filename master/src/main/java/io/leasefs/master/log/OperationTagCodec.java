@@ -53,6 +53,8 @@ final class OperationTagCodec {
       case Operation.ReserveChunks o -> to.setReserveChunks(FileOperationCodec.toProto(o)).build();
       case Operation.WriteFiles o -> to.setWriteFiles(FileOperationCodec.toProto(o)).build();
       case Operation.EmptyTrash o -> to.setEmptyTrash(FileOperationCodec.toProto(o)).build();
+      case Operation.EvictVersions o when o.anyKind() ->
+          to.setDeleteTrashEntries(FileOperationCodec.toProto(o)).build();
       case Operation.EvictVersions o -> to.setEvictVersions(FileOperationCodec.toProto(o)).build();
       case Operation.PurgeFiles o -> to.setPurgeFiles(FileOperationCodec.toProto(o)).build();
       case Operation.OpenLockSession o ->
@@ -150,6 +152,8 @@ final class OperationTagCodec {
       case WITH_WRITE_TIME -> toModel(from.getWithWriteTime());
       case EXTENDED -> toModel(from.getExtended());
       case UPGRADING -> toModel(from.getUpgrading());
+      case DELETE_TRASH_ENTRIES ->
+          new Operation.EvictVersions(from.getDeleteTrashEntries().getDeletionsList(), true);
       case EVICT_VERSIONS ->
           new Operation.EvictVersions(from.getEvictVersions().getDeletionsList());
       case SET_QUOTA -> ChangePathCodec.toModel(from.getSetQuota());

@@ -36,8 +36,6 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.log.Operation.EmptyTrash;
-import io.leasefs.master.log.OperationResult.Counted;
 import io.leasefs.master.state.Concatenation;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.term.ControlSettings;
@@ -548,16 +546,10 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<Integer> emptyTrash(RequestId id, long olderThanMillis) {
-    return loop.mutate(
-        id,
-        (_, call) ->
-            new EmptyTrash(
-                Optional.of(call),
-                // An earlier leader's clock may have been ahead of this one.
-                olderThanMillis <= 0
-                    ? Long.MAX_VALUE
-                    : wallMillis.getAsLong() - olderThanMillis + 1),
-        (_, value) -> (int) ((Counted) value).count());
+    // An earlier leader's clock may have been ahead of this one.
+    long before =
+        olderThanMillis <= 0 ? Long.MAX_VALUE : wallMillis.getAsLong() - olderThanMillis + 1;
+    return new TrashEmptying(loop, id, Caller.current(), before).start();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.leasefs.master.service;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -188,18 +189,18 @@ final class EditService {
       Edit edit,
       CompletableFuture<Void> reply,
       Runnable whenDone) {
-    List<ChunkHandle> affected = new ArrayList<>();
+    List<List<ChunkHandle>> affected = new ArrayList<>();
     var _ =
         loop.mutate(
                 id,
                 caller,
                 (current, call) -> {
-                  affected.addAll(edit.changed().apply(current));
+                  affected.add(edit.changed().apply(current));
                   return edit.operation().apply(current, call);
                 },
                 (current, done) -> {
                   if (current.term().serving()) {
-                    affected.forEach(current.reconfigurator()::sync);
+                    current.edits().chunksChanged(Iterables.concat(affected).iterator());
                     current.edits().fileChanged(edit.file());
                   }
                   return done;

@@ -18,6 +18,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.ChunkSet;
+import io.leasefs.master.term.Slice;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Produces one page of {@code fsck} findings in tree order, in short slices on the control loop. It
@@ -61,6 +63,12 @@ final class FileSystemCheck {
 
   private int count;
   private FileId lastMixed = new FileId(0);
+
+  /** The file that is being checked, which may take several slices, and its next chunk. */
+  private @Nullable FileStatus current;
+
+  private int nextChunk;
+
   private final LeaderState leader;
   private final FilePath root;
   private final String after;
@@ -83,9 +91,12 @@ final class FileSystemCheck {
   void start() {
     FileStatus top = leader.metadata().read(view -> view.stat(root));
     if (!top.folder()) {
+      current = top;
       run(
           view -> {
-            checkFile(view, top);
+            if (!finishFile(view, slice())) {
+              return true;
+            }
             if (view.restores().isMixed(top.id())) {
               add(top.path(), Optional.empty(), Severity.DAMAGED, MIXED);
             }
@@ -140,7 +151,8 @@ final class FileSystemCheck {
   }
 
   private boolean walk(StateView view) {
-    for (int i = 0; i < SLICE; i++) {
+    Slice slice = slice();
+    while (finishFile(view, slice) && slice.take()) {
       if (positions.isEmpty() || count >= limit) {
         return false;
       }
@@ -150,7 +162,7 @@ final class FileSystemCheck {
         if (entry.folder()) {
           positions.push(new Position(entry.path(), ""));
         } else {
-          checkFile(view, entry);
+          current = entry;
         }
       }
     }
@@ -178,7 +190,8 @@ final class FileSystemCheck {
   }
 
   private boolean checkSuspects(StateView view, ChunkSet suspects) {
-    for (int i = 0; i < SLICE && !suspects.isEmpty(); i++) {
+    Slice slice = slice();
+    while (!suspects.isEmpty() && slice.take()) {
       ChunkHandle suspect = suspects.first();
       List<ChunkHandle> affected =
           view.stripes().of(suspect).map(Stripe::members).orElse(List.of(suspect));
@@ -198,7 +211,8 @@ final class FileSystemCheck {
   /** A file in the trash is listed under the path that it had. */
   private boolean checkTrash(StateView view, ChunkSet suspects) {
     Map<FileId, FilePath> paths = new HashMap<>();
-    for (int i = 0; i < SLICE && !suspects.isEmpty(); i++) {
+    Slice slice = slice();
+    while (!suspects.isEmpty() && slice.take()) {
       ChunkEntry entry = view.chunk(suspects.removeFirst()).orElse(null);
       if (entry != null && ChunkInspector.isInTrash(view, entry)) {
         FilePath path =
@@ -227,16 +241,35 @@ final class FileSystemCheck {
     return files.size() == SLICE;
   }
 
-  private void checkFile(StateView view, FileStatus file) {
-    for (ChunkHandle chunk : view.file(file.id()).map(FileEntry::chunks).orElse(List.of())) {
+  private Slice slice() {
+    return new Slice(leader.clock(), SLICE);
+  }
+
+  /** Checks the remaining chunks of the current file; false if the slice ends first. */
+  private boolean finishFile(StateView view, Slice slice) {
+    FileStatus file = current;
+    if (file == null) {
+      return true;
+    }
+    List<ChunkHandle> chunks = view.file(file.id()).map(FileEntry::chunks).orElse(List.of());
+    while (nextChunk < chunks.size()) {
+      if (!slice.take()) {
+        return false;
+      }
+      ChunkHandle chunk = chunks.get(nextChunk);
       if (chunk.isHole()) {
+        nextChunk = view.endOfHoles(file.id(), nextChunk);
         continue;
       }
+      nextChunk++;
       view.chunk(chunk)
           .ifPresentOrElse(
               entry -> checkChunk(file.path(), entry),
               () -> add(file.path(), chunk, Severity.DAMAGED, "the log has no such chunk"));
     }
+    current = null;
+    nextChunk = 0;
+    return true;
   }
 
   private void checkChunk(FilePath path, ChunkEntry entry) {

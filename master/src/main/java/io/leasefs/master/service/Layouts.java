@@ -31,6 +31,9 @@ import java.util.function.Supplier;
 
 /** Builds chunk locations for the clients of one listener, leaving out unreachable servers. */
 public final class Layouts {
+  /** The most chunks in one part of a file, however many the client asks for. */
+  private static final int MAX_CHUNKS = 2_048;
+
   private final Function<Endpoints, ServerAddress> side;
   private final Supplier<Set<ServerId>> slowServers;
 
@@ -100,6 +103,7 @@ public final class Layouts {
       StateView view, FileId file, int fromIndex, int limit, Set<ServerId> unreachable) {
     FileStatus status =
         view.stat(file)
+            .filter(_ -> !view.isPartlyPurged(file))
             .orElseThrow(() -> new LeaseFsException(ErrorCode.NOT_FOUND, file + ": no such file"));
     if (status.folder()) {
       throw LeaseFsException.at(status.path().text(), ErrorCode.IS_A_DIRECTORY, "is a directory");
@@ -113,13 +117,12 @@ public final class Layouts {
     // Adjacent holes become one. A stored chunk follows, whose index tells where to go on.
     while (next < handles.size()
         && limit > 0
-        && (chunks.size() < limit || chunks.getLast().isHole())) {
+        && (chunks.size() < Math.min(limit, MAX_CHUNKS) || chunks.getLast().isHole())) {
       int index = next;
       long zeros = 0;
-      while (next < handles.size()
-          && handles.get(next).isHole()
-          && zeros + handles.get(next).holeBytes() <= ChunkHandle.MAX_HOLE_BYTES) {
-        zeros += handles.get(next++).holeBytes();
+      if (handles.get(index).isHole()) {
+        next = view.endOfHoles(file, index);
+        zeros = view.fileOffset(file, next) - offset;
       }
       ChunkEntry chunk =
           zeros > 0

@@ -123,7 +123,7 @@ final class ChunkApplier {
 
   ChunkHandle append(Inode.File file, ChunkEntry chunk) {
     chunks.put(chunk);
-    namespace.edit(file).addChunk(chunk.handle().value());
+    namespace.tree.setChunks(file, file.chunks.plus(chunk.handle().value()));
     return chunk.handle();
   }
 
@@ -141,7 +141,7 @@ final class ChunkApplier {
     ChunkSpec spec = new ChunkSpec(handle, new FileId(file.id), capacityBytes, file.durability());
     return new ChunkEntry(
         spec,
-        file.chunks.length,
+        file.chunks.size(),
         1,
         new Configuration(1, Optional.of(first.server()), members, 0),
         initial,
@@ -192,7 +192,7 @@ final class ChunkApplier {
    */
   private ChunkEntry forReopening(ChunkEntry chunk, BeginReconfiguration operation) {
     Inode.File file = namespace.requireFile(chunk.spec().file());
-    boolean last = file.chunks[file.chunks.length - 1] == chunk.handle().value();
+    boolean last = file.chunks.value(file.chunks.size() - 1) == chunk.handle().value();
     boolean keepsLength =
         !last || (namespace.has(Feature.REVISED_RULES) && quotaErrorOnReopen(chunk).isPresent());
     OptionalLong fixedLength =
@@ -231,7 +231,7 @@ final class ChunkApplier {
     if (chunk.isShareable()
         && !chunks.isImmutable(chunk)
         && namespace.find(chunk.spec().file()) instanceof Inode.File file
-        && chunk.index() == file.chunks.length - 1
+        && chunk.index() == file.chunks.size() - 1
         && !namespace.writers().openings(chunk.spec().file()).isEmpty()) {
       long growth = chunk.spec().capacityBytes() - chunk.loggedLength().orElseThrow();
       namespace.quotas().checkOpenChunk(file, growth);

@@ -11,13 +11,14 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.namespace.ChunkList;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
-import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.LongStream;
 
 /**
  * Joins closed files in one step by moving their chunks (protocol, section 8). No data is copied.
@@ -49,39 +50,36 @@ public final class Concatenation {
     Set<Inode.File> sources = checkSources(namespace, chunks, operation, target);
     namespace.quotas().checkConcat(target, sources);
     FileId id = new FileId(target.id);
-    int index = target.chunks.length;
-    long[] joined =
-        Arrays.copyOf(
-            target.chunks, index + sources.stream().mapToInt(file -> file.chunks.length).sum());
+    int index = target.chunks.size();
+    LongStream.Builder added = LongStream.builder();
     for (Inode.File source : sources) {
       namespace.links().collapse(source);
-      for (int i = 0; i < source.chunks.length; i++) {
-        long handle = source.chunks[i];
+      for (int i = 0; i < source.chunks.size(); i++) {
+        long handle = source.chunks.value(i);
+        added.add(handle);
         ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
         ChunkReference from = new ChunkReference(new FileId(source.id), i);
         if (!from.equals(chunk.owner())) {
           chunks.release(chunk.handle(), from);
-          chunks.share(chunk.handle(), new ChunkReference(id, index));
-          joined[index++] = handle;
+          chunks.share(chunk.handle(), new ChunkReference(id, index++));
           continue;
         }
         // Removing it first takes its bytes out of the totals of the source's directories.
         chunks.remove(chunk.handle());
         long lastVersion =
             operation.countsMoves() ? chunk.lastVersionAfterMove() : chunk.lastVersion();
-        chunks.put(chunk.movedTo(id, index, lastVersion));
-        joined[index++] = handle;
+        chunks.put(chunk.movedTo(id, index++, lastVersion));
       }
       if (source.attributes.sparse()) {
         namespace.markSparse(target);
       }
-      namespace.edit(source).chunks = new long[0];
+      namespace.tree.setChunks(source, ChunkList.empty());
       Inode.Directory parent = Objects.requireNonNull(source.parent);
       namespace.edit(parent).setModified(operation.wallMillis());
       // At once, so that a reader of the source gets an error instead of an empty file.
       namespace.removals().purge(source);
     }
-    namespace.edit(target).chunks = joined;
+    namespace.tree.setChunks(target, target.chunks.plus(added.build().toArray()));
     namespace.edit(target).setModified(operation.wallMillis());
     return target;
   }
@@ -118,8 +116,8 @@ public final class Concatenation {
       throw LeaseFsException.at(
           path.text(), ErrorCode.FENCED, "has a fencing token and cannot be concatenated");
     }
-    for (long handle : file.chunks) {
-      ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
+    for (ChunkHandle handle : chunks.inUse(id)) {
+      ChunkEntry chunk = chunks.get(handle);
       if (!chunk.hasFinalLength() || chunk.hasFixedLength()) {
         throw LeaseFsException.at(path.text(), ErrorCode.BUSY, "is still being closed");
       }

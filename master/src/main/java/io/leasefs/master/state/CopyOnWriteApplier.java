@@ -70,8 +70,8 @@ final class CopyOnWriteApplier {
     Inode.File file = namespace.requireFile(operation.file());
     int index = operation.index();
     if (index < 0
-        || index >= file.chunks.length
-        || file.chunks[index] != operation.source().value()
+        || index >= file.chunks.size()
+        || file.chunks.value(index) != operation.source().value()
         || namespace.placeOf(file) == Place.DELETING
         || namespace.writers().openings(operation.file()).isEmpty()) {
       throw stale(operation, "is no longer in an open file");

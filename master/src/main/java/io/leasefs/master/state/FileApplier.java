@@ -38,6 +38,7 @@ import io.leasefs.master.state.namespace.FileEntry.Place;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.Removals;
 import io.leasefs.master.state.namespace.WriterTable;
 import java.util.List;
 import java.util.Optional;
@@ -187,7 +188,7 @@ final class FileApplier {
 
   Value addChunk(AddChunk operation, SessionId session, long ordinal) {
     Inode.File file = requireOpen(operation.file(), session);
-    int count = file.chunks.length;
+    int count = file.chunks.size();
     // Truncation reuses indexes, so the client's index and seal may be those of a removed chunk.
     boolean truncated = namespace.references().reusesIndexes(operation.file());
     Optional<ChunkHandle> last = lastChunk(file);
@@ -200,7 +201,7 @@ final class FileApplier {
       throw invalid("file " + operation.file() + ": no chunk " + index + " among " + count);
     }
     if (index + 1 < count) {
-      return new Added(new ChunkHandle(file.chunks[index + 1]), index + 1, false);
+      return new Added(file.chunks.get(index + 1), index + 1, false);
     }
     checkNotDeleted(file);
     if (operation.placements().isEmpty()) {
@@ -250,7 +251,7 @@ final class FileApplier {
 
   /** No chunk has a successor before its own length is logged. */
   void sealBeforeSuccessor(Inode.File file, int index, Optional<ChunkSeal> seal, long wallMillis) {
-    ChunkEntry last = chunks.get(new ChunkHandle(file.chunks[index]));
+    ChunkEntry last = chunks.get(file.chunks.get(index));
     if (seal.isPresent()) {
       chunkApplier.checkSeal(last, seal.get());
     } else if (!last.isSealed()) {
@@ -371,6 +372,9 @@ final class FileApplier {
 
   Inode.File requireOpen(FileId id, SessionId session) {
     Inode.File file = namespace.requireFile(id);
+    if (namespace.removals().isPartlyPurged(id)) {
+      checkNotDeleted(file);
+    }
     long token = -1;
     for (Opening opening : namespace.writers().openings(id)) {
       if (opening.session().equals(session)) {
@@ -394,9 +398,7 @@ final class FileApplier {
   }
 
   static Optional<ChunkHandle> lastChunk(Inode.File file) {
-    return file.chunks.length == 0
-        ? Optional.empty()
-        : Optional.of(new ChunkHandle(file.chunks[file.chunks.length - 1]));
+    return file.chunks.isEmpty() ? Optional.empty() : Optional.of(file.chunks.getLast());
   }
 
   // ---------------------------------------------------------------- purging
@@ -411,7 +413,7 @@ final class FileApplier {
   }
 
   Value purge(PurgeFiles operation) {
-    long purged = 0;
+    long purged = chunks.releaseDetached(Removals.STEP);
     for (FileId id : operation.files()) {
       Inode inode = namespace.findEntry(id);
       if (inode == null || namespace.placeOf(inode) != Place.DELETING) {
@@ -419,25 +421,34 @@ final class FileApplier {
       }
       boolean free =
           switch (inode) {
-            case Inode.File file -> !namespace.links().isLinked(file) && isFree(chunks, file);
+            case Inode.File file ->
+                !namespace.links().isLinked(file) && mayPurge(namespace, chunks, file);
             case Inode.Link _ -> true;
             case Inode.Directory directory -> directory.children.size() == 0;
           };
       if (free) {
-        if (inode instanceof Inode.File file) {
-          namespace.references().removeFrom(file, 0);
-        }
-        namespace.removals().purge(inode);
+        namespace.removals().purgeStep(inode);
         purged++;
       }
     }
     return new Counted(purged);
   }
 
-  /** Whether all the file's chunks are sealed, with no lease and no pending reconfiguration. */
-  static boolean isFree(ChunkTable chunks, Inode.File file) {
-    for (long handle : file.chunks) {
-      ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
+  /** The first step of a purge checks all chunks, and each later step only its own. */
+  static boolean mayPurge(Namespace namespace, ChunkTable chunks, Inode.File file) {
+    Removals removals = namespace.removals();
+    return isFree(
+        chunks,
+        removals.isPartlyPurged(new FileId(file.id)) ? removals.nextToPurge(file) : file.chunks);
+  }
+
+  /** Whether all these chunks are sealed, with no lease and no pending reconfiguration. */
+  static boolean isFree(ChunkTable chunks, List<ChunkHandle> handles) {
+    for (ChunkHandle handle : handles) {
+      ChunkEntry chunk = chunks.findActive(handle);
+      if (chunk == null) {
+        continue;
+      }
       if (!chunk.isSealed() || chunk.lease().isPresent() || chunk.pending().isPresent()) {
         return false;
       }

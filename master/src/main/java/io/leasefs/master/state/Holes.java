@@ -6,11 +6,12 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
-import io.leasefs.master.state.namespace.FileReads;
+import io.leasefs.master.state.namespace.FileIndex;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Adds holes to one file (protocol, section 16). A hole is only a handle in the file's list. It is
@@ -48,14 +49,15 @@ final class Holes {
   List<ChunkEntry> inTheWay(HoleChange change) {
     return switch (change) {
       case HoleChange.Extend(long length) -> {
-        int last = file.chunks.length - 1;
+        int last = file.chunks.size() - 1;
         yield last < 0 || length <= length() || chunk(last).hasFinalLength()
             ? List.of()
             : List.of(chunk(last));
       }
       case HoleChange.Punch range ->
           within(range).stream()
-              .map(this::chunk)
+              .map(index -> chunks.findActive(handle(index)))
+              .filter(Objects::nonNull)
               .filter(chunk -> !Truncation.isQuiescent(chunk))
               .toList();
     };
@@ -66,7 +68,7 @@ final class Holes {
     if (missing <= 0) {
       return false;
     }
-    int last = file.chunks.length - 1;
+    int last = file.chunks.size() - 1;
     long trailing = last < 0 ? 0 : handle(last).holeBytes();
     int kept = trailing > 0 ? last : last + 1;
     if (length > ChunkHandle.MAX_HOLE_BYTES
@@ -87,7 +89,8 @@ final class Holes {
 
   private boolean punch(HoleChange.Punch range, long ordinal) {
     List<Integer> indexes = within(range);
-    indexes.removeIf(index -> chunks.length(file.chunks[index]) == 0);
+    FileIndex lengths = namespace.tree.index(file);
+    indexes.removeIf(index -> lengths.length(index) == 0);
     namespace.references().replaceByHoles(file, indexes, ordinal);
     return !indexes.isEmpty();
   }
@@ -95,9 +98,12 @@ final class Holes {
   /** The stored chunks that lie within the range, as far as their lengths are known. */
   private List<Integer> within(HoleChange.Punch range) {
     List<Integer> indexes = new ArrayList<>();
-    long start = 0;
-    for (int i = 0; i < file.chunks.length && start < range.end(); i++) {
-      long end = start + chunks.length(file.chunks[i]);
+    FileIndex index = namespace.tree.index(file);
+    // Starting at the byte before the range includes empty chunks at its start.
+    int first = index.indexAt(range.start() - 1);
+    long start = index.offset(first);
+    for (int i = first; i < file.chunks.size() && start < range.end(); i++) {
+      long end = start + index.length(i);
       if (start >= range.start() && end <= range.end() && !handle(i).isHole()) {
         indexes.add(i);
       }
@@ -107,11 +113,11 @@ final class Holes {
   }
 
   private long length() {
-    return new FileReads(namespace, chunks).offset(file, file.chunks.length);
+    return namespace.tree.index(file).lengthBytes();
   }
 
   private ChunkHandle handle(int index) {
-    return new ChunkHandle(file.chunks[index]);
+    return file.chunks.get(index);
   }
 
   private ChunkEntry chunk(int index) {

@@ -200,7 +200,8 @@ public final class MetadataState extends StateView {
               session -> changes.apply(o, access(o.call().caller()), session, at, term));
       case EmptyTrash o -> emptyTrash(o, at, term);
       case Operation.EvictVersions o ->
-          applied(new OperationResult.Counted(namespace.removals().evict(o.deletions())));
+          applied(
+              new OperationResult.Counted(namespace.removals().evict(o.deletions(), o.anyKind())));
       case PurgeFiles o -> applied(fileApplier.purge(o));
       case FileOperation o ->
           once(
@@ -382,6 +383,10 @@ public final class MetadataState extends StateView {
     if (namespace.has(Feature.LOGGED_REBALANCE)) {
       snapshot.add(this::writeRebalance);
     }
+    if (namespace.has(Feature.DELETION_IN_STEPS)) {
+      chunks.captureDetached(snapshot);
+      namespace.removals().capturePartlyPurged(snapshot);
+    }
     return snapshot;
   }
 
@@ -439,6 +444,10 @@ public final class MetadataState extends StateView {
     if (source.format() >= 12 && source.flag()) {
       state.rebalance = Optional.of(new Rebalance.Settings((int) source.number(), source.number()));
     }
+    if (source.format() >= 12) {
+      chunks.readDetached(source);
+      namespace.removals().readPartlyPurged(source);
+    }
     return state;
   }
 
@@ -452,8 +461,8 @@ public final class MetadataState extends StateView {
     long[] held = new long[1];
     namespace.invariant(
         file -> {
-          for (int i = 0; i < file.chunks.length; i++) {
-            ChunkHandle handle = new ChunkHandle(file.chunks[i]);
+          for (int i = 0; i < file.chunks.size(); i++) {
+            ChunkHandle handle = file.chunks.get(i);
             if (handle.isHole()) {
               check(
                   file.attributes.sparse() && handle.holeBytes() <= file.chunkBytes(),
@@ -476,14 +485,16 @@ public final class MetadataState extends StateView {
                 "shared, but not final",
                 chunk);
             check(
-                chunk.loggedLength().isPresent() || i == file.chunks.length - 1,
+                chunk.loggedLength().isPresent() || i == file.chunks.size() - 1,
                 "unsealed, not last",
                 chunk);
           }
         });
     chunks.forEach(
         chunk -> {
-          if (!chunk.hasOwner() && chunks.stripes().of(chunk.handle()).isPresent()) {
+          if (!chunk.hasOwner()
+              && (chunks.stripes().of(chunk.handle()).isPresent()
+                  || chunks.isDetached(chunk.handle()))) {
             held[0]++;
           }
         });

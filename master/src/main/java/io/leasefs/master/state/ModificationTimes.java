@@ -1,13 +1,11 @@
 package io.leasefs.master.state;
 
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.WriterTable;
-import java.util.Arrays;
 
 /**
  * Decides whether the seal of a chunk changes its file's modification time.
@@ -133,9 +131,6 @@ final class ModificationTimes {
   }
 
   private long openChunks(Inode.File file) {
-    return Arrays.stream(file.chunks)
-        .mapToObj(ChunkHandle::new)
-        .filter(chunks.unsealed()::contains)
-        .count();
+    return chunks.inUse(new FileId(file.id)).stream().filter(chunks.unsealed()::contains).count();
   }
 }

@@ -30,7 +30,6 @@ import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.SessionTable;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -83,7 +82,7 @@ final class RestoreApplier {
    * write or truncated away after the backup.
    */
   private void noteNewerContent(ChunkEntry chunk) {
-    if (namespace.requireFile(chunk.spec().file()).chunks.length > 1) {
+    if (namespace.requireFile(chunk.spec().file()).chunks.size() > 1) {
       restores.markMixed(chunk.spec().file());
     }
   }
@@ -182,7 +181,7 @@ final class RestoreApplier {
       throw stale(chunk, "cannot have " + length + " bytes");
     }
     Inode.File file = namespace.requireFile(chunk.spec().file());
-    boolean inner = chunk.index() < file.chunks.length - 1;
+    boolean inner = chunk.index() < file.chunks.size() - 1;
     OptionalLong fixedLength = OptionalLong.empty();
     if (chunk.hasFixedLength() && length >= chunk.fixedLength().getAsLong()) {
       fixedLength = chunk.fixedLength();
@@ -199,8 +198,7 @@ final class RestoreApplier {
   }
 
   private void removeSuccessors(Inode.File file, ChunkEntry last) {
-    List<ChunkHandle> removed =
-        Arrays.stream(file.chunks).skip(last.index() + 1L).mapToObj(ChunkHandle::new).toList();
+    List<ChunkHandle> removed = file.chunks.subList(last.index() + 1, file.chunks.size());
     if (removed.stream().anyMatch(chunks.leased()::contains)) {
       throw new LeaseFsException(
           ErrorCode.BUSY, "chunk " + last.handle() + ": a later chunk has a lease");

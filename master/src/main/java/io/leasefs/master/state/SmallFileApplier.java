@@ -182,13 +182,13 @@ final class SmallFileApplier {
 
   Inode.File rewrite(Delegating.Rewrite rewrite, ChangeContext in) {
     Inode.File file = namespace.requireRegularFile(FilePath.ofId(rewrite.file()));
-    if (file.chunks.length > 1
+    if (file.chunks.size() > 1
         || namespace.writers().fenceFloor(rewrite.file()) > 0
         || !namespace.writers().openings(rewrite.file()).isEmpty()) {
       throw new LeaseFsException(
           ErrorCode.NOT_EMPTY, "file " + rewrite.file() + ": has another writer");
     }
-    if (!FileApplier.isFree(chunks, file)) {
+    if (!FileApplier.isFree(chunks, file.chunks)) {
       throw new LeaseFsException(ErrorCode.BUSY, "file " + rewrite.file() + ": is being repaired");
     }
     Optional<Reserved> reservation =
@@ -221,7 +221,7 @@ final class SmallFileApplier {
             0,
             members,
             content.seal()));
-    namespace.edit(file).addChunk(content.chunk().value());
+    namespace.tree.setChunks(file, file.chunks.plus(content.chunk().value()));
   }
 
   /** Concurrent writers and fencing tokens need a primary to order the writes. */
@@ -232,7 +232,7 @@ final class SmallFileApplier {
       throw new LeaseFsException(
           ErrorCode.FENCED, "file " + id + ": the writer has lost its lease");
     }
-    if (file.chunks.length > 0
+    if (!file.chunks.isEmpty()
         || namespace.writers().fenceFloor(id) > 0
         || !namespace.writers().openings(id).stream().allMatch(opening::equals)) {
       throw new LeaseFsException(ErrorCode.NOT_EMPTY, "file " + id + ": has another writer");

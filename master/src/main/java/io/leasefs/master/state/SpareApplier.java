@@ -105,7 +105,7 @@ final class SpareApplier {
   static boolean isAwaited(Namespace namespace, Spare spare) {
     FileId id = spare.chunk().spec().file();
     return namespace.find(id) instanceof Inode.File file
-        && file.chunks.length == spare.chunk().index()
+        && file.chunks.size() == spare.chunk().index()
         && FileApplier.lastChunk(file).equals(Optional.of(spare.predecessor()))
         && namespace.writers().fenceFloor(id) == spare.fenceFloor()
         && namespace.writers().openings(id).stream()
@@ -127,7 +127,7 @@ final class SpareApplier {
           || files.checkedCapacity(file, seal, 0) != spare.chunk().spec().capacityBytes()) {
         return false;
       }
-      files.sealBeforeSuccessor(file, file.chunks.length - 1, seal, operation.wallMillis());
+      files.sealBeforeSuccessor(file, file.chunks.size() - 1, seal, operation.wallMillis());
       return true;
     } catch (LeaseFsException rejected) {
       return false; // The writer's AddChunk reports the reason, if it still applies.

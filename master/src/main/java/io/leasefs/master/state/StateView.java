@@ -33,6 +33,7 @@ import io.leasefs.master.state.namespace.FileEntry.Place;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.Trash;
 import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.state.session.MaintenanceTable;
 import io.leasefs.master.state.session.RequestHistory;
@@ -45,10 +46,9 @@ import io.leasefs.master.state.snapshot.SnapshotReads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
@@ -261,6 +261,28 @@ public abstract sealed class StateView permits MetadataState {
     return List.copyOf(chunks.fixed());
   }
 
+  /** Those of them that belong to one file. */
+  public List<ChunkHandle> fixedChunks(FileId file) {
+    return chunks.inUse(file).stream().filter(chunks.fixed()::contains).toList();
+  }
+
+  /** The chunks that a truncation to this length could shorten or remove. */
+  public List<ChunkHandle> chunksFrom(FileId id, long lengthBytes) {
+    return namespace.find(id) instanceof Inode.File file
+        ? file.chunks.subList(
+            Truncation.firstAffected(namespace.tree.index(file), lengthBytes), file.chunks.size())
+        : List.of();
+  }
+
+  /** Those of the chunks that are not {@link Truncation#isQuiescent quiescent}. */
+  public List<ChunkEntry> busyAmong(List<ChunkHandle> handles) {
+    return handles.stream()
+        .map(chunks::findActive)
+        .filter(Objects::nonNull)
+        .filter(chunk -> !Truncation.isQuiescent(chunk))
+        .toList();
+  }
+
   /**
    * The chunk that holds the byte at this offset, or else the last one, as it appears in the file.
    */
@@ -403,6 +425,11 @@ public abstract sealed class StateView permits MetadataState {
     return files.offset(namespace.requireFile(file), index);
   }
 
+  /** The index after the adjacent holes that begin here, as far as one handle can describe them. */
+  public int endOfHoles(FileId file, int index) {
+    return namespace.tree.index(namespace.requireFile(file)).endOfHoles(index);
+  }
+
   /** The children whose names sort after {@code after} as unsigned UTF-8; for a file, the file. */
   public List<FileStatus> list(FilePath path, String after, int limit) {
     return files.list(path, after, limit);
@@ -474,6 +501,11 @@ public abstract sealed class StateView permits MetadataState {
     return namespace.trash().oldestMillis();
   }
 
+  /** Among the caller's oldest {@code limit} trash entries, those from before this wall time. */
+  public List<Trash.Entry> oldestTrash(long beforeMillis, Optional<Identity> caller, int limit) {
+    return namespace.trash().oldest(beforeMillis, FileAccess.trashOwner(caller), limit);
+  }
+
   public int trashCount() {
     return namespace.trash().size();
   }
@@ -488,7 +520,26 @@ public abstract sealed class StateView permits MetadataState {
     return namespace
         .removals()
         .purgeable(
-            limit, file -> !kept.test(new FileId(file.id)) && FileApplier.isFree(chunks, file));
+            limit,
+            file ->
+                !kept.test(new FileId(file.id)) && FileApplier.mayPurge(namespace, chunks, file));
+  }
+
+  /** The chunks and holes that the next purge of an inode takes from it. */
+  public List<ChunkHandle> nextToPurge(FileId id) {
+    return namespace.find(id) instanceof Inode.File file
+        ? namespace.removals().nextToPurge(file)
+        : List.of();
+  }
+
+  /** Whether a deleted file has lost some of its chunks, so that it must not be read any more. */
+  public boolean isPartlyPurged(FileId file) {
+    return namespace.removals().isPartlyPurged(file);
+  }
+
+  /** Whether a large truncation or hole has left chunks for later purges to free. */
+  public boolean hasDetachedChunks() {
+    return chunks.hasDetached();
   }
 
   /** Snapshots and copies. The result must not be kept beyond the read. */
@@ -513,20 +564,12 @@ public abstract sealed class StateView permits MetadataState {
 
   /** The chunks that keep deleted files from being purged: unsealed, leased or changing ones. */
   public List<ChunkHandle> deletedChunksInUse(int limit) {
-    List<ChunkHandle> found = new ArrayList<>();
-    NavigableSet<ChunkHandle> inUse = new TreeSet<>(chunks.unsealed());
-    inUse.addAll(chunks.leased());
-    inUse.addAll(chunks.changing());
-    for (ChunkHandle handle : inUse) {
-      if (found.size() >= limit) {
-        break;
-      }
-      Inode file = namespace.find(chunks.get(handle).spec().file());
-      if (file != null && namespace.placeOf(file) == Place.DELETING) {
-        found.add(handle);
-      }
-    }
-    return found;
+    return namespace.removals().deletedAmong(chunks.filesInUse()).stream()
+        .flatMap(file -> chunks.inUse(file).stream())
+        .filter(chunk -> !Truncation.isQuiescent(chunks.get(chunk)))
+        .sorted()
+        .limit(limit)
+        .toList();
   }
 
   /** Replaces the id at the start of a path by the current path of that inode, if it has one. */

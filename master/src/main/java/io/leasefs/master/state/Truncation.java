@@ -2,14 +2,12 @@ package io.leasefs.master.state;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.namespace.FileIndex;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.OptionalLong;
 
 /**
@@ -24,6 +22,11 @@ public final class Truncation {
     return chunk.isSealed() && chunk.lease().isEmpty() && chunk.pending().isEmpty();
   }
 
+  /** The chunk with the last byte that is kept. Empty chunks at the new end come after it. */
+  static int firstAffected(FileIndex index, long lengthBytes) {
+    return lengthBytes <= 0 ? 0 : index.indexAt(lengthBytes - 1);
+  }
+
   static void apply(
       Namespace namespace,
       ChunkTable chunks,
@@ -31,12 +34,20 @@ public final class Truncation {
       Operation.Truncate operation,
       long ordinal) {
     long length = operation.lengthBytes();
-    List<ChunkEntry> removed = new ArrayList<>();
+    FileIndex index = namespace.tree.index(file);
+    int first = firstAffected(index, length);
+    int removed = 0;
     ChunkEntry shortened = null;
-    long end = 0;
+    long end = index.offset(first);
     long keptZeros = 0;
-    for (long handle : file.chunks) {
-      ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
+    for (int i = first; i < file.chunks.size(); i++) {
+      if (end >= length && chunks.findActive(file.chunks.get(i)) == null) {
+        // A hole or a packed chunk is quiescent, so its record need not be read.
+        end += index.length(i);
+        removed++;
+        continue;
+      }
+      ChunkEntry chunk = chunks.get(file.chunks.get(i));
       long start = end;
       end += chunk.loggedLength().orElse(0);
       if (start < length && end <= length && chunk.loggedLength().isPresent()) {
@@ -47,7 +58,7 @@ public final class Truncation {
             ErrorCode.BUSY, "chunk " + chunk.handle() + " is still being written");
       }
       if (start < length && chunk.isHole()) {
-        removed.add(chunk);
+        removed++;
         keptZeros = length - start;
       } else if (start < length && chunks.isImmutable(chunk)) {
         throw new LeaseFsException(
@@ -55,7 +66,7 @@ public final class Truncation {
       } else if (start < length) {
         shortened = chunk.withFixedLength(OptionalLong.of(length - start));
       } else {
-        removed.add(chunk);
+        removed++;
       }
     }
     if (length < 0 || length > end) {
@@ -65,8 +76,8 @@ public final class Truncation {
           "cannot truncate to " + length + " bytes: the file has " + end);
     }
     // Retained chunks record their offsets, so they leave before an earlier chunk is shortened.
-    if (!removed.isEmpty()) {
-      namespace.references().truncate(file, file.chunks.length - removed.size(), ordinal);
+    if (removed > 0) {
+      namespace.references().truncate(file, file.chunks.size() - removed, ordinal);
       namespace.writers().markTruncated(operation.file());
     }
     if (keptZeros > 0) {

@@ -8,10 +8,14 @@ import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.AdminApi.Finding;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.leader.World.FakeServer;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.namespace.Removals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -28,9 +32,7 @@ class ManyFilesTest {
   ManyFilesTest() {
     world.checksInvariant = false;
     world.servers.values().forEach(server -> server.reportsSeldom = true);
-    // Tree order puts /d/a/1 before /d/a.b/0; string order does not.
-    world.writeSmallFiles(
-        IntStream.range(0, FILES).mapToObj(i -> (i % 2 == 0 ? "/d/a.b/" : "/d/a/") + i).toList());
+    world.writeSmallFiles(paths().stream().map(FilePath::text).toList());
     world.pass(2 * SECOND);
   }
 
@@ -100,6 +102,40 @@ class ManyFilesTest {
   }
 
   @Test
+  void largeTrashIsEmptiedInStepsAndCountedOnce() {
+    paths().forEach(path -> world.get(world.client.delete(world.request(), path, false, false)));
+    RequestId request = world.request();
+    assertThat(world.get(world.client.emptyTrash(request, 0))).isEqualTo(FILES);
+    assertThat(world.state.result(request).orElseThrow().valueOrThrow())
+        .isEqualTo(new OperationResult.Counted(FILES - Removals.STEP));
+    assertThat(world.state.trashCount()).isZero();
+  }
+
+  @Test
+  void largeTruncationDeletesItsReplicasWithoutQuarantine() {
+    FilePath path = joinAll();
+    FileId file = world.get(world.client.openForWrite(world.request(), path, 0)).status().id();
+    world.get(world.client.truncate(world.request(), file, 0));
+    assertThat(world.state.stat(path).lengthBytes()).isZero();
+    assertThat(world.state.hasDetachedChunks()).isTrue();
+    assertThat(status().underReplicated()).isZero();
+    world.pass(3 * SECOND);
+    assertThat(world.state.chunkCount()).isZero();
+    world.servers.values().forEach(server -> assertThat(server.copies).isEmpty());
+  }
+
+  @Test
+  void fsckChecksEachChunkOfALargeFileOnce() {
+    FilePath path = joinAll();
+    world.server("cs1").kill();
+    world.pass(15 * SECOND);
+    for (FilePath top : List.of(path, FilePath.ROOT)) {
+      assertThat(world.get(world.operator.check(top, "", 10)))
+          .hasSize(world.server("cs1").copies.size());
+    }
+  }
+
+  @Test
   void fsckPagesListEveryFileOnceWhenManyAreAffected() {
     world.server("cs1").kill();
     world.pass(15 * SECOND);
@@ -115,6 +151,19 @@ class ManyFilesTest {
         path -> world.get(world.client.setAttributes(world.request(), FilePath.parse(path), five)));
 
     assertThat(fsck(2)).isEqualTo(paths);
+  }
+
+  /** Tree order puts /d/a/1 before /d/a.b/0; string order does not. */
+  private static List<FilePath> paths() {
+    return IntStream.range(0, FILES)
+        .mapToObj(i -> FilePath.parse((i % 2 == 0 ? "/d/a.b/" : "/d/a/") + i))
+        .toList();
+  }
+
+  private FilePath joinAll() {
+    List<FilePath> paths = paths();
+    world.get(world.client.concat(world.request(), paths.getFirst(), paths.subList(1, FILES)));
+    return paths.getFirst();
   }
 
   private ClusterStatus status() {

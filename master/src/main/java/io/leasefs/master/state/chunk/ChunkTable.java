@@ -20,10 +20,10 @@ import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +40,7 @@ public final class ChunkTable {
   private final PackedChunks packed = new PackedChunks();
   private final SharedReferences shared = new SharedReferences();
   private final StripeTable stripes = new StripeTable();
+  private final DetachedChunks detached = new DetachedChunks();
   private final SortedMap<ServerId, Integer> countByServer = new TreeMap<>();
   private final SortedMap<ServerId, Long> bytesByServer = new TreeMap<>();
   private final SortedMap<SessionId, NavigableSet<ChunkHandle>> bySession = new TreeMap<>();
@@ -49,18 +50,26 @@ public final class ChunkTable {
   private final NavigableSet<ChunkHandle> learning = new TreeSet<>();
   private final NavigableSet<ChunkHandle> fixed = new TreeSet<>();
 
+  /** By owner, the chunks that are unsealed, leased or changing, or have a fixed length. */
+  private final SortedMap<FileId, NavigableSet<ChunkHandle>> inUse = new TreeMap<>();
+
   /** The length at which each reopened chunk was last sealed. Its file counts it meanwhile. */
   private final SortedMap<ChunkHandle, Long> reopenedLengths = new TreeMap<>();
 
   private List<ChunkHandle> freed = new ArrayList<>();
 
-  private BiConsumer<FileId, Usage> usageListener = (file, change) -> {};
+  private UsageListener usageListener = (_, _, _) -> {};
   private ObjLongConsumer<FileId> reservationListener = (file, change) -> {};
   private long size;
   private long members;
 
+  /** Learns by how much a chunk or hole has changed the usage of a file that contains it. */
+  public interface UsageListener {
+    void changed(ChunkHandle chunk, ChunkReference position, Usage change);
+  }
+
   /** Reports by how much each later change alters the usage of the chunk's file. */
-  public void onUsageChange(BiConsumer<FileId, Usage> listener) {
+  public void onUsageChange(UsageListener listener) {
     usageListener = listener;
   }
 
@@ -71,7 +80,13 @@ public final class ChunkTable {
 
   public @Nullable ChunkEntry find(ChunkHandle handle) {
     ChunkEntry entry = active.get(handle);
-    return entry != null ? entry : packed.find(handle.value());
+    if (entry != null) {
+      return entry;
+    }
+    entry = packed.find(handle.value());
+    return entry != null && isDetached(handle)
+        ? entry.at(Stripe.NO_FILE).withContent(entry.content(), true)
+        : entry;
   }
 
   /** Unlike {@link #find}, also describes a hole, which no file owns. */
@@ -123,7 +138,7 @@ public final class ChunkTable {
 
   private void reportUsage(ChunkEntry entry, Usage before, Usage after) {
     if (!before.equals(after) && entry.hasOwner()) {
-      usageListener.accept(entry.spec().file(), sum(after, before, -1));
+      usageListener.changed(entry.handle(), entry.owner(), sum(after, before, -1));
     }
   }
 
@@ -159,6 +174,9 @@ public final class ChunkTable {
     change(changing, handle, add && entry.pending().isPresent());
     change(fixed, handle, add && entry.hasFixedLength());
     change(learning, handle, add && !entry.learners().isEmpty());
+    if (!entry.isShareable() || entry.lease().isPresent()) {
+      change(inUse, entry.spec().file(), handle, add);
+    }
     long reserved = reservedBytes(entry);
     if (reserved != 0) {
       reservationListener.accept(entry.spec().file(), add ? reserved : -reserved);
@@ -195,7 +213,7 @@ public final class ChunkTable {
     if (!handle.isHole()) {
       shared.add(handle, reference);
     }
-    usageListener.accept(reference.file(), sharedUsage(handle));
+    usageListener.changed(handle, reference, sharedUsage(handle));
   }
 
   /**
@@ -207,7 +225,7 @@ public final class ChunkTable {
       if (!handle.isHole()) {
         shared.remove(handle, reference);
       }
-      usageListener.accept(reference.file(), sum(NO_USAGE, sharedUsage(handle), -1));
+      usageListener.changed(handle, reference, sum(NO_USAGE, sharedUsage(handle), -1));
       return;
     }
     Optional<ChunkReference> next = shared.newest(handle);
@@ -270,6 +288,48 @@ public final class ChunkTable {
     return usage(usage(handle).lengthBytes(), 0);
   }
 
+  // ---------------------------------------------------------------- detached chunks
+
+  /** Whether the chunk is packed, and only one file refers to it. */
+  public boolean canDetach(ChunkHandle handle) {
+    return !active.containsKey(handle) && !isShared(handle);
+  }
+
+  /**
+   * Leaves these chunks without an owner, much faster than {@link #release}. It reads no record, so
+   * it cannot report the change of their file's usage.
+   */
+  public void detach(long[] handles) {
+    detached.add(handles);
+  }
+
+  public boolean hasDetached() {
+    return !detached.isEmpty();
+  }
+
+  public boolean isDetached(ChunkHandle handle) {
+    return hasDetached() && detached.contains(handle);
+  }
+
+  /** Frees some detached chunks, or leaves them to their stripes; returns how many. */
+  public int releaseDetached(int limit) {
+    return detached.remove(
+        limit,
+        handle -> {
+          if (find(handle) != null) { // It may have been freed with its stripe.
+            release(handle, Stripe.NO_FILE);
+          }
+        });
+  }
+
+  public void captureDetached(StateSnapshot snapshot) {
+    detached.capture(snapshot);
+  }
+
+  public void readDetached(StateSource source) {
+    detached.read(source);
+  }
+
   // ---------------------------------------------------------------- stripes
 
   public StripeTable stripes() {
@@ -321,12 +381,22 @@ public final class ChunkTable {
     return bytesByServer.getOrDefault(server, 0L);
   }
 
+  /** Like {@link #find}, but null for a packed chunk, which has no lease and no pending change. */
+  public @Nullable ChunkEntry findActive(ChunkHandle handle) {
+    return active.get(handle);
+  }
+
   /**
-   * The length in {@link #usage(ChunkHandle)}. It allocates nothing for a hole, as there are many.
+   * The chunks that a file owns and that are unsealed, leased or changing, or have a fixed length.
+   * Of these conditions, a chunk that the file shares with its owner can only have a revoked lease.
    */
-  public long length(long handle) {
-    long zeros = ChunkHandle.holeBytes(handle);
-    return zeros > 0 ? zeros : usage(new ChunkHandle(handle)).lengthBytes();
+  public NavigableSet<ChunkHandle> inUse(FileId owner) {
+    return inUse.getOrDefault(owner, Collections.emptyNavigableSet());
+  }
+
+  /** The files that have chunks {@link #inUse}. */
+  public Set<FileId> filesInUse() {
+    return inUse.keySet();
   }
 
   /** What the chunk adds to its file's usage; nothing if it is not in the table. */
@@ -498,6 +568,7 @@ public final class ChunkTable {
             && fresh.changing.equals(changing)
             && fresh.learning.equals(learning)
             && fresh.fixed.equals(fixed)
+            && fresh.inUse.equals(inUse)
             && unsealed.containsAll(reopenedLengths.keySet())
             && fresh.members == members;
     if (!equal) {

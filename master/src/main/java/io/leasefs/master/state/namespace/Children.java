@@ -128,9 +128,24 @@ public final class Children implements Iterable<Inode> {
 
   @Override
   public Iterator<Inode> iterator() {
+    return iterator(0, 0);
+  }
+
+  /** The children whose names do not sort before this one. */
+  Iterator<Inode> from(byte[] name) {
+    if (size == 0) {
+      return iterator();
+    }
+    int which = blockFor(name);
+    int found = find(blocks.get(which), name);
+    int at = found >= 0 ? found : -found - 1;
+    return at < blocks.get(which).size ? iterator(which, at) : iterator(which + 1, 0);
+  }
+
+  private Iterator<Inode> iterator(int firstBlock, int first) {
     return new Iterator<>() {
-      private int block;
-      private int at;
+      private int block = firstBlock;
+      private int at = first;
 
       @Override
       public boolean hasNext() {

@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -126,30 +128,47 @@ public final class ChunkReferences {
 
   /** Adds the references of a file that has just been given the chunks of another. */
   public void share(Inode.File file) {
-    for (int i = 0; i < file.chunks.length; i++) {
-      chunks.share(new ChunkHandle(file.chunks[i]), position(file, i));
+    namespace.tree.indexes.beginCounting(file);
+    for (int i = 0; i < file.chunks.size(); i++) {
+      chunks.share(file.chunks.get(i), position(file, i));
     }
   }
 
   /** Removes the chunks from this index on, from a file that has no writer to consider. */
   public void removeFrom(Inode.File file, int index) {
-    for (int i = index; i < file.chunks.length; i++) {
-      chunks.release(new ChunkHandle(file.chunks[i]), position(file, i));
+    for (int i = index; i < file.chunks.size(); i++) {
+      chunks.release(file.chunks.get(i), position(file, i));
     }
-    namespace.edit(file).chunks = Arrays.copyOf(file.chunks, index);
+    namespace.tree.setChunks(file, file.chunks.first(index));
   }
 
   /** Like {@link #removeFrom}, but retains the shared chunks that the file wrote. */
   public void truncate(Inode.File file, int index, long ordinal) {
-    long offset = 0;
-    for (int i = 0; i < file.chunks.length; i++) {
-      ChunkHandle chunk = new ChunkHandle(file.chunks[i]);
-      if (i >= index && chunks.isShared(chunk) && wrote(file, i)) {
-        retain(file, i, offset, ordinal);
+    int count = file.chunks.size();
+    FileIndex offsets = namespace.tree.index(file);
+    for (int i = index; i < count; i++) {
+      if (chunks.isShared(file.chunks.get(i)) && wrote(file, i)) {
+        retain(file, i, offsets.offset(i), ordinal);
       }
-      offset += chunks.usage(chunk).lengthBytes();
     }
-    removeFrom(file, index);
+    if (!namespace.removals().takesSteps(count - index)) {
+      removeFrom(file, index);
+      return;
+    }
+    LongStream.Builder detached = LongStream.builder();
+    for (int i = index; i < count; i++) {
+      ChunkHandle chunk = file.chunks.get(i);
+      if (chunk.isHole()) {
+        continue;
+      }
+      if (chunks.canDetach(chunk)) {
+        detached.add(chunk.value());
+      } else {
+        chunks.release(chunk, position(file, i));
+      }
+    }
+    chunks.detach(detached.build().toArray());
+    namespace.tree.setChunksAndRecount(file, file.chunks.first(index), index, count);
   }
 
   /** Whether an index that a writer has seen may belong to another chunk by now. */
@@ -160,44 +179,50 @@ public final class ChunkReferences {
 
   /** Appends holes of at most one chunk each. */
   public void addHoles(Inode.File file, long bytes) {
-    int index = file.chunks.length;
-    long[] handles =
-        Arrays.copyOf(file.chunks, index + (int) Math.ceilDiv(bytes, file.chunkBytes()));
-    for (long left = bytes; left > 0; left -= file.chunkBytes()) {
-      ChunkHandle hole = ChunkHandle.hole(Math.min(left, file.chunkBytes()));
-      chunks.share(hole, position(file, index));
-      handles[index++] = hole.value();
-    }
-    namespace.edit(file).chunks = handles;
+    int index = file.chunks.size();
+    long size = file.chunkBytes();
+    long[] holes = new long[(int) Math.ceilDiv(bytes, size)];
+    Arrays.setAll(holes, i -> ChunkHandle.hole(Math.min(size, bytes - i * size)).value());
+    namespace.tree.setChunksAndRecount(file, file.chunks.plus(holes), index, index + holes.length);
   }
 
   /** Replaces chunks that are not empty, and retains them as {@link #truncate} does. */
   public void replaceByHoles(Inode.File file, List<Integer> ascending, long ordinal) {
-    long[] handles = file.chunks.clone();
-    long offset = 0;
-    int next = 0;
-    for (int i = 0; next < ascending.size(); i++) {
-      ChunkHandle chunk = new ChunkHandle(handles[i]);
-      long length = chunks.usage(chunk).lengthBytes();
-      if (i == ascending.get(next)) {
-        next++;
-        if (chunks.isShared(chunk) && wrote(file, i)) {
-          retain(file, i, offset, ordinal);
-        }
-        ChunkHandle hole = ChunkHandle.hole(length);
-        chunks.release(chunk, position(file, i));
-        chunks.share(hole, position(file, i));
-        handles[i] = hole.value();
-      }
-      offset += length;
+    if (ascending.isEmpty()) {
+      return;
     }
-    namespace.edit(file).chunks = handles;
+    int from = ascending.getFirst();
+    int to = ascending.getLast() + 1;
+    long[] handles = IntStream.range(from, to).mapToLong(file.chunks::value).toArray();
+    FileIndex index = namespace.tree.index(file);
+    boolean inSteps = namespace.removals().takesSteps(ascending.size());
+    LongStream.Builder detached = LongStream.builder();
+    for (int i : ascending) {
+      ChunkHandle chunk = file.chunks.get(i);
+      ChunkHandle hole = ChunkHandle.hole(index.length(i));
+      handles[i - from] = hole.value();
+      if (inSteps && chunks.canDetach(chunk)) {
+        detached.add(chunk.value());
+        continue;
+      }
+      if (chunks.isShared(chunk) && wrote(file, i)) {
+        retain(file, i, index.offset(i), ordinal);
+      }
+      chunks.release(chunk, position(file, i));
+      chunks.share(hole, position(file, i));
+    }
+    if (inSteps) {
+      chunks.detach(detached.build().toArray());
+      namespace.tree.setChunksAndRecount(file, file.chunks.with(from, handles), from, to);
+    } else {
+      namespace.tree.setChunks(file, file.chunks.with(from, handles));
+    }
   }
 
   /** Puts a copy in the place of one chunk, which is retained. */
   public void replaceRetaining(ChunkEntry copy, long ordinal) {
     Inode.File file = namespace.requireFile(copy.spec().file());
-    if (!new ChunkHandle(file.chunks[copy.index()]).isHole()) {
+    if (!file.chunks.get(copy.index()).isHole()) {
       retain(
           file, copy.index(), new FileReads(namespace, chunks).offset(file, copy.index()), ordinal);
     }
@@ -209,28 +234,26 @@ public final class ChunkReferences {
   /** Puts another chunk at a position. It is added to the table if that is its owner's. */
   public void replace(ChunkReference position, ChunkEntry other) {
     Inode.File file = namespace.requireFile(position.file());
-    long[] handles = file.chunks.clone();
-    chunks.release(new ChunkHandle(handles[position.index()]), position);
-    handles[position.index()] = other.handle().value();
-    namespace.edit(file).chunks = handles;
+    chunks.release(file.chunks.get(position.index()), position);
     if (position.equals(other.owner())) {
       chunks.put(other);
     } else {
       chunks.share(other.handle(), position);
     }
+    namespace.tree.setChunks(file, file.chunks.with(position.index(), other.handle().value()));
   }
 
   private boolean wrote(Inode.File file, int index) {
-    ChunkEntry entry = chunks.get(new ChunkHandle(file.chunks[index]));
+    ChunkEntry entry = chunks.get(file.chunks.get(index));
     return entry.owner().equals(position(file, index)) && !entry.sealedForEver();
   }
 
   private void retain(Inode.File file, int index, long offset, long ordinal) {
-    ChunkHandle chunk = new ChunkHandle(file.chunks[index]);
+    ChunkHandle chunk = file.chunks.get(index);
     Inode.File holder =
         new Inode.File(
             namespace.reserveIds(1, ordinal), file.name, file.attributes, file.createdMillis);
-    holder.addChunk(chunk.value());
+    holder.chunks = ChunkList.empty().plus(chunk.value());
     namespace.inodes.add(holder);
     namespace.removals().discard(holder);
     retained.put(
@@ -248,7 +271,7 @@ public final class ChunkReferences {
         .charge(holder, namespace.tree.retained.above(namespace.links().mainEntry(file)));
   }
 
-  private static ChunkReference position(Inode.File file, int index) {
+  static ChunkReference position(Inode.File file, int index) {
     return new ChunkReference(new FileId(file.id), index);
   }
 

@@ -24,7 +24,7 @@ public record FileEntry(
     List<Opening> openings,
     long fenceFloor) {
   public FileEntry {
-    chunks = chunks instanceof HandleList ? chunks : List.copyOf(chunks);
+    chunks = chunks instanceof ChunkList ? chunks : List.copyOf(chunks);
     openings = List.copyOf(openings);
   }
 

@@ -21,7 +21,6 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -84,7 +83,8 @@ public final class FileReads {
                   inode.exactTimes(),
                   OptionalLong.empty()));
       case Inode.File file -> {
-        long length = offset(file, file.chunks.length);
+        FileIndex index = namespace.tree.index(file);
+        long length = index.lengthBytes();
         yield new FileStatus(
             path,
             id,
@@ -101,11 +101,10 @@ public final class FileReads {
                     .map(FileEntry.Opening::session)
                     .distinct()
                     .count(),
-            file.chunks.length,
+            file.chunks.size(),
             inode.attributes.owner(),
             inode.attributes.group(),
-            file.chunks.length > 0
-                && chunks.lacksLength(new ChunkHandle(file.chunks[file.chunks.length - 1])),
+            !file.chunks.isEmpty() && chunks.lacksLength(file.chunks.getLast()),
             new FileDetails(
                 inode.changedMillis,
                 contentVersion(file, length),
@@ -113,7 +112,9 @@ public final class FileReads {
                 Xattrs.NONE,
                 namespace.links().count(file),
                 inode.exactTimes(),
-                holeBytes(file)));
+                file.attributes.sparse()
+                    ? OptionalLong.of(index.holeBytes())
+                    : OptionalLong.empty()));
       }
     };
   }
@@ -126,8 +127,8 @@ public final class FileReads {
     if (file.extras != null && file.extras.contentVersion() != InodeExtras.DERIVED) {
       return file.extras.contentVersion();
     }
-    for (long chunk : file.chunks) {
-      if (ChunkHandle.holeBytes(chunk) == 0 && chunks.unsealed().contains(new ChunkHandle(chunk))) {
+    for (ChunkHandle chunk : chunks.inUse(new FileId(file.id))) {
+      if (chunks.unsealed().contains(chunk)) {
         return FileDetails.UNSETTLED;
       }
     }
@@ -153,8 +154,7 @@ public final class FileReads {
           case Inode.File file ->
               !Namespace.startsHidden(file.name)
                   && namespace.writers().openings(new FileId(file.id)).isEmpty()
-                  && Arrays.stream(file.chunks)
-                      .mapToObj(ChunkHandle::new)
+                  && chunks.inUse(new FileId(file.id)).stream()
                       .noneMatch(
                           chunk ->
                               chunks.unsealed().contains(chunk)
@@ -211,40 +211,24 @@ public final class FileReads {
   }
 
   public long offset(Inode.File file, int index) {
-    long offset = 0;
-    for (int i = 0; i < index; i++) {
-      offset += chunks.length(file.chunks[i]);
-    }
-    return offset;
+    return index == 0 ? 0 : namespace.tree.index(file).offset(index);
   }
 
   public Optional<ChunkEntry> chunkAt(FileId id, long offset) {
-    if (!(namespace.find(id) instanceof Inode.File file) || file.chunks.length == 0) {
+    if (!(namespace.find(id) instanceof Inode.File file) || file.chunks.isEmpty()) {
       return Optional.empty();
     }
-    int index = 0;
-    for (long end = 0; index < file.chunks.length - 1; index++) {
-      end += chunks.length(file.chunks[index]);
-      if (offset < end) {
-        break;
-      }
-    }
+    int index = file.chunks.size() == 1 ? 0 : namespace.tree.index(file).indexAt(offset);
     return Optional.of(chunk(file, index));
   }
 
   /** A chunk or hole as it appears in the file. */
   public ChunkEntry chunk(Inode.File file, int index) {
-    ChunkHandle handle = new ChunkHandle(file.chunks[index]);
+    ChunkHandle handle = file.chunks.get(index);
     FileId id = new FileId(file.id);
     return handle.isHole()
         ? ChunkEntry.hole(new ChunkSpec(handle, id, file.chunkBytes(), file.durability()), index)
         : chunks.get(handle).at(new ChunkReference(id, index));
-  }
-
-  private static OptionalLong holeBytes(Inode.File file) {
-    return file.attributes.sparse()
-        ? OptionalLong.of(Arrays.stream(file.chunks).map(ChunkHandle::holeBytes).sum())
-        : OptionalLong.empty();
   }
 
   public Optional<FileEntry> file(FileId id) {
@@ -258,7 +242,7 @@ public final class FileReads {
             file.replication(),
             file.chunkBytes(),
             file.durability(),
-            new HandleList(file.chunks),
+            file.chunks,
             namespace.writers().openings(id),
             namespace.writers().fenceFloor(id)));
   }
@@ -303,7 +287,7 @@ public final class FileReads {
             new OpenChunk(
                 filePath,
                 chunk.spec().file(),
-                offset(file, file.chunks.length),
+                offset(file, file.chunks.size()),
                 namespace.tree.links.isFirst(entry) ? chunk.active().members().size() : 0));
       }
       if (bytes > OPEN_CHUNKS_BYTES) {
@@ -326,10 +310,7 @@ public final class FileReads {
       case Inode.Link link -> openChunkCandidates(link.file);
       case Inode.Directory directory ->
           directory.reservedBytes == 0 ? List.of() : chunks.unsealed();
-      case Inode.File file ->
-          file.chunks.length == 0
-              ? List.of()
-              : List.of(new ChunkHandle(file.chunks[file.chunks.length - 1]));
+      case Inode.File file -> file.chunks.isEmpty() ? List.of() : List.of(file.chunks.getLast());
     };
   }
 

@@ -6,7 +6,6 @@ import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.Xattrs;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -201,9 +200,8 @@ public abstract sealed class Inode {
 
   /** Holds the handles of its chunks. */
   public static final class File extends Inode {
-    private static final long[] NONE = {};
-
-    public long[] chunks = NONE;
+    /** Change it through {@link InodeTree}, which keeps the index of the file current. */
+    public ChunkList chunks = ChunkList.empty();
 
     File(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
       super(id, name, attributes, wallMillis);
@@ -219,12 +217,6 @@ public abstract sealed class Inode {
 
     public Durability durability() {
       return attributes.durability();
-    }
-
-    public void addChunk(long handle) {
-      long[] longer = Arrays.copyOf(chunks, chunks.length + 1);
-      longer[chunks.length] = handle;
-      chunks = longer;
     }
   }
 

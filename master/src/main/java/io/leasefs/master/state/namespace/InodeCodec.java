@@ -6,7 +6,6 @@ import io.leasefs.common.model.Quota;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -66,9 +65,9 @@ final class InodeCodec {
         sink.number(link.file.id);
       }
       case Inode.File file -> {
-        sink.number(file.chunks.length);
-        for (long chunk : file.chunks) {
-          sink.number(chunk);
+        sink.number(file.chunks.size());
+        for (int i = 0; i < file.chunks.size(); i++) {
+          sink.number(file.chunks.value(i));
         }
       }
     }
@@ -236,15 +235,16 @@ final class InodeCodec {
   }
 
   private static Inode.File readChunks(StateSource source, int count, Inode.File file) {
-    if (count > 0) {
-      // The array grows with the input, so a wrong count allocates little.
-      file.chunks = new long[Math.min(count, 1024)];
-      for (int i = 0; i < count; i++) {
-        if (i == file.chunks.length) {
-          file.chunks = Arrays.copyOf(file.chunks, (int) Math.min(count, 2L * i));
+    // The list grows with the input, so a wrong count allocates little.
+    while (file.chunks.size() < count) {
+      long[] handles = new long[Math.min(count - file.chunks.size(), 1024)];
+      for (int i = 0; i < handles.length; i++) {
+        handles[i] = source.number();
+        if (handles[i] < 0) {
+          throw new IllegalStateException("file " + file.id + " has a negative chunk handle");
         }
-        file.chunks[i] = source.number();
       }
+      file.chunks = file.chunks.plus(handles);
     }
     return file;
   }

@@ -11,6 +11,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -74,6 +75,10 @@ public final class InodeTable {
   @Nullable Inode get(long id) {
     Page page = pageOf(id);
     return page.has(id) ? page.inodes[page.position(id)] : null;
+  }
+
+  void forEach(Consumer<Inode> visitor) {
+    pages.values().forEach(slot -> Arrays.asList(slot.page.inodes).forEach(visitor));
   }
 
   public void add(Inode inode) {

@@ -17,20 +17,46 @@ import java.util.function.Consumer;
 
 /** Links inodes to directories and keeps each directory's subtree totals current. */
 public final class InodeTree {
-  private static final Usage EMPTY_FILE = new Usage(1, 0, 0, 0, 0);
 
   final RetainedTable retained = new RetainedTable();
   public final LinkTable links = new LinkTable();
+  final FileIndexTable indexes;
   private final InodeTable inodes;
   private final ChunkTable chunks;
 
   InodeTree(InodeTable inodes, ChunkTable chunks) {
     this.inodes = inodes;
     this.chunks = chunks;
-    chunks.onUsageChange(this::fileChanged);
+    this.indexes = new FileIndexTable(chunks);
+    chunks.onUsageChange(
+        (chunk, position, change) -> {
+          indexes.usageChanged(chunk, position, change);
+          fileChanged(position.file(), change);
+        });
     chunks.onReservationChange(
         (file, change) ->
             links.entries(fileOfChunk(file)).forEach(entry -> reserveInAncestors(entry, change)));
+  }
+
+  public FileIndex index(Inode.File file) {
+    return indexes.of(file);
+  }
+
+  /** Replaces a file's list of chunks, after the chunk table has been changed to match. */
+  public void setChunks(Inode.File file, ChunkList list) {
+    inodes.edit(file).chunks = list;
+    indexes.listChanged(file);
+  }
+
+  /**
+   * Like {@link #setChunks}, if holes or detached chunks have entered or left a range of indexes
+   * without a report from the chunk table. The directories' totals then change only once.
+   */
+  void setChunksAndRecount(Inode.File file, ChunkList list, int from, int to) {
+    Usage before = usage(file);
+    inodes.edit(file).chunks = list;
+    indexes.recount(file, from, to);
+    fileChanged(new FileId(file.id), ChunkTable.sum(usage(file), before, -1));
   }
 
   public void link(Inode.Directory parent, Inode child) {
@@ -97,15 +123,7 @@ public final class InodeTree {
       case Inode.Directory directory -> directory.usage;
       case Inode.Link link ->
           links.isFirst(link) ? usage(link.file) : withoutReplicas(usage(link.file));
-      case Inode.File file -> {
-        Usage total = EMPTY_FILE;
-        for (int i = 0; i < file.chunks.length; i++) {
-          ChunkReference reference = new ChunkReference(new FileId(file.id), i);
-          total =
-              ChunkTable.sum(total, chunks.usage(new ChunkHandle(file.chunks[i]), reference), 1);
-        }
-        yield total;
-      }
+      case Inode.File file -> index(file).usage();
     };
   }
 
@@ -131,8 +149,8 @@ public final class InodeTree {
           }
         }
         case Inode.File file -> {
-          for (int i = 0; i < file.chunks.length; i++) {
-            ChunkHandle chunk = new ChunkHandle(file.chunks[i]);
+          for (int i = 0; i < file.chunks.size(); i++) {
+            ChunkHandle chunk = file.chunks.get(i);
             if (chunks.isOwner(chunk, new ChunkReference(new FileId(file.id), i))) {
               total += chunks.usage(chunk).lengthBytes();
             }
@@ -149,9 +167,7 @@ public final class InodeTree {
       case Inode.Directory directory -> directory.reservedBytes;
       case Inode.Link link -> reservedBytes(link.file);
       case Inode.File file ->
-          file.chunks.length == 0
-              ? 0
-              : chunks.reservedBytes(new ChunkHandle(file.chunks[file.chunks.length - 1]));
+          file.chunks.isEmpty() ? 0 : chunks.reservedBytes(file.chunks.getLast());
     };
   }
 
@@ -217,6 +233,7 @@ public final class InodeTree {
     check(links.entries(top.named()).contains(top), "name", top);
     if (top.named() instanceof Inode.File file && links.isFirst(top)) {
       visitor.accept(file);
+      check(indexes.isCorrect(file), "index of chunks", file);
     } else if (top instanceof Inode.Directory directory) {
       Usage total = Inode.Directory.EMPTY;
       long reserved = 0;

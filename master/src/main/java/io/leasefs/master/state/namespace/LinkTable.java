@@ -1,14 +1,14 @@
 package io.leasefs.master.state.namespace;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 
 /** The names of the files that have hard links, oldest first. A checkpoint has only the links. */
 public final class LinkTable {
-  private final Map<Long, List<Inode>> byFile = new HashMap<>();
+  private final Map<Long, List<Inode>> byFile = new TreeMap<>();
 
   boolean isLinked(Inode inode) {
     return inode.parent == null && byFile.containsKey(inode.id);

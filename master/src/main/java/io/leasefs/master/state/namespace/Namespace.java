@@ -29,6 +29,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -359,10 +360,14 @@ public final class Namespace {
   /** Children that a listing shows. */
   int visibleChildren(Inode.Directory directory) {
     int count = directory.children.size() - (SnapshotTable.of(directory) == null ? 0 : 1);
-    for (long id : writers.unfinishedPuts()) {
-      Inode inode = inodes.get(id);
-      if (inode != null && inode.parent == directory) {
-        count--;
+    if (writers.hasUnfinishedPuts()) {
+      // Their names have a common prefix, so they are adjacent.
+      for (Iterator<Inode> rest = directory.children.from(HIDDEN); rest.hasNext(); ) {
+        Inode child = rest.next();
+        if (!startsHidden(child.name)) {
+          break;
+        }
+        count -= writers.isUnfinishedPut(child.id) ? 1 : 0;
       }
     }
     return count;
@@ -753,6 +758,7 @@ public final class Namespace {
   }
 
   public void readOrigins(StateSource source) {
+    tree.indexes.build(inodes);
     if (source.format() >= 7) {
       setFeatureLevel(new FeatureLevel((int) source.number()));
       for (long left = source.number(); left > 0; left--) {

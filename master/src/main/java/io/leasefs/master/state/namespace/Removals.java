@@ -2,23 +2,26 @@ package io.leasefs.master.state.namespace;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import com.google.common.collect.Iterables;
+import com.google.common.graph.Traverser;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSnapshot;
+import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.namespace.FileEntry.Place;
 import io.leasefs.master.state.namespace.Namespace.IfExists;
 import io.leasefs.master.state.namespace.Namespace.Slot;
 import io.leasefs.master.state.namespace.RetainedTable.Charge;
 import io.leasefs.master.state.namespace.RetainedTable.Kind;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -33,8 +36,15 @@ import org.jspecify.annotations.Nullable;
  * purged. A method that throws {@link LeaseFsException} has changed nothing.
  */
 public final class Removals {
+  /** The chunks or charges that one step of a deletion handles. Logged entries depend on it. */
+  public static final int STEP = 1_000;
+
   final NavigableSet<Inode> pendingDeletion =
       new TreeSet<>(Comparator.comparingLong(inode -> inode.id));
+
+  /** The files that have lost some of their chunks to a purge. */
+  private final NavigableSet<Long> partlyPurged = new TreeSet<>();
+
   private final Namespace namespace;
   private final InodeTree tree;
   private final Trash trash;
@@ -173,6 +183,7 @@ public final class Removals {
     if (path.parent().isRoot()
         && path.anchor().map(namespace::find).orElse(null) instanceof Inode.File file
         && pendingDeletion.contains(file)
+        && !partlyPurged.contains(file.id)
         && kindOf(file) == Kind.PURGING) {
       namespace.quotas().checkRetain(file);
       holds.hold(file.id, session);
@@ -235,18 +246,67 @@ public final class Removals {
     return expired.size();
   }
 
-  /** Permanently deletes those of the trash entries that may be evicted; returns how many. */
-  public long evict(List<Long> ordinals) {
+  /** Permanently deletes trash entries, or only those that may be evicted; returns how many. */
+  public long evict(List<Long> ordinals, boolean anyKind) {
     long evicted = 0;
     for (long ordinal : ordinals) {
       Trash.Entry entry = trash.withOrdinal(ordinal);
-      if (entry != null && isEvictable(namespace.known(entry.inode()))) {
+      if (entry != null && (anyKind || isEvictable(namespace.known(entry.inode())))) {
         trash.remove(entry);
         deleteUnlessHeld(namespace.known(entry.inode()));
         evicted++;
       }
     }
     return evicted;
+  }
+
+  /** Whether this many chunks or charges are spread over several log entries. */
+  boolean takesSteps(int count) {
+    return count > STEP && namespace.has(Feature.DELETION_IN_STEPS);
+  }
+
+  /** The chunks that the next {@link #purgeStep} takes from a file. */
+  public List<ChunkHandle> nextToPurge(Inode.File file) {
+    int count = file.chunks.size();
+    return takesSteps(count) ? file.chunks.subList(count - STEP, count) : file.chunks;
+  }
+
+  public boolean isPartlyPurged(FileId file) {
+    return partlyPurged.contains(file.value());
+  }
+
+  /**
+   * Purges an inode with its chunks. If that is too much for one step, a file only loses its last
+   * chunks, and a directory only passes on some of the deleted entries that are charged to it.
+   */
+  public void purgeStep(Inode inode) {
+    boolean partly = takesSteps(purgeWork(inode));
+    if (inode instanceof Inode.File file) {
+      namespace.references().removeFrom(file, file.chunks.size() - nextToPurge(file).size());
+    }
+    if (!partly) {
+      purge(inode);
+    } else if (inode instanceof Inode.File) {
+      partlyPurged.add(inode.id);
+    } else {
+      tree.retained.passOn(inode, STEP);
+    }
+  }
+
+  private int purgeWork(Inode inode) {
+    return inode instanceof Inode.File file
+        ? file.chunks.size()
+        : tree.retained.withOrigin(inode).size();
+  }
+
+  public void capturePartlyPurged(StateSnapshot snapshot) {
+    snapshot.addList(new ArrayList<>(partlyPurged), StateSink::number);
+  }
+
+  public void readPartlyPurged(StateSource source) {
+    for (long left = source.number(); left > 0; left--) {
+      partlyPurged.add(source.number());
+    }
   }
 
   /** Removes a file or an empty directory that is pending deletion. */
@@ -261,6 +321,7 @@ public final class Removals {
     } else {
       pendingDeletion.remove(inode);
     }
+    partlyPurged.remove(inode.id);
     namespace.inodes.remove(inode.id);
     namespace.writers().remove(inode);
     holds.remove(inode.id);
@@ -275,23 +336,61 @@ public final class Removals {
     }
   }
 
-  /** Empty directories and free files that are pending deletion. Stops walking at the limit. */
+  /**
+   * Up to {@code limit} empty directories and free files that are pending deletion. The list also
+   * ends once they have that many chunks and charges, and at least those of one step.
+   */
   public List<FileId> purgeable(int limit, Predicate<Inode.File> free) {
     List<FileId> found = new ArrayList<>();
-    Deque<Iterator<Inode>> stack = new ArrayDeque<>(List.of(pendingDeletion.iterator()));
-    while (!stack.isEmpty() && found.size() < limit) {
-      if (!stack.getLast().hasNext()) {
-        stack.removeLast();
-        continue;
+    long work = 0;
+    for (Inode inode : pendingTrees()) {
+      if (found.size() >= limit || work >= Math.max(limit, STEP)) {
+        break;
       }
-      Inode inode = stack.getLast().next();
-      if (inode instanceof Inode.Directory directory && directory.children.size() > 0) {
-        stack.addLast(directory.children.iterator());
-      } else if (!(inode instanceof Inode.File file) || free.test(file)) {
+      boolean ready =
+          switch (inode) {
+            case Inode.Directory directory -> directory.children.size() == 0;
+            case Inode.File file -> free.test(file);
+            case Inode.Link _ -> true;
+          };
+      if (ready) {
         found.add(new FileId(inode.id));
+        work += purgeWork(inode);
       }
     }
     return found;
+  }
+
+  /**
+   * Those of the files that are permanently deleted. Visits them or the deleted, whichever are
+   * fewer.
+   */
+  public List<FileId> deletedAmong(Set<FileId> files) {
+    Set<FileId> candidates = new TreeSet<>();
+    int visits = 0;
+    for (Inode inode : pendingTrees()) {
+      if (++visits > files.size()) {
+        candidates = files;
+        break;
+      }
+      FileId id = new FileId(inode.named().id);
+      if (files.contains(id)) {
+        candidates.add(id);
+      }
+    }
+    return candidates.stream()
+        .filter(file -> namespace.placeOf(namespace.known(file.value())) == Place.DELETING)
+        .toList();
+  }
+
+  /** Walks everything that is pending deletion, depth first and only as far as it is read. */
+  private Iterable<Inode> pendingTrees() {
+    Traverser<Inode> walk =
+        Traverser.forTree(
+            inode ->
+                inode instanceof Inode.Directory directory ? directory.children : List.<Inode>of());
+    return Iterables.concat(
+        Iterables.transform(pendingDeletion, top -> walk.depthFirstPreOrder(top)));
   }
 
   /** Closes the session's files, ends its holds and deletes its unfinished puts. */

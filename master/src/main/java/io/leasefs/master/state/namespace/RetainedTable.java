@@ -1,5 +1,7 @@
 package io.leasefs.master.state.namespace;
 
+import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Iterables;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RetainedBytes;
 import io.leasefs.master.state.format.StateSnapshot;
@@ -64,7 +66,7 @@ final class RetainedTable {
   private static final int KINDS = Kind.values().length;
 
   private final NavigableMap<Long, Charge> byRoot = new TreeMap<>();
-  private final Map<Long, NavigableSet<Charge>> byOrigin = new HashMap<>();
+  private final Map<Long, NavigableSet<Charge>> byOrigin = new TreeMap<>();
   private final NavigableSet<Charge> expendable = new TreeSet<>(OLDEST_FIRST);
 
   /** The directories with an {@link #excessBytes}. */
@@ -166,15 +168,20 @@ final class RetainedTable {
 
   /** Called before an inode is removed from the state. */
   void purge(Inode inode) {
+    passOn(inode, Integer.MAX_VALUE);
+    remove(inode);
+  }
+
+  /** Moves up to {@code limit} charges from an origin to the directory above it. */
+  void passOn(Inode inode, int limit) {
     Inode.Directory heir = above(inode);
-    for (Charge charge : List.copyOf(withOrigin(inode))) {
+    for (Charge charge : ImmutableList.copyOf(Iterables.limit(withOrigin(inode), limit))) {
       if (heir == null) {
         remove(charge.root);
       } else {
         put(new Charge(charge.root, heir, charge.kind, charge.ordinal, charge.bytes));
       }
     }
-    remove(inode);
   }
 
   /** An inode has entered (1) or is about to leave (-1) its parent. */

@@ -18,7 +18,8 @@ final class SharedValues {
 
   final ValuePool<byte[]> names =
       new ValuePool<>(name -> HASH.hashBytes(name).asLong(), Arrays::equals);
-  final ValuePool<long[]> chunks = new ValuePool<>(SharedValues::hash, Arrays::equals);
+  final ValuePool<ChunkList> chunks =
+      new ValuePool<>(list -> HASH.hashInt(list.hashCode()).asLong(), Object::equals);
   final ValuePool<String> texts =
       new ValuePool<>(text -> HASH.hashString(text, UTF_8).asLong(), Object::equals);
   final ValuePool<InodeAttributes> attributes =
@@ -31,10 +32,6 @@ final class SharedValues {
     Optional<String> target = read.linkTarget().map(texts::share);
     return extras.share(
         new InodeExtras(read.contentVersion(), target, xattrs.share(read.xattrs()), read.times()));
-  }
-
-  private static long hash(long[] handles) {
-    return HASH.hashInt(Arrays.hashCode(handles)).asLong();
   }
 
   private static long hash(InodeExtras value) {

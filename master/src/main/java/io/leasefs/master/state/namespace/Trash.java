@@ -1,5 +1,6 @@
 package io.leasefs.master.state.namespace;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
@@ -89,6 +90,18 @@ public final class Trash {
 
   public OptionalLong oldestMillis() {
     return byTime.isEmpty() ? OptionalLong.empty() : OptionalLong.of(byTime.first().deletedMillis);
+  }
+
+  /** The entries from before this wall time among the oldest {@code limit}. */
+  public List<Entry> oldest(long wallMillis, Optional<String> user, int limit) {
+    Iterable<Entry> all = user.isPresent() ? before(Long.MAX_VALUE, user).descendingSet() : byTime;
+    List<Entry> found = new ArrayList<>();
+    for (Entry entry : Iterables.limit(all, limit)) {
+      if (entry.deletedMillis < wallMillis) {
+        found.add(entry);
+      }
+    }
+    return found;
   }
 
   List<Entry> removeOlderThan(long wallMillis, Optional<String> user) {

@@ -1,5 +1,7 @@
 package io.leasefs.master.state.namespace;
 
+import com.google.common.collect.SetMultimap;
+import com.google.common.collect.TreeMultimap;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Feature;
@@ -29,6 +31,7 @@ public final class WriterTable {
   private final NavigableMap<SessionId, NavigableSet<FileId>> openFiles = new TreeMap<>();
   private final NavigableMap<Long, Long> fenceFloors = new TreeMap<>();
   private final NavigableMap<Long, SessionId> hidden = new TreeMap<>();
+  private final SetMultimap<SessionId, Long> hiddenBySession = TreeMultimap.create();
   private LongSupplier firstLockToken = () -> Long.MAX_VALUE;
   private final NavigableSet<Long> truncated = new TreeSet<>();
 
@@ -162,14 +165,22 @@ public final class WriterTable {
   /** Records that the file is deleted when the session ends, unless it is renamed first. */
   void beginPut(long file, SessionId session) {
     hidden.put(file, session);
+    hiddenBySession.put(session, file);
   }
 
   void finishPut(long file) {
-    hidden.remove(file);
+    SessionId session = hidden.remove(file);
+    if (session != null) {
+      hiddenBySession.remove(session, file);
+    }
   }
 
-  Iterable<Long> unfinishedPuts() {
-    return hidden.keySet();
+  boolean hasUnfinishedPuts() {
+    return !hidden.isEmpty();
+  }
+
+  boolean isUnfinishedPut(long file) {
+    return hidden.containsKey(file);
   }
 
   /** Closes the session's files and returns its unfinished puts. */
@@ -182,8 +193,7 @@ public final class WriterTable {
         putOpenings(file, left);
       }
     }
-    List<Long> unfinished =
-        hidden.keySet().stream().filter(file -> session.equals(hidden.get(file))).toList();
+    List<Long> unfinished = List.copyOf(hiddenBySession.removeAll(session));
     unfinished.forEach(hidden::remove);
     return unfinished;
   }
@@ -196,7 +206,7 @@ public final class WriterTable {
     openings.remove(inode.id);
     expired.remove(inode.id);
     fenceFloors.remove(inode.id);
-    hidden.remove(inode.id);
+    finishPut(inode.id);
     truncated.remove(inode.id);
     finalTimes.remove(inode.id);
     provisionalTimes.remove(inode.id);
@@ -285,7 +295,7 @@ public final class WriterTable {
       fenceFloors.put(source.number(), source.number());
     }
     for (long left = source.number(); left > 0; left--) {
-      hidden.put(source.number(), new SessionId(source.number()));
+      beginPut(source.number(), new SessionId(source.number()));
     }
     for (long left = source.format() >= 4 ? source.number() : 0; left > 0; left--) {
       truncated.add(source.number());
@@ -323,7 +333,9 @@ public final class WriterTable {
     for (long file : finalTimes) {
       require(inodes.get(file) instanceof Inode.File, "final time of " + file);
     }
+    require(hiddenBySession.size() == hidden.size(), "unfinished puts by session");
     for (long file : hidden.keySet()) {
+      require(hiddenBySession.containsEntry(hidden.get(file), file), "session of put " + file);
       Inode inode = inodes.get(file);
       require(inode != null && Namespace.startsHidden(inode.name), "unfinished put " + file);
     }

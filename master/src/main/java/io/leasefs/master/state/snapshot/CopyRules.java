@@ -217,7 +217,7 @@ final class CopyRules {
       access.require(target, file, FileMode.WRITE);
     }
     checkWritable(file, target);
-    if (file.chunks.length > 0) {
+    if (!file.chunks.isEmpty()) {
       throw LeaseFsException.at(target.text(), ErrorCode.NOT_EMPTY, "is not empty");
     }
     if (namespace.writers().exclusiveOpening(id).isPresent()) {
@@ -248,8 +248,8 @@ final class CopyRules {
   }
 
   private void checkSharers(Inode.File file) {
-    for (long chunk : file.chunks) {
-      if (chunks.sharerCount(new ChunkHandle(chunk)) >= MAX_SHARERS) {
+    for (ChunkHandle chunk : file.chunks) {
+      if (chunks.sharerCount(chunk) >= MAX_SHARERS) {
         throw LeaseFsException.at(
             namespace.pathOf(file).text(),
             ErrorCode.QUOTA_EXCEEDED,

@@ -172,7 +172,7 @@ public final class SnapshotApplier {
         next = TreeCopy.next(source, next)) {
       rules.checkEntry(source, next);
       inodes.add(next);
-      room -= 1 + (next.named() instanceof Inode.File file ? file.chunks.length : 0);
+      room -= 1 + (next.named() instanceof Inode.File file ? file.chunks.size() : 0);
     }
     return new Slice(source, inodes, next == null);
   }

@@ -20,7 +20,6 @@ import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.ScheduleTable;
 import io.leasefs.master.state.namespace.SnapshotTable;
-import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -122,8 +121,7 @@ public final class SnapshotReads {
   List<ChunkEntry> unsettledChunks(Inode top) {
     Stream<ChunkHandle> candidates =
         switch (top) {
-          case Inode.Link link -> Arrays.stream(link.file.chunks).mapToObj(ChunkHandle::new);
-          case Inode.File file -> Arrays.stream(file.chunks).mapToObj(ChunkHandle::new);
+          case Inode.File _, Inode.Link _ -> chunks.inUse(new FileId(top.named().id)).stream();
           case Inode.Directory _ ->
               Stream.of(chunks.unsealed(), chunks.changing(), chunks.fixed())
                   .flatMap(Set::stream)

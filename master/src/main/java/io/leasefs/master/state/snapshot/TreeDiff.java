@@ -105,7 +105,7 @@ final class TreeDiff {
         || (old instanceof Inode.File before
             && now instanceof Inode.File after
             && (before.modifiedMillis != after.modifiedMillis
-                || !Arrays.equals(before.chunks, after.chunks)));
+                || !before.chunks.equals(after.chunks)));
   }
 
   private void add(Difference.Kind kind, String path, @Nullable Inode inode) {
