@@ -15,7 +15,9 @@ import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -42,7 +44,7 @@ public final class ChunkTable {
   private final StripeTable stripes = new StripeTable();
   private final DetachedChunks detached = new DetachedChunks();
   private final SortedMap<ServerId, Integer> countByServer = new TreeMap<>();
-  private final SortedMap<ServerId, Long> bytesByServer = new TreeMap<>();
+  private final Map<ServerId, Long> bytesByServer = new HashMap<>();
   private final SortedMap<SessionId, NavigableSet<ChunkHandle>> bySession = new TreeMap<>();
   private final NavigableSet<ChunkHandle> leased = new TreeSet<>();
   private final NavigableSet<ChunkHandle> unsealed = new TreeSet<>();
