@@ -849,7 +849,10 @@ public final class LeaseFs implements AutoCloseable {
     return lookups.trashEntries();
   }
 
-  /** Permanently deletes trash entries older than the given age and returns their number. */
+  /**
+   * Permanently deletes trash entries older than the given age and returns their number. With 1,000
+   * entries or more, the number can be too low if the request had to be sent again.
+   */
   public int emptyTrash(long olderThanMillis) {
     return masters.change(
         "empty the trash", (master, id) -> master.emptyTrash(id, olderThanMillis));
