@@ -23,6 +23,7 @@ import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
+import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermTasks;
@@ -50,10 +51,16 @@ public final class StripeConverter {
   /** The pause after a pass, for each of its slices. */
   private static final long REST_NANOS = 3 * STEP_NANOS;
 
-  private static final int MAX_COLLECTED = 4_096;
+  private static final int MIN_BATCH = 4_096;
+
+  /** A batch of cold chunks lasts for several rounds of encodings, as few run at its end. */
+  private static final int BATCH_PER_ENCODING = 128;
 
   /** How many chunks are considered for one stripe, and how many stripes are tried in one step. */
   private static final int WINDOW = 32;
+
+  /** How often a step tries to get past busy servers. Each attempt draws other ones for parity. */
+  private static final int MAX_WAITS = 3;
 
   private static final ChunkHandle FIRST = new ChunkHandle(0);
 
@@ -171,13 +178,19 @@ public final class StripeConverter {
     }
     dissolver.advance();
     if (encodesCollected) {
-      for (int i = 0; i < WINDOW && encoder.hasRoom() && !collected.isEmpty(); i++) {
-        encodeLongest();
+      Slice slice = new Slice(clock, WINDOW);
+      int waits = 0;
+      while (waits < MAX_WAITS && encoder.hasRoom() && !collected.isEmpty() && slice.take()) {
+        waits += encodeLongest() ? 0 : 1;
       }
       encodesCollected = !collected.isEmpty() || encoder.running() > 0;
     } else if (clock.nanos() >= nextPassNanos) {
       scan();
     }
+  }
+
+  private int batchSize() {
+    return Math.max(MIN_BATCH, BATCH_PER_ENCODING * encoder.maxRunning());
   }
 
   private void scan() {
@@ -195,7 +208,7 @@ public final class StripeConverter {
       return;
     }
     slices++;
-    encodesCollected = slice.size() < SLICE || collected.size() >= MAX_COLLECTED;
+    encodesCollected = slice.size() < SLICE || collected.size() >= batchSize();
     if (slice.size() < SLICE) {
       cursor = FIRST;
       waitingBytes = waitingInPass;
@@ -215,7 +228,7 @@ public final class StripeConverter {
     if (policy != null) {
       Cold cold = new Cold(policy.scheme(), chunk.loggedLength().orElse(0), chunk.handle());
       waitingInPass += cold.lengthBytes();
-      if (collected.size() < MAX_COLLECTED + SLICE && ready(cold).isPresent()) {
+      if (collected.size() < batchSize() + SLICE && ready(cold).isPresent()) {
         collected.add(cold);
       }
     }
@@ -249,8 +262,8 @@ public final class StripeConverter {
         .isPresent();
   }
 
-  /** A chunk for which no stripe is found stays replicated until a later pass. */
-  private void encodeLongest() {
+  /** A chunk for which no stripe is found stays replicated until a later pass. Returns false if its stripe has to wait for a busy server. */
+  private boolean encodeLongest() {
     ErasureScheme scheme = collected.first().scheme();
     Map<ChunkHandle, ChunkEntry> window = new LinkedHashMap<>();
     collected.stream()
@@ -258,13 +271,11 @@ public final class StripeConverter {
         .filter(cold -> cold.scheme().equals(scheme))
         .flatMap(cold -> ready(cold).stream())
         .forEach(chunk -> window.put(chunk.handle(), chunk));
-    collected.removeFirst();
     List<AddStripe.Replica> data = new ArrayList<>();
     StripePlanner.plan(scheme, window.values().stream().map(this::describe).toList(), placer::rack)
         .forEach(
             (server, chunk) -> {
               ChunkEntry entry = Objects.requireNonNull(window.get(chunk.handle()));
-              collected.remove(new Cold(scheme, chunk.lengthBytes(), chunk.handle()));
               data.add(
                   new AddStripe.Replica(
                       chunk.handle(),
@@ -274,8 +285,13 @@ public final class StripeConverter {
     if (!data.isEmpty()) {
       // The encoders verify all of the parity by decoding the first chunk from it.
       data.sort(Comparator.comparingLong(replica -> -replica.seal().lengthBytes()));
-      encoder.start(scheme, data);
+      if (!encoder.start(scheme, data)) {
+        return false;
+      }
     }
+    collected.removeFirst();
+    data.forEach(one -> collected.remove(new Cold(scheme, one.seal().lengthBytes(), one.chunk())));
+    return true;
   }
 
   private StripePlanner.Chunk describe(ChunkEntry chunk) {
@@ -290,6 +306,7 @@ public final class StripeConverter {
         loads.entrySet().stream()
             .sorted(Map.Entry.comparingByValue())
             .map(Map.Entry::getKey)
+            .sorted(Comparator.comparing(encoder::isBusy))
             .toList());
   }
 }

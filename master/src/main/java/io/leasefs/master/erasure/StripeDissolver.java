@@ -5,9 +5,11 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.placement.SpaceNeed;
 import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.replication.ReplicaHealth;
@@ -17,14 +19,18 @@ import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
+import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +40,8 @@ import org.slf4j.LoggerFactory;
  * coded if it is wanted again by then. Control loop only.
  */
 final class StripeDissolver {
-  private static final int MAX_RUNNING = 8;
+  private static final int MIN_RUNNING = 8;
+  private static final int SERVERS_PER_CONVERSION = 2;
   private static final int MAX_PROPOSALS = 256;
   private static final int MAX_QUEUED = 16_384;
   private static final int CHECKS_PER_STEP = 64;
@@ -58,7 +65,8 @@ final class StripeDissolver {
 
   private record Conversion(long startNanos, long liveBytes, Purpose purpose) {}
 
-  private final Map<ChunkHandle, Conversion> running = new TreeMap<>();
+  private final Map<ChunkHandle, Conversion> running = new HashMap<>();
+  private final Turns<ChunkHandle> turns = new Turns<>();
 
   /** Stripes that wait for their turn, so that the scan need not. The next pass finds the rest. */
   private final NavigableSet<ChunkHandle> queued = new TreeSet<>();
@@ -72,6 +80,7 @@ final class StripeDissolver {
   private final ReplicaHealth health;
   private final OrphanCollector orphans;
   private final ReplicaPlacer placer;
+  private long runningBytes;
   private long withoutRoomInPass;
   private long withoutRoom;
 
@@ -99,16 +108,32 @@ final class StripeDissolver {
   }
 
   void advance() {
-    long now = clock.nanos();
-    running
-        .entrySet()
-        .removeIf(
-            one ->
-                now - one.getValue().startNanos() > PATIENCE_NANOS
-                    || metadata.stripe(one.getKey()).isEmpty());
-    List.copyOf(running.keySet()).forEach(id -> metadata.stripe(id).ifPresent(this::check));
-    for (int i = 0; i < CHECKS_PER_STEP && running.size() < MAX_RUNNING && !queued.isEmpty(); i++) {
+    turns.step(clock, this::advance);
+    Slice slice = new Slice(clock, CHECKS_PER_STEP);
+    while (mayStart() && hasRoom() && !queued.isEmpty() && slice.take()) {
       metadata.stripe(queued.removeFirst()).ifPresent(this::check);
+    }
+  }
+
+  private void advance(ChunkHandle id) {
+    Optional<Stripe> stripe = metadata.stripe(id);
+    long startNanos = Objects.requireNonNull(running.get(id)).startNanos();
+    if (stripe.isEmpty() || clock.nanos() - startNanos > PATIENCE_NANOS) {
+      end(id);
+    } else {
+      check(stripe.get());
+    }
+  }
+
+  private boolean mayStart() {
+    return running.size() < Math.max(MIN_RUNNING, servers.inServiceCount() / SERVERS_PER_CONVERSION);
+  }
+
+  private void end(ChunkHandle id) {
+    Conversion ended = running.remove(id);
+    if (ended != null) {
+      turns.remove(id);
+      runningBytes -= ended.liveBytes();
     }
   }
 
@@ -137,7 +162,7 @@ final class StripeDissolver {
       if (live.stream().allMatch(this::isReplicated)) {
         propose(stripe, new Operation.RemoveStripe(stripe.id()));
       } else if (isSalvaged(stripe, live)) {
-        running.remove(stripe.id());
+        end(stripe.id());
       }
     } else if (isBeyondRepair(stripe, members)) {
       start(stripe, survivors(live), Purpose.SALVAGE);
@@ -151,11 +176,13 @@ final class StripeDissolver {
     if (proposed.contains(stripe.id())) {
       return;
     }
-    running.remove(stripe.id());
+    end(stripe.id());
     if (!copiesFit(live, purpose)) {
       withoutRoomInPass++;
-    } else if (running.size() < MAX_RUNNING) {
+    } else if (mayStart()) {
       running.put(stripe.id(), new Conversion(clock.nanos(), lengthBytes(live), purpose));
+      turns.add(stripe.id());
+      runningBytes += lengthBytes(live);
       propose(stripe, new Operation.DissolveStripe(stripe.id()));
     } else if (queued.size() < MAX_QUEUED) {
       queued.add(stripe.id());
@@ -173,7 +200,7 @@ final class StripeDissolver {
 
   /** Assumes that a server gets a replica of every chunk that is being converted. */
   private boolean copiesFit(List<ChunkEntry> live, Purpose purpose) {
-    long pending = running.values().stream().mapToLong(Conversion::liveBytes).sum();
+    long pending = runningBytes;
     if (purpose == Purpose.OPTIONAL) {
       // This includes slow conversions and those of earlier leaders.
       pending = Math.max(pending, metadata.read(view -> view.stripes().dissolvingBytes()));
@@ -181,8 +208,15 @@ final class StripeDissolver {
     long needed = pending + lengthBytes(live);
     SpaceReserve reserve =
         purpose == Purpose.NEEDED ? SpaceReserve.REPAIR : SpaceReserve.BACKGROUND;
+    int count = live.stream().mapToInt(this::replication).max().orElse(0);
+    // Each distinct need makes the placer keep a pool, so only powers of two are asked for. The
+    // larger one finds the few roomy servers among many that have almost enough.
+    long rounded = Long.highestOneBit(needed);
     List<Candidate> targets =
-        placer.candidates(Set.of()).stream().filter(one -> reserve.room(one) >= needed).toList();
+        Stream.of(rounded, 2 * rounded)
+            .flatMap(bytes -> placer.sample(count, SpaceNeed.leaving(reserve, bytes)).stream())
+            .filter(SpaceNeed.leaving(reserve, needed)::isMetBy)
+            .toList();
     return live.stream().allMatch(chunk -> possibleReplicas(chunk, targets) >= replication(chunk));
   }
 
@@ -201,13 +235,10 @@ final class StripeDissolver {
    * The number of replicas that the chunk can have without its stripe, on the servers that are up.
    * Servers in maintenance count, so a stripe that needs them stays coded until they are back.
    */
-  private long replication(ChunkEntry chunk) {
+  private int replication(ChunkEntry chunk) {
     int wanted =
         metadata.read(view -> view.stripes().liveFile(chunk)).map(FileEntry::replication).orElse(0);
-    return servers.all().stream()
-        .filter(server -> servers.status(server).mayTakeReplica())
-        .limit(wanted)
-        .count();
+    return servers.countUpTo(wanted, ServerStatus::mayTakeReplica);
   }
 
   private static long lengthBytes(List<ChunkEntry> chunks) {

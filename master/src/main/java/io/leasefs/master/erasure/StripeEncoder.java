@@ -1,5 +1,7 @@
 package io.leasefs.master.erasure;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
@@ -45,7 +47,11 @@ import java.util.stream.LongStream;
  * once all of it is stored. An encoding that fails leaves its chunks replicated. Control loop only.
  */
 final class StripeEncoder {
-  private static final int MAX_RUNNING = 2;
+  private static final int MIN_RUNNING = 2;
+  private static final int SERVERS_PER_ENCODING = 5;
+
+  /** Protects a few servers that have most of the cold chunks, or most of the free space. */
+  private static final int MAX_PER_SERVER = 6;
 
   /**
    * The longest time without progress. Older servers report none, so time for the bytes is added.
@@ -59,6 +65,7 @@ final class StripeEncoder {
     final List<AddStripe.Replica> data;
     long deadlineNanos;
     final SortedMap<ChunkHandle, Member> parity = new TreeMap<>();
+    final Set<ServerId> servers = new HashSet<>();
     int proposals;
 
     Encoding(ErasureScheme scheme, List<AddStripe.Replica> data, long now) {
@@ -76,7 +83,8 @@ final class StripeEncoder {
     }
   }
 
-  private final List<Encoding> running = new ArrayList<>();
+  private final Turns<Encoding> running = new Turns<>();
+  private final Multiset<ServerId> involved = HashMultiset.create();
   private final Clock clock;
   private final Term term;
   private final StateReads metadata;
@@ -125,20 +133,38 @@ final class StripeEncoder {
   }
 
   boolean hasRoom() {
-    return running.size() < MAX_RUNNING;
+    return running.size() < maxRunning();
   }
 
-  /** Starts an encoding, unless too few other servers have room for its parity. */
-  void start(ErasureScheme scheme, List<AddStripe.Replica> data) {
+  int maxRunning() {
+    return Math.max(MIN_RUNNING, servers.inServiceCount() / SERVERS_PER_ENCODING);
+  }
+
+  boolean isBusy(ServerId server) {
+    return involved.count(server) >= MAX_PER_SERVER;
+  }
+
+  /**
+   * Starts an encoding, unless too few other servers have room for its parity.
+   *
+   * @return false if it has to wait for a busy server
+   */
+  boolean start(ErasureScheme scheme, List<AddStripe.Replica> data) {
     Encoding encoding = new Encoding(scheme, data, clock.nanos());
-    Set<ServerId> taken = new HashSet<>();
-    data.forEach(replica -> taken.add(replica.member().server()));
-    List<Candidate> places =
-        placer.chooseForParity(scheme.parity(), encoding.lengths().max().orElseThrow(), taken);
-    if (places.size() == scheme.parity()) {
-      running.add(encoding);
-      places.forEach(place -> reserve(encoding, placer.place(place)));
+    data.forEach(replica -> encoding.servers.add(replica.member().server()));
+    List<Candidate> targets =
+        placer.chooseForParity(scheme.parity(), encoding.lengths().max().orElseThrow(), encoding.servers);
+    if (targets.size() < scheme.parity()) {
+      return true;
     }
+    targets.forEach(target -> encoding.servers.add(target.server()));
+    if (encoding.servers.stream().anyMatch(this::isBusy)) {
+      return false;
+    }
+    running.add(encoding);
+    involved.addAll(encoding.servers);
+    targets.forEach(target -> reserve(encoding, placer.place(target)));
+    return true;
   }
 
   private void reserve(Encoding encoding, Placement place) {
@@ -160,7 +186,7 @@ final class StripeEncoder {
   }
 
   void advance() {
-    List.copyOf(running).forEach(this::advance);
+    running.step(clock, this::advance);
   }
 
   private void advance(Encoding encoding) {
@@ -260,7 +286,7 @@ final class StripeEncoder {
         new AddStripe(term.number(), encoding.scheme, replicas),
         (committed, _) -> {
           if (committed != null && committed.result().isApplied()) {
-            running.remove(encoding);
+            end(encoding);
             onEncoded.accept(encoding.lengths().sum());
           } else {
             abandon(encoding);
@@ -269,8 +295,14 @@ final class StripeEncoder {
         });
   }
 
+  private void end(Encoding encoding) {
+    if (running.remove(encoding)) {
+      encoding.servers.forEach(involved::remove);
+    }
+  }
+
   private void abandon(Encoding encoding) {
-    running.remove(encoding);
+    end(encoding);
     for (ChunkHandle handle : encoding.parity.keySet()) {
       outbox.replace(handle, Outbox.Slot.COPY, Map.of());
       log.propose(new Operation.AbandonCopy(handle), (_, _) -> chunkUpdates.announce(handle));

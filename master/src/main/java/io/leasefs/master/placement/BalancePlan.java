@@ -27,6 +27,10 @@ public final class BalancePlan {
       return (bytes + more) / capacityBytes;
     }
 
+    EmptiestFirst.Entry entry() {
+      return new EmptiestFirst.Entry(server, rack, load());
+    }
+
     Node plus(long more) {
       return new Node(server, rack, capacityBytes, bytes + more);
     }
@@ -38,6 +42,8 @@ public final class BalancePlan {
   private final Map<ServerId, Node> nodes = new LinkedHashMap<>();
   private final Map<String, Long> rackBytes = new HashMap<>();
   private final Map<String, Long> rackCapacity = new HashMap<>();
+  private final EmptiestFirst targets = new EmptiestFirst();
+  private final long maxCapacityBytes;
   private final RackSizes rackSizes;
   private final double meanLoad;
   private final double tolerance;
@@ -45,9 +51,11 @@ public final class BalancePlan {
   public BalancePlan(List<Node> servers, int thresholdPercent) {
     for (Node node : servers) {
       nodes.put(node.server(), node);
+      targets.add(node.entry());
       rackBytes.merge(node.rack(), node.bytes(), Long::sum);
       rackCapacity.merge(node.rack(), node.capacityBytes(), Long::sum);
     }
+    maxCapacityBytes = servers.stream().mapToLong(Node::capacityBytes).max().orElse(1);
     rackSizes = new RackSizes(servers.stream().map(Node::rack).toList());
     meanLoad =
         servers.stream().mapToDouble(Node::bytes).sum()
@@ -57,6 +65,11 @@ public final class BalancePlan {
 
   /** The move from the fullest possible holder of a chunk to the emptiest possible server. */
   public Optional<Move> choose(List<ServerId> holders, long bytes, Predicate<ServerId> accepts) {
+    return choose(holders, bytes, _ -> true, accepts);
+  }
+
+  /** As above, but only to the accepted racks. */
+  public Optional<Move> choose(List<ServerId> holders, long bytes, Predicate<String> acceptsRack, Predicate<ServerId> accepts) {
     if (bytes == 0 || !nodes.keySet().containsAll(holders)) {
       return Optional.empty();
     }
@@ -67,16 +80,43 @@ public final class BalancePlan {
             .toList();
     List<String> racks = sources.stream().map(Node::rack).toList();
     for (Node source : sources) {
-      Optional<Node> target =
-          nodes.values().stream()
-              .filter(node -> improves(source, node, bytes) && keepsRacks(racks, source, node))
-              .filter(node -> !holders.contains(node.server()) && accepts.test(node.server()))
-              .min(Comparator.comparingDouble(Node::load));
+      Optional<EmptiestFirst.Entry> target =
+          emptiestTarget(
+              source,
+              bytes,
+              acceptsRack.and(rack -> keepsRacks(racks, source, rack)),
+              id -> !holders.contains(id) && improves(source, node(id), bytes) && accepts.test(id));
       if (target.isPresent()) {
         return Optional.of(new Move(source.server(), target.get().server(), bytes));
       }
     }
     return Optional.empty();
+  }
+
+  /** Searches only up to the loads at which a move from this source can be an improvement. */
+  private Optional<EmptiestFirst.Entry> emptiestTarget(Node source, long bytes, Predicate<String> racks, Predicate<ServerId> accepts) {
+    double maxLoad = source.loadWith(-bytes / 2.0) - bytes / 2.0 / maxCapacityBytes;
+    if (source.load() <= meanLoad + tolerance) {
+      maxLoad = Math.min(maxLoad, meanLoad - tolerance);
+    }
+    // A move between two servers on one side of the mean would have to be followed by another. A
+    // rack that cannot reach the cluster's mean is still evened out around its own.
+    Optional<EmptiestFirst.Entry> target =
+        source.load() >= meanLoad ? targets.first(racks, Math.min(maxLoad, meanLoad), accepts) : Optional.empty();
+    double rackLoad = rackLoad(source.rack());
+    return target.isEmpty() && source.load() >= rackLoad && racks.test(source.rack())
+        ? targets.firstOn(source.rack(), Math.min(maxLoad, rackLoad), accepts)
+        : target;
+  }
+
+  /** Chooses no more moves to this server. */
+  public void excludeTarget(ServerId server) {
+    targets.remove(node(server).entry());
+  }
+
+  /** Whether the server needs more replicas to come within the threshold. */
+  public boolean isUnderfull(ServerId server) {
+    return node(server).load() < meanLoad - tolerance;
   }
 
   public void apply(Move move) {
@@ -105,24 +145,12 @@ public final class BalancePlan {
 
   private boolean improves(Node source, Node target, long bytes) {
     boolean needed = source.load() > meanLoad + tolerance || target.load() < meanLoad - tolerance;
-    if (!needed || source.loadWith(-bytes / 2.0) <= target.loadWith(bytes / 2.0)) {
-      return false;
-    }
-    // A move between two servers on one side of the mean would have to be followed by another. A
-    // rack that cannot reach the cluster's mean is still evened out around its own.
-    return crosses(meanLoad, source, target)
-        || (source.rack().equals(target.rack())
-            && crosses(rackLoad(source.rack()), source, target));
+    return needed && source.loadWith(-bytes / 2.0) > target.loadWith(bytes / 2.0);
   }
 
-  private static boolean crosses(double load, Node source, Node target) {
-    return source.load() >= load && target.load() <= load;
-  }
-
-  private boolean keepsRacks(List<String> racks, Node source, Node target) {
-    return source.rack().equals(target.rack())
-        || Collections.frequency(racks, target.rack())
-            < rackSizes.share(target.rack(), racks.size())
+  private boolean keepsRacks(List<String> racks, Node source, String target) {
+    return source.rack().equals(target)
+        || Collections.frequency(racks, target) < rackSizes.share(target, racks.size())
         || Collections.frequency(racks, source.rack()) > 1;
   }
 
@@ -131,7 +159,11 @@ public final class BalancePlan {
   }
 
   private void add(Node node, long bytes) {
-    nodes.put(node.server(), node.plus(bytes));
+    Node changed = node.plus(bytes);
+    nodes.put(node.server(), changed);
+    if (targets.remove(node.entry())) {
+      targets.add(changed.entry());
+    }
     rackBytes.merge(node.rack(), bytes, Long::sum);
   }
 

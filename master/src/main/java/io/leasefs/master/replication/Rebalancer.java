@@ -22,6 +22,7 @@ import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
+import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermTasks;
 import java.util.ArrayList;
@@ -29,12 +30,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs an operator's rebalance: scans the chunks in slices and starts the moves that {@link
@@ -44,6 +43,9 @@ import org.jspecify.annotations.Nullable;
 final class Rebalancer {
   private static final int SLICE = 256;
   private static final long POLL_NANOS = 50_000_000;
+
+  /** Measuring visits every server and move, so it serves one step for each this many servers. */
+  private static final int SERVERS_PER_STEP = 32;
 
   /** Smaller replicas count as this much, which limits the rate of log operations. */
   private static final long MIN_CHARGE_BYTES = 16 << 10;
@@ -66,6 +68,10 @@ final class Rebalancer {
   private BalancePlan plan = new BalancePlan(List.of(), 0);
   private Shares shares = new Shares(List.of());
   private ChunkHandle cursor = FIRST;
+  private int stepsUntilMeasuring;
+  private long minCapacityBytes = Long.MAX_VALUE;
+  private boolean planIsOld;
+  private boolean balanced;
   private boolean passMoved;
   private boolean scheduled;
   private long nextMoveNanos;
@@ -149,6 +155,7 @@ final class Rebalancer {
     nextMoveNanos = clock.nanos();
     cursor = FIRST;
     plan = measure();
+    stepsUntilMeasuring = 0;
     if (!moving) {
       state = State.RUNNING;
       passMoved = false;
@@ -165,10 +172,14 @@ final class Rebalancer {
   private void step() {
     boolean more = false;
     try {
-      List<Move> finished =
-          moves.takeFinished(entry -> health.lastingMembers(entry) > health.goal(entry));
-      if (!isDryRun()) {
-        finished.forEach(this::count);
+      if (--stepsUntilMeasuring <= 0) {
+        stepsUntilMeasuring = Math.ceilDiv(servers.all().size(), SERVERS_PER_STEP);
+        planIsOld = true;
+        List<Move> finished =
+            moves.takeFinished(entry -> health.lastingMembers(entry) > health.goal(entry));
+        if (!isDryRun()) {
+          finished.forEach(this::count);
+        }
       }
       more = state.isActive() && advance();
     } finally {
@@ -185,27 +196,32 @@ final class Rebalancer {
     if (state == State.PAUSED || clock.nanos() < nextMoveNanos) {
       return false;
     }
-    if (!isDryRun() || cursor.equals(FIRST)) {
-      plan = measure();
-      plan.nodes().forEach(node -> initialBytes.putIfAbsent(node.server(), node.bytes()));
+    if (planIsOld) {
+      refreshPlan();
     }
-    List<ChunkEntry> slice =
-        plan.remainingBytes() == 0
-            ? List.of()
-            : metadata.read(view -> view.chunksAfter(cursor, SLICE));
-    if (slice.isEmpty()) {
+    List<ChunkEntry> chunks = balanced ? List.of() : metadata.read(view -> view.chunksAfter(cursor, SLICE));
+    if (chunks.isEmpty()) {
       endPass();
       return false;
     }
-    Map<ServerId, Candidate> targets = new HashMap<>();
-    placer.candidates(Set.of()).forEach(target -> targets.put(target.server(), target));
-    for (ChunkEntry entry : slice) {
-      if (isMovable(entry) && !examine(entry, targets)) {
+    Slice slice = new Slice(clock, SLICE);
+    for (int i = 0; i < chunks.size() && slice.take(); i++) {
+      ChunkEntry entry = chunks.get(i);
+      if (isMovable(entry) && !examine(entry)) {
         return false;
       }
       cursor = entry.handle();
     }
     return true;
+  }
+
+  private void refreshPlan() {
+    if (!isDryRun() || cursor.equals(FIRST)) {
+      plan = measure();
+      plan.nodes().forEach(node -> initialBytes.putIfAbsent(node.server(), node.bytes()));
+    }
+    balanced = plan.remainingBytes() == 0;
+    planIsOld = false;
   }
 
   private void endPass() {
@@ -222,47 +238,64 @@ final class Rebalancer {
   }
 
   /** Returns false if the chunk should move but has to wait. */
-  private boolean examine(ChunkEntry entry, Map<ServerId, Candidate> targets) {
+  private boolean examine(ChunkEntry entry) {
     List<ServerId> holders =
         new ArrayList<>(entry.active().members().stream().map(Member::server).toList());
-    Set<ServerId> occupied = new HashSet<>(replicas.of(entry.handle()).keySet());
-    occupied.addAll(metadata.read(view -> view.stripes().excludedServers(entry)));
-    long bytes = entry.seal().orElseThrow().lengthBytes();
-    Predicate<ServerId> keepsStripeSafe =
-        placer
-            .onSafeRack(entry)
-            .or(server -> placer.rack(server).equals(placer.rack(holders.getFirst())));
-    Predicate<ServerId> accepts =
-        server ->
-            !occupied.contains(server)
-                && keepsStripeSafe.test(server)
-                && hasRoom(targets.get(server), entry);
-    Optional<Move> move = plan.choose(holders, bytes, accepts);
+    Optional<Move> move = choose(entry, holders, _ -> true);
     // A dry run has only one pass, so it takes all of a chunk's moves at once.
     while (isDryRun() && move.isPresent()) {
       plan.apply(move.get());
       count(move.get());
       holders.set(holders.indexOf(move.get().source()), move.get().target());
-      move = plan.choose(holders, bytes, accepts);
+      move = choose(entry, holders, _ -> true);
     }
     if (move.isEmpty()) {
       return true;
     }
     long now = clock.nanos();
-    if (now < nextMoveNanos || !moves.canStart(move.get()) || moves.isStripeBusy(entry.handle())) {
+    if (now < nextMoveNanos || moves.isStripeBusy(entry.handle())) {
+      return false;
+    }
+    Move best = move.get();
+    if (!moves.canStart(best)) {
+      // The emptiest server must not hold up the others that need replicas.
+      move = choose(entry, holders,
+              other -> plan.isUnderfull(other) && moves.canStart(new Move(best.source(), other, best.bytes())));
+    }
+    Optional<Candidate> target = move.map(Move::target).flatMap(placer::candidate);
+    if (move.isEmpty() || target.isEmpty()) {
       return false;
     }
     nextMoveNanos =
         Math.max(nextMoveNanos, now - POLL_NANOS)
-            + (long) (1e9 * Math.max(bytes, MIN_CHARGE_BYTES) / settings.bytesPerSecond());
+            + (long) (1e9 * Math.max(best.bytes(), MIN_CHARGE_BYTES) / settings.bytesPerSecond());
     plan.apply(move.get());
-    moves.start(
-        entry, move.get(), placer.place(Objects.requireNonNull(targets.get(move.get().target()))));
+    moves.start(entry, move.get(), placer.place(target.get()));
     return true;
   }
 
-  private static boolean hasRoom(@Nullable Candidate target, ChunkEntry entry) {
-    return target != null && SpaceReserve.BACKGROUND.room(target) >= entry.spec().capacityBytes();
+  private Optional<Move> choose(ChunkEntry entry, List<ServerId> holders, Predicate<ServerId> accepts) {
+    Set<ServerId> occupied = new HashSet<>(replicas.of(entry.handle()).keySet());
+    occupied.addAll(metadata.read(view -> view.stripes().excludedServers(entry)));
+    minCapacityBytes = Math.min(minCapacityBytes, entry.spec().capacityBytes());
+    List<ServerId> full = new ArrayList<>();
+    Optional<Move> move =
+        plan.choose(
+            holders,
+            entry.seal().orElseThrow().lengthBytes(),
+            placer.safeRacks(entry).or(placer.rack(holders.getFirst())::equals),
+            accepts.and(server -> !occupied.contains(server) && hasRoom(server, entry, full)));
+    full.forEach(plan::excludeTarget);
+    return move;
+  }
+
+  /** Adds the server to {@code full} if it has no room for any of the chunks seen so far. */
+  private boolean hasRoom(ServerId server, ChunkEntry entry, List<ServerId> full) {
+    long room = placer.candidate(server).map(SpaceReserve.BACKGROUND::room).orElse(0L);
+    if (room < minCapacityBytes) {
+      full.add(server);
+    }
+    return room >= entry.spec().capacityBytes();
   }
 
   private boolean isMovable(ChunkEntry entry) {

@@ -183,9 +183,15 @@ public final class ReplicaPlacer {
    * chunk that is not coded, these are all.
    */
   public Predicate<ServerId> onSafeRack(ChunkEntry entry) {
+    Predicate<String> isSafe = safeRacks(entry);
+    return server -> isSafe.test(rack(server));
+  }
+
+  /** Selects the racks of the servers that {@link #onSafeRack} selects. */
+  public Predicate<String> safeRacks(ChunkEntry entry) {
     List<String> racks = racks(restOfStripe(entry));
     int parity = metadata.stripe(entry.handle()).map(stripe -> stripe.scheme().parity()).orElse(1);
-    return server -> Collections.frequency(racks, rack(server)) < parity;
+    return rack -> Collections.frequency(racks, rack) < parity;
   }
 
   /** Selects the servers with which a chunk's remaining replicas are on at least two racks. */
