@@ -2,9 +2,10 @@ package io.leasefs.master.cluster;
 
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ServerId;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
 /**
@@ -21,7 +22,7 @@ public final class LogWitness {
    */
   public record Heard(ServerId server, long ordinal, long term) {}
 
-  private final Map<ServerId, Heard> heard = new TreeMap<>();
+  private final Map<ServerId, Heard> heard = new HashMap<>();
 
   public void clear() {
     heard.clear();
@@ -42,19 +43,14 @@ public final class LogWitness {
    * it is the only master, or has applied an entry that it appended since.
    */
   public Optional<Heard> ahead(long lastApplied, long term) {
-    Heard most = null;
-    for (Heard one : heard.values()) {
-      if ((one.ordinal > lastApplied || one.term > term)
-          && (most == null || one.ordinal > most.ordinal)) {
-        most = one;
-      }
-    }
-    return Optional.ofNullable(most);
+    return heard.values().stream()
+        .filter(one -> one.ordinal > lastApplied || one.term > term)
+        .min(Comparator.comparingLong(Heard::ordinal).reversed().thenComparing(Heard::server));
   }
 
   /** A server whose highest ordinal passes the test. */
   public Optional<Heard> find(LongPredicate ordinal) {
-    return heard.values().stream().filter(one -> ordinal.test(one.ordinal)).findFirst();
+    return heard.values().stream().filter(one -> ordinal.test(one.ordinal)).min(Comparator.comparing(Heard::server));
   }
 
   /** A generation higher than {@code own} and than that of every ordinal and term reported. */

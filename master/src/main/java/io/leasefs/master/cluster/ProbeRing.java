@@ -5,6 +5,7 @@ import io.leasefs.common.api.Heartbeat.ProbeTarget;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -24,9 +25,21 @@ public final class ProbeRing {
   private static final int WITNESSES = 2;
 
   /** A server, with the time of each peer's last complaint about it. */
-  private record Member(Server server, Map<ServerId, Long> failures) {}
+  private static final class Member {
+    final Server server;
+    final Map<ServerId, Long> failures = new TreeMap<>();
+    Member next = this;
 
-  private final NavigableMap<ServerId, Member> ring = new TreeMap<>();
+    Member(Server server) {
+      this.server = server;
+    }
+  }
+
+  private final Map<ServerId, Member> ring = new HashMap<>();
+
+  /** Finds the place of a server that joins. */
+  private final NavigableMap<ServerId, Member> byName = new TreeMap<>();
+
   private final long silenceNanos;
 
   /** A server leaves the ring after this long without a heartbeat. */
@@ -39,8 +52,7 @@ public final class ProbeRing {
     long now = server.lastContactNanos();
     Member self = ring.get(server.id());
     if (self == null || !self.server.equals(server)) {
-      self = new Member(server, new TreeMap<>());
-      ring.put(server.id(), self);
+      self = join(server);
     }
     judge(self, now);
     for (ServerId peer : observed.reached()) {
@@ -58,6 +70,17 @@ public final class ProbeRing {
     }
   }
 
+  private Member join(Server server) {
+    Member member = new Member(server);
+    ring.put(server.id(), member);
+    byName.put(server.id(), member);
+    Map.Entry<ServerId, Member> before = byName.lowerEntry(server.id());
+    Map.Entry<ServerId, Member> after = byName.higherEntry(server.id());
+    (before == null ? byName.lastEntry() : before).getValue().next = member;
+    member.next = (after == null ? byName.firstEntry() : after).getValue();
+    return member;
+  }
+
   private void judge(Member member, long now) {
     long oldest = Math.max(member.server.reachedNanos(), now - Observations.MAX_GAP_NANOS);
     member.failures.values().removeIf(nanos -> nanos < oldest);
@@ -71,19 +94,20 @@ public final class ProbeRing {
    */
   public List<ProbeTarget> targets(ServerId prober, long now) {
     List<ProbeTarget> targets = new ArrayList<>();
-    ServerId last = prober;
+    Member last = ring.get(prober);
     int reachable = 0;
-    while (reachable < TARGETS && targets.size() < MAX_TARGETS && ring.containsKey(prober)) {
-      Map.Entry<ServerId, Member> next = ring.higherEntry(last);
-      Server server = (next == null ? ring.firstEntry() : next).getValue().server;
-      last = server.id();
-      if (last.equals(prober)) {
+    while (last != null && reachable < TARGETS && targets.size() < MAX_TARGETS) {
+      Server server = last.next.server;
+      if (server.id().equals(prober)) {
         break;
       }
       if (now - server.lastContactNanos() > silenceNanos) {
-        ring.remove(last);
+        ring.remove(server.id());
+        byName.remove(server.id());
+        last.next = last.next.next;
       } else {
-        targets.add(new ProbeTarget(last, server.endpoints().internal()));
+        last = last.next;
+        targets.add(new ProbeTarget(server.id(), server.endpoints().internal()));
         reachable += server.isUnreachable() ? 0 : 1;
       }
     }

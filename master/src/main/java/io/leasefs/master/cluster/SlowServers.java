@@ -96,8 +96,8 @@ public final class SlowServers {
 
   /** Records the rates in a server's heartbeat. */
   public void reported(ServerId sender, List<PeerRate> rates, long now) {
-    History from = histories.get(sender);
-    if (from == null || rates.isEmpty()) {
+    History from = rates.isEmpty() ? null : histories.get(sender);
+    if (from == null) {
       return;
     }
     from.sent = new Rate(rates.stream().mapToDouble(PeerRate::bytesPerSecond).sum(), now);
@@ -133,7 +133,9 @@ public final class SlowServers {
   /** Returns a server that has now become slow. Call it about once a second. */
   public Optional<ServerId> tick(Set<ServerId> live, long now) {
     histories.keySet().retainAll(live);
-    live.forEach(server -> histories.computeIfAbsent(server, _ -> new History()));
+    if (histories.size() < live.size()) {
+      live.forEach(server -> histories.computeIfAbsent(server, _ -> new History()));
+    }
     double[] rates =
         histories.values().stream()
             .mapToDouble(one -> one.provenRate(now))
