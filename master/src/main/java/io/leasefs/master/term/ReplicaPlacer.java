@@ -300,24 +300,6 @@ public final class ReplicaPlacer {
     return preferred().countUpTo(1, SpaceNeed.NONE, accepts) > 0;
   }
 
-  /** All targets for a stripe's member. Visits every server. */
-  public List<Candidate> candidatesForMember(ChunkEntry entry, Set<ServerId> without) {
-    return all(forRepair(entry, without), without);
-  }
-
-  /** The servers that can take a replica now, except the given ones. Visits every server. */
-  public List<Candidate> candidates(Set<ServerId> without) {
-    return all(preferred(), without);
-  }
-
-  private List<Candidate> all(CandidateSampler from, Set<ServerId> without) {
-    return servers.all().stream()
-        .map(Server::id)
-        .filter(except(without))
-        .flatMap(server -> Optional.ofNullable(from.find(server)).stream())
-        .toList();
-  }
-
   /** All servers that can store a client's new chunk, including those in maintenance. */
   public List<ServerId> writable(long capacityBytes) {
     SpaceNeed need = SpaceNeed.outside(SpaceReserve.WRITES, capacityBytes);
