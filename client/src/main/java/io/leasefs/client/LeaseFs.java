@@ -871,7 +871,7 @@ public final class LeaseFs implements AutoCloseable {
   /** Returns the chunks that overlap a range of a file, including flushed bytes of an open one. */
   public List<ChunkLocation> locations(String path, long offset, long length) {
     return readers
-        .extents(layout(path))
+        .extents(lookups.layout(path, offset, length))
         .locations(
             offset,
             length,

@@ -3,6 +3,7 @@ package io.leasefs.client.lookup;
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.meta.FileErrors;
+import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.read.FileLengths;
 import io.leasefs.client.read.FileLengths.IfUnavailable;
@@ -22,6 +23,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -126,18 +128,42 @@ public final class Lookups {
     return wholeLayout(what, masters.ask(what, master -> master.layout(file, 0, LIST_PAGE)));
   }
 
+  /** The pages of a layout that cover a range, and the chunk after it if there is one. */
+  public FileLayout layout(String path, long offset, long length) {
+    FilePath parsed = FilePath.parse(path);
+    String what = "layout of " + path;
+    FileLayout page = masters.ask(what, master -> master.layout(parsed, 0, LocationCache.PAGE));
+    LocationCache search = new LocationCache(1);
+    for (int from = 0; ; page = page(what, page, from, LocationCache.PAGE)) {
+      search.put(page, from, 0);
+      from = search.find(page.file(), Math.max(0, offset), 0).missingPage();
+      if (from < 0) {
+        return extend(what, page, chunk -> chunk.fileOffset() - offset >= length);
+      }
+    }
+  }
+
   private FileLayout wholeLayout(String what, FileLayout first) {
+    return extend(what, first, chunk -> false);
+  }
+
+  /** Later pages are requested by id, because the path may name another file by then. */
+  private FileLayout page(String what, FileLayout known, int from, int limit) {
+    return Waits.join(
+        FileErrors.withPath(
+            known.status().path(),
+            masters.router().ask(what, master -> master.layout(known.file(), from, limit))));
+  }
+
+  /** Adds pages until the file ends, or the last chunk is far enough. */
+  private FileLayout extend(String what, FileLayout first, Predicate<ChunkLayout> farEnough) {
     FileLayout page = first;
-    // Later pages are requested by id, because the path may name another file by then.
     FileId file = page.file();
     List<ChunkLayout> chunks = new ArrayList<>(page.chunks());
-    while (!page.complete() && !page.chunks().isEmpty()) {
-      int from = page.nextIndex();
-      page =
-          Waits.join(
-              FileErrors.withPath(
-                  first.status().path(),
-                  masters.router().ask(what, master -> master.layout(file, from, LIST_PAGE))));
+    while (!page.complete()
+        && !page.chunks().isEmpty()
+        && !farEnough.test(chunks.get(chunks.size() - 1))) {
+      page = page(what, first, page.nextIndex(), LIST_PAGE);
       chunks.addAll(page.chunks());
     }
     return new FileLayout(

@@ -5,11 +5,15 @@ import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FileStatus;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Caches file layouts. Each is used for at most the time T after it was requested (protocol,
@@ -22,12 +26,18 @@ public final class LocationCache {
   /** Chunks in a page. */
   public static final int PAGE = 256;
 
+  private static final int MAX_PAGES_PER_FILE = 256;
+
   private final int maxFiles;
   private final MemoryShare memory;
   private final LinkedHashMap<FileId, TreeMap<Integer, Page>> files =
       new LinkedHashMap<>(16, 0.75f, true);
 
-  private record Page(FileLayout layout, long askedAt) {}
+  private record Page(FileLayout layout, int index, long askedAt) {
+    long start() {
+      return layout.chunks().isEmpty() ? 0 : layout.chunks().get(0).fileOffset();
+    }
+  }
 
   /** The result of looking up a file offset. */
   public record Found(
@@ -45,7 +55,7 @@ public final class LocationCache {
   /**
    * Stores a page, unless one that was requested later has arrived first.
    *
-   * @param fromIndex the first requested chunk, which is 0 or follows another page
+   * @param fromIndex the first requested chunk
    * @param askedAt when the request was sent, on this process's clock
    */
   public synchronized void put(FileLayout layout, int fromIndex, long askedAt) {
@@ -54,15 +64,27 @@ public final class LocationCache {
     if (known != null && known.askedAt() > askedAt) {
       return;
     }
-    Page page = new Page(layout, askedAt);
+    if (fromIndex > 0 && layout.chunks().isEmpty()) {
+      files.remove(layout.file()); // It has been truncated.
+      return;
+    }
+    Page page = new Page(layout, fromIndex, askedAt);
     // Pages from before and after a truncation must not be combined.
     Map.Entry<Integer, Page> previous = pages.lowerEntry(fromIndex);
-    if (previous != null && !adjoin(previous.getValue(), page)) {
+    if (previous != null && !agree(previous.getValue(), page)) {
       pages.clear();
     }
     Map.Entry<Integer, Page> next = pages.higherEntry(fromIndex);
-    if (layout.complete() || (next != null && !adjoin(page, next.getValue()))) {
+    if (layout.complete() || (next != null && !agree(page, next.getValue()))) {
       pages.tailMap(fromIndex, false).clear();
+    }
+    if (known == null && pages.size() >= MAX_PAGES_PER_FILE) {
+      // Every search starts from the first page, so that one stays.
+      pages.remove(
+          Collections.min(
+                  pages.tailMap(0, false).entrySet(),
+                  Comparator.comparingLong(entry -> entry.getValue().askedAt()))
+              .getKey());
     }
     pages.put(fromIndex, page);
     while (files.size() > memory.of(maxFiles)) {
@@ -77,27 +99,56 @@ public final class LocationCache {
    * @param notBefore pages requested before this time are ignored
    */
   public synchronized Found find(FileId file, long offset, long notBefore) {
-    Map<Integer, Page> pages = files.get(file);
-    int index = 0;
-    if (pages != null) {
-      while (true) {
-        Page page = pages.get(index);
-        if (page == null) {
-          break;
-        }
-        Optional<ChunkLayout> chunk = within(page.layout(), offset);
-        boolean goesOn = !page.layout().complete();
-        if (chunk.isEmpty() && goesOn) {
-          index = page.layout().nextIndex();
-          continue;
-        }
-        if (page.askedAt() < notBefore) {
-          break;
-        }
-        return new Found(chunk, -1, chunk.isEmpty(), page.askedAt(), sealedEnd(page));
-      }
+    TreeMap<Integer, Page> pages = files.get(file);
+    if (pages == null) {
+      return missing(0);
     }
-    return new Found(Optional.empty(), index, false, 0, 0);
+    Page following = null;
+    for (Page page : pages.descendingMap().values()) {
+      if (page.start() > offset) {
+        following = page;
+        continue;
+      }
+      Optional<ChunkLayout> chunk = within(page.layout(), offset);
+      if (chunk.isEmpty() && !page.layout().complete()) {
+        return missing(estimatePage(page, following, offset));
+      }
+      return page.askedAt() < notBefore
+          ? missing(page.index())
+          : new Found(chunk, -1, chunk.isEmpty(), page.askedAt(), sealedEnd(page));
+    }
+    return missing(0);
+  }
+
+  private static Found missing(int page) {
+    return new Found(Optional.empty(), page, false, 0, 0);
+  }
+
+  /**
+   * Chooses the page to fetch for an offset in the gap after a known page. Chunks usually have
+   * equal lengths, so interpolation finds it at once. Where their lengths differ much, the gap is
+   * halved.
+   */
+  private static int estimatePage(Page before, @Nullable Page following, long offset) {
+    FileStatus status = before.layout().status();
+    int first = before.layout().nextIndex();
+    long start = sealedEnd(before);
+    int count = (following == null ? status.chunkCount() : following.index()) - first;
+    long end = following == null ? status.lengthBytes() : following.start();
+    if (count <= PAGE) {
+      return first;
+    }
+    double average = (double) (end - start) / count;
+    double averageBefore = (double) (start - before.start()) / (first - before.index());
+    int skipped;
+    if (offset >= end) {
+      skipped = count - 1;
+    } else if (average < 2 * averageBefore && averageBefore < 2 * average) {
+      skipped = Math.min(count - 1, (int) ((offset - start) / average));
+    } else {
+      skipped = offset == start ? 0 : count / 2;
+    }
+    return first + skipped - skipped % PAGE;
   }
 
   private static Optional<ChunkLayout> within(FileLayout layout, long offset) {
@@ -122,9 +173,16 @@ public final class LocationCache {
     return sealedEnd(pages.lastEntry().getValue());
   }
 
-  private static boolean adjoin(Page first, Page second) {
-    List<ChunkLayout> chunks = second.layout().chunks();
-    return !chunks.isEmpty() && chunks.get(0).fileOffset() == sealedEnd(first);
+  /** Whether the offsets of two pages, in this order, can be those of one version of the file. */
+  private static boolean agree(Page first, Page second) {
+    if (first.layout().complete()) {
+      return false;
+    }
+    int between = second.index() - first.layout().nextIndex();
+    if (between < 0) { // A page with holes has no fixed number of indexes.
+      return first.start() <= second.start() && second.start() <= sealedEnd(first);
+    }
+    return between == 0 ? second.start() == sealedEnd(first) : second.start() >= sealedEnd(first);
   }
 
   private static long sealedEnd(Page page) {

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.function.BiFunction;
 import java.util.zip.CRC32C;
 
-/** Derives locations and checksums from a whole layout, asking replicas only for what it lacks. */
+/** Derives locations and checksums from a layout, asking replicas only for what it lacks. */
 public final class FileExtents {
   private final List<ChunkLayout> chunks;
   private final AsyncReader reader;

@@ -9,6 +9,7 @@ import io.leasefs.common.model.FileLayout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
 class LocationCacheTest {
@@ -61,6 +62,42 @@ class LocationCacheTest {
     assertThat(found.missingPage()).isEqualTo(LocationCache.PAGE);
     cache.put(layout(List.of(sealed(LocationCache.PAGE)), true), LocationCache.PAGE, 100);
     assertThat(cache.find(Layouts.FILE, LocationCache.PAGE * MIB, 0).chunk()).isPresent();
+  }
+
+  @Test
+  void anyOffsetOfAHugeFileTakesTwoPages() {
+    for (int index : List.of(256, 511, 512, 77_777, 99_999)) {
+      assertThat(pagesToFind(index, i -> i * MIB)).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void chunksOfVeryDifferentLengthsTakeFewPages() {
+    for (int index = 300; index < 100_000; index += 9_900) {
+      assertThat(pagesToFind(index, i -> i + Math.max(0, i - 95_000) * (MIB - 1))).isLessThan(12);
+      assertThat(pagesToFind(index, i -> i + Math.min(i, 5_000) * (MIB - 1))).isLessThan(12);
+    }
+  }
+
+  /** Searches a file of 100,000 chunks with these offsets. */
+  private int pagesToFind(int index, IntFunction<Long> offsets) {
+    int count = 100_000;
+    cache.forget(Layouts.FILE);
+    for (int pages = 0; ; pages++) {
+      LocationCache.Found found = cache.find(Layouts.FILE, offsets.apply(index), 0);
+      if (found.chunk().isPresent()) {
+        assertThat(found.chunk().get().index()).isEqualTo(index);
+        return pages;
+      }
+      int end = Math.min(count, found.missingPage() + LocationCache.PAGE);
+      List<ChunkLayout> chunks = new ArrayList<>();
+      for (int i = found.missingPage(); i < end; i++) {
+        var seal = new ChunkSeal(9, offsets.apply(i + 1) - offsets.apply(i), 0);
+        chunks.add(Layouts.chunk(i, offsets.apply(i), MIB, 1, 0, List.of(1), Optional.of(seal)));
+      }
+      var status = Layouts.status(offsets.apply(count), 0, count);
+      cache.put(new FileLayout(Layouts.FILE, status, chunks, end == count), found.missingPage(), 0);
+    }
   }
 
   @Test
