@@ -29,6 +29,7 @@ import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermTasks;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -198,18 +199,22 @@ public final class StripeConverter {
       waitingInPass = 0;
       slices = 0;
     }
-    List<ChunkEntry> slice =
+    List<ChunkEntry> page =
         dissolver.hasRoom() ? metadata.read(view -> view.chunksAfter(cursor, SLICE)) : List.of();
-    for (int i = 0; i < slice.size() && dissolver.hasRoom(); i++) {
-      cursor = slice.get(i).handle();
-      examine(slice.get(i));
+    Iterator<ChunkEntry> chunks = page.iterator();
+    Slice slice = new Slice(clock, SLICE);
+    while (chunks.hasNext() && dissolver.hasRoom() && slice.take()) {
+      ChunkEntry chunk = chunks.next();
+      cursor = chunk.handle();
+      examine(chunk);
     }
     if (!dissolver.hasRoom()) {
       return;
     }
     slices++;
-    encodesCollected = slice.size() < SLICE || collected.size() >= batchSize();
-    if (slice.size() < SLICE) {
+    boolean passEnded = page.size() < SLICE && !chunks.hasNext();
+    encodesCollected = passEnded || collected.size() >= batchSize();
+    if (passEnded) {
       cursor = FIRST;
       waitingBytes = waitingInPass;
       dissolver.passEnded();
@@ -262,7 +267,10 @@ public final class StripeConverter {
         .isPresent();
   }
 
-  /** A chunk for which no stripe is found stays replicated until a later pass. Returns false if its stripe has to wait for a busy server. */
+  /**
+   * A chunk for which no stripe is found stays replicated until a later pass. Returns false if its
+   * stripe has to wait for a busy server.
+   */
   private boolean encodeLongest() {
     ErasureScheme scheme = collected.first().scheme();
     Map<ChunkHandle, ChunkEntry> window = new LinkedHashMap<>();
