@@ -2,8 +2,6 @@ package io.leasefs.master.replication;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
-import java.util.function.Function;
-import java.util.function.IntSupplier;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ServerId;
@@ -13,6 +11,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
 
 /**
  * Limits concurrent copies by size. A server receives 4 large chunks or 128 small ones at a time.
@@ -70,6 +70,10 @@ final class CopyBudget {
         charge.source().ifPresent(source -> sending.remove(source, charge.units()));
       }
     }
+  }
+
+  boolean isCharged(ChunkHandle chunk) {
+    return charges.containsKey(chunk);
   }
 
   /** Whether the cluster may start no further copy. */

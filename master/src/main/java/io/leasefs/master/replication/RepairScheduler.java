@@ -1,10 +1,5 @@
 package io.leasefs.master.replication;
 
-import java.util.TreeSet;
-import io.leasefs.master.placement.SpaceNeed;
-import io.leasefs.master.term.Slice;
-import java.util.function.BiPredicate;
-import java.util.function.Consumer;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
@@ -16,6 +11,7 @@ import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.placement.RackSizes;
+import io.leasefs.master.placement.SpaceNeed;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.replication.ReplicationPlanner.AddCopy;
 import io.leasefs.master.replication.ReplicationPlanner.Copy;
@@ -30,6 +26,7 @@ import io.leasefs.master.term.ChunkSet;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
+import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -41,6 +38,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -232,6 +232,11 @@ final class RepairScheduler {
     if (members.size() == held) {
       members.forEach((entry, member) -> membership.remove(entry, member, "replaced in part"));
     }
+  }
+
+  /** Whether a copy of the chunk counts against the budget. Only {@link #check} notices its end. */
+  boolean isCharged(ChunkHandle chunk) {
+    return budget.isCharged(chunk);
   }
 
   void forget(ChunkHandle chunk) {
@@ -444,8 +449,7 @@ final class RepairScheduler {
   }
 
   /** A copy waits for a busy server rather than be misplaced, unless it is of a last replica. */
-  private List<Candidate> onSafeRacks(
-      ChunkEntry entry, int priority, List<Candidate> candidates) {
+  private List<Candidate> onSafeRacks(ChunkEntry entry, int priority, List<Candidate> candidates) {
     boolean coded = metadata.stripe(entry.handle()).isPresent();
     if (!coded && priority <= RepairQueue.ENDANGERED) {
       return candidates;
@@ -502,8 +506,8 @@ final class RepairScheduler {
   }
 
   /**
-   * The chunk's own servers that have room, and at least one other if there is one. Leaves out those
-   * where an orphan must be deleted first.
+   * The chunk's own servers that have room, and at least one other if there is one. Leaves out
+   * those where an orphan must be deleted first.
    */
   private Set<ServerId> takers(ChunkEntry entry) {
     if (entry.active().members().stream().noneMatch(member -> canSend(entry, member))) {

@@ -1,9 +1,6 @@
 package io.leasefs.master.replication;
 
 import com.google.common.base.Suppliers;
-import java.util.function.Supplier;
-import io.leasefs.master.replication.CheckQueue.Watch;
-import io.leasefs.master.term.Slice;
 import io.leasefs.common.api.AdminApi.Wait;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.edge.Clock;
@@ -17,6 +14,7 @@ import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.replication.CheckQueue.Watch;
 import io.leasefs.master.restore.Origins;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
@@ -29,18 +27,21 @@ import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ReplicaVerifier;
 import io.leasefs.master.term.ServerView;
+import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermTasks;
 import io.leasefs.server.events.EventSink;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Checks each chunk whose log record, replicas or servers have changed, and passes it on to the
  * health counts, repair and orphan collection. The work is done in short slices behind heartbeats.
- * No replica of a chunk is added or deleted while one of its servers owes a full report. Control loop only.
+ * No replica of a chunk is added or deleted while one of its servers owes a full report. Control
+ * loop only.
  */
 public final class ReplicationMonitor {
   /** Sees every check. The entry is null if the chunk is not in the log. */
@@ -136,7 +137,8 @@ public final class ReplicationMonitor {
             blockRepair);
     membership =
         new MembershipLog(term, metadata, log, tasks, events, chunkUpdates, reconfigurator);
-    misplacement = new Misplacement(settings, metadata, servers, registry, replicas, placer, health, watcher);
+    misplacement =
+        new Misplacement(settings, metadata, servers, registry, replicas, placer, health, watcher);
     readmission =
         new Readmission(
             term,
@@ -248,14 +250,21 @@ public final class ReplicationMonitor {
   /** Catches up on a bounded number of checks; returns whether the counts are now complete. */
   public boolean refresh() {
     long now = clock.nanos();
-    updateServers(now);
+    // In this order, the chunks of a server whose session expires meanwhile are no longer held.
     boolean reportsIn = watcher.reportsIn();
+    updateServers(now);
+    resumeWaiting();
     for (int i = 0; i < REFRESH_SLICES && !queue.isEmpty(); i++) {
       checkSlice(now);
     }
     countSomeHeld(now);
     schedule();
     return reportsIn && queue.isEmpty();
+  }
+
+  /** Like {@link #refresh}, but also requires that no check waits for room in the log. */
+  public boolean hasCheckedAll() {
+    return refresh() && deferred.isEmpty();
   }
 
   public RebalanceLog rebalance() {
@@ -338,7 +347,15 @@ public final class ReplicationMonitor {
 
   /** Returns whether there is more to do at once. */
   private boolean runSlice(long now) {
-    if (!deferred.isEmpty()) {
+    resumeWaiting();
+    checkSlice(now);
+    deleter.refill();
+    verifier.refill();
+    return scheduler.dispatch(now) || !queue.isEmpty();
+  }
+
+  private void resumeWaiting() {
+    if (!deferred.isEmpty() && !membership.isFull()) {
       queue.addWatched(deferred);
       deferred = new ChunkSet();
     }
@@ -346,10 +363,6 @@ public final class ReplicationMonitor {
       queue.addWatched(awaitingAllReports);
       awaitingAllReports = new ChunkSet();
     }
-    checkSlice(now);
-    deleter.refill();
-    verifier.refill();
-    return scheduler.dispatch(now) || !queue.isEmpty();
   }
 
   private void checkSlice(long now) {
@@ -447,7 +460,9 @@ public final class ReplicationMonitor {
 
   private Watch watchFor(ChunkEntry entry, ReplicaCount count, long now) {
     if (ReplicaHealth.isActive(entry)) {
-      return health.isComplete(entry, count, now) ? Watch.OPEN : Watch.ACTIVE;
+      return health.isComplete(entry, count, now) && !scheduler.isCharged(entry.handle())
+          ? Watch.OPEN
+          : Watch.ACTIVE;
     }
     return count.damaged() > 0 || health.awaitsConfirmation(entry.handle())
         ? Watch.TIMED

@@ -190,7 +190,7 @@ public final class TreeCopies {
     reconciled =
         reconciled
             || !metadata.read(view -> view.restores().hasResumed())
-            || (reconfigurator.restored().hasReports() && replication.refresh());
+            || (reconfigurator.restored().hasReports() && replication.hasCheckedAll());
     if (!reconciled) {
       throw new LeaseFsException(
           ErrorCode.STARTING,
