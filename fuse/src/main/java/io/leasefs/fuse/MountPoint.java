@@ -67,30 +67,43 @@ public record MountPoint(Path path) {
 
   /** The device of the topmost mount here, if that is one of LeaseFS. It is not accessed. */
   public Optional<String> device() {
+    return deviceIn(readTable());
+  }
+
+  /** The name that df shows for the topmost mount here, if that is one of LeaseFS. */
+  public Optional<String> source() {
+    return topmostIn(readTable()).map(fields -> fields.get(fields.indexOf("-") + 2));
+  }
+
+  Optional<String> deviceIn(String table) {
+    return topmostIn(table).map(fields -> fields.get(2));
+  }
+
+  private static String readTable() {
     // Unlike a channel, this stream also works after an interrupt.
     try (InputStream table = new FileInputStream("/proc/self/mountinfo")) {
-      return deviceIn(new String(table.readAllBytes(), UTF_8));
+      return new String(table.readAllBytes(), UTF_8);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }
   }
 
-  /** Line format: id, parent, device, root, mount point, options, any tags, "-", type. */
-  Optional<String> deviceIn(String table) {
+  /** Line format: id, parent, device, root, mount point, options, any tags, "-", type, source. */
+  private Optional<List<String>> topmostIn(String table) {
     String escaped =
         path.toString()
             .replace("\\", "\\134")
             .replace(" ", "\\040")
             .replace("\t", "\\011")
             .replace("\n", "\\012");
-    Optional<String> device = Optional.empty();
+    Optional<List<String>> topmost = Optional.empty();
     for (String line : Splitter.on('\n').omitEmptyStrings().split(table)) {
       List<String> fields = Splitter.on(' ').splitToList(line);
       if (fields.get(4).equals(escaped)) {
-        device = line.contains(" - fuse.leasefs ") ? Optional.of(fields.get(2)) : Optional.empty();
+        topmost = line.contains(" - fuse.leasefs ") ? Optional.of(fields) : Optional.empty();
       }
     }
-    return device;
+    return topmost;
   }
 
   void detachDead() {

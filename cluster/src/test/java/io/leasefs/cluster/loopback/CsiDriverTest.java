@@ -75,10 +75,12 @@ class CsiDriverTest {
     for (String role : PROCESSES.keySet()) {
       kill(role);
     }
-    MOUNTED.stream()
-        .map(MountPoint::new)
-        .filter(point -> point.device().isPresent())
-        .forEach(MountPoint::detach);
+    for (Path path : MOUNTED) {
+      MountPoint point = new MountPoint(path);
+      while (point.device().isPresent()) {
+        point.detach();
+      }
+    }
     try (var _ = cluster) {
       fs.close();
     }
@@ -132,6 +134,23 @@ class CsiDriverTest {
     assertThatThrownBy(() -> Files.createFile(reader.resolve("new")))
         .hasMessageContaining("Read-only");
     assertThat(writer).doesNotExist();
+  }
+
+  @Test
+  void nodesOwnDirectoryStaysCoveredWhileABindMountIsReplaced() throws Exception {
+    stage("covered");
+    Path pod = publish("covered", "covered pod", false);
+    MountPoint point = new MountPoint(pod);
+    point.detach();
+    assertThatThrownBy(() -> Files.createFile(pod.resolve("f")))
+        .hasMessageContaining("not connected");
+
+    publish("covered", "covered pod", true);
+    publish("covered", "covered pod", false);
+    Files.createFile(pod.resolve("f"));
+    unpublish("covered", pod);
+    assertThat(point.device()).isEmpty();
+    assertThat(fs.stat("/volumes/covered/f").lengthBytes()).isZero();
   }
 
   @Test

@@ -27,6 +27,7 @@ public interface HostMounts {
 
   /**
    * Mounts the source at the target in place of any earlier one. It has its flags from the start.
+   * Between the two mounts, every access to the target fails.
    */
   void bind(Path source, Path target, MountFlags flags) throws IOException;
 

@@ -15,6 +15,8 @@ public final class LinuxMounts implements HostMounts {
   /** A read of the mount table may miss entries during an unmount, which must not end a session. */
   private static final int TABLE_READS = 3;
 
+  private static final String PLACEHOLDER = "leasefs-placeholder";
+
   private final LeaseFsConfig config;
   private final Path scratch;
 
@@ -79,10 +81,28 @@ public final class LinuxMounts implements HostMounts {
         throw new IOException(source + ": is no longer mounted");
       }
       MountCall.mount(source, scratch, MountCall.MS_BIND | MountCall.MS_REMOUNT | restrictions);
-      detach(target);
+      leaveOnlyPlaceholder(target);
       MountCall.mount(scratch, target, MountCall.MS_BIND);
     } finally {
       new MountPoint(scratch).detach();
+    }
+  }
+
+  /**
+   * A dead mount lies under each bind mount. A container that starts while the bind mount is being
+   * replaced gets errors from it, instead of writing to the node's disk. Its type is that of
+   * LeaseFS, so that mounters of earlier releases remove it too.
+   *
+   * <p>The earlier bind mount cannot serve this purpose: a mount on top of it would propagate to
+   * the other pods of the volume, whose flags may differ.
+   */
+  private static void leaveOnlyPlaceholder(Path target) throws IOException {
+    MountPoint point = new MountPoint(target);
+    while (point.source().filter(source -> !source.equals(PLACEHOLDER)).isPresent()) {
+      point.detach();
+    }
+    if (point.source().isEmpty()) {
+      MountCall.mountDead(PLACEHOLDER, target);
     }
   }
 

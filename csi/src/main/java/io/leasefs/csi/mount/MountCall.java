@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.leasefs.fuse.kernel.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -36,13 +37,31 @@ final class MountCall {
   private MountCall() {}
 
   static void mount(Path source, Path target, long flags) throws IOException {
+    mount(source.toString(), target, "none", flags, "");
+  }
+
+  /** Mounts a FUSE session and ends it at once, so that every access fails with ENOTCONN. */
+  static void mountDead(String name, Path target) throws IOException {
+    int session = Libc.open(Path.of("/dev/fuse"));
+    try {
+      String options = "fd=" + session + ",rootmode=40000,user_id=0,group_id=0,allow_other";
+      mount(name, target, "fuse.leasefs", MS_NOSUID | MS_NODEV, options);
+    } finally {
+      Libc.close(session);
+    }
+  }
+
+  private static void mount(String source, Path target, String type, long flags, String options)
+      throws IOException {
     int errno;
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment state = arena.allocate(STATE);
-      MemorySegment from = arena.allocateFrom(source.toString());
+      MemorySegment from = arena.allocateFrom(source);
       MemorySegment to = arena.allocateFrom(target.toString());
       int result =
-          (int) MOUNT.invokeExact(state, from, to, MemorySegment.NULL, flags, MemorySegment.NULL);
+          (int)
+              MOUNT.invokeExact(
+                  state, from, to, arena.allocateFrom(type), flags, arena.allocateFrom(options));
       errno = result == 0 ? 0 : state.get(JAVA_INT, ERRNO);
     } catch (Throwable failure) {
       throw new IllegalStateException("native call failed", failure);

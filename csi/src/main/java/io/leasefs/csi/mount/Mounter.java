@@ -218,7 +218,7 @@ public final class Mounter implements AutoCloseable {
     for (Map.Entry<String, MountFlags> target : volume.targets().entrySet()) {
       Path path = Path.of(target.getKey());
       if (isReplaced(volume.id(), host.deviceAt(path))) {
-        // Binding again would expose the node's own directory for a moment.
+        // Binding again would fail a container that starts at that moment.
         detachDeadSubPaths(volume, path);
       } else if (exists(path)) {
         bind(volume, path, target.getValue());

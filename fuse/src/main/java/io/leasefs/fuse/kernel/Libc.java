@@ -1,5 +1,6 @@
 package io.leasefs.fuse.kernel;
 
+import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -17,12 +18,30 @@ public final class Libc {
   private static final NativeFunction FREE = new NativeFunction(LIBRARY, "free", 1);
   private static final int MNT_DETACH = 2;
   private static final int UMOUNT_NOFOLLOW = 8;
+  private static final int O_RDWR = 2;
+  private static final int O_CLOEXEC = 0x80000;
 
   private Libc() {}
 
   /** Leaves the process group and the terminal, unless this process leads that group. */
   public static void startSession() {
     function("setsid", 0).call();
+  }
+
+  /** Opens an existing file for reading and writing, and returns the number of its descriptor. */
+  public static int open(Path file) throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      long path = arena.allocateFrom(file.toString()).address();
+      int descriptor = function("open", 2).callForInt(path, O_RDWR | O_CLOEXEC);
+      if (descriptor < 0) {
+        throw new IOException(file + ": cannot be opened");
+      }
+      return descriptor;
+    }
+  }
+
+  public static void close(int descriptor) {
+    function("close", 1).call(descriptor);
   }
 
   /** Unmounts lazily, without a request to the file system. Returns whether it was permitted. */
