@@ -222,9 +222,7 @@ public final class CacheGate implements ProposalGate {
       FlushRequest flush = table.delegations().flushFor(session);
       admit(
           reply,
-          more ->
-              flush.advance(
-                  Iterables.getOnlyElement(resolve(_ -> List.of(scope))), more, clock.nanos()),
+          more -> reply.isDone() ? null : flush.advance(resolve(scope), more, clock.nanos()),
           () -> {
             if (!reply.isDone()) {
               lookup.run();
@@ -249,6 +247,10 @@ public final class CacheGate implements ProposalGate {
           pending.remove(tree);
           request.run();
         });
+  }
+
+  private Scope resolve(Scope scope) {
+    return Iterables.getOnlyElement(resolve(_ -> List.of(scope)));
   }
 
   private Set<Scope> resolve(Function<StateView, List<Scope>> reach) {

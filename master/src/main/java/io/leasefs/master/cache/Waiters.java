@@ -41,7 +41,6 @@ final class Waiters {
   private final TermTasks tasks;
   private final Supplier<Slice> slices;
   private final Runnable publish;
-  private final SlicedJob checking;
 
   /** Each waiter that is not due, under one of the holders that block it. */
   private final Map<CacheHolder, List<Waiter>> byHolder = new LinkedHashMap<>();
@@ -49,6 +48,7 @@ final class Waiters {
   /** Those whose holder has answered or ended, and those with more to revoke. */
   private final Queue<Waiter> due = new ArrayDeque<>();
 
+  private int queuedChecks;
   private int count;
   private long delayed;
 
@@ -59,7 +59,6 @@ final class Waiters {
     this.tasks = tasks;
     this.slices = slices;
     this.publish = publish;
-    this.checking = new SlicedJob(tasks, this::checkSome);
   }
 
   void enter(Waiter waiter) {
@@ -84,8 +83,15 @@ final class Waiters {
         due.addAll(waiters);
       }
     }
-    if (!due.isEmpty()) {
-      checking.run();
+    try {
+      if (queuedChecks == 0 && !due.isEmpty()) {
+        Slice slice = slices.get();
+        for (int left = due.size(); left > 0 && slice.take(); left--) {
+          checkNext();
+        }
+      }
+    } finally {
+      queueChecks();
     }
   }
 
@@ -124,14 +130,23 @@ final class Waiters {
         .toList();
   }
 
-  private boolean checkSome() {
-    Slice slice = slices.get();
-    for (int left = due.size(); left > 0 && slice.take(); left--) {
+  /** Each due waiter gets a task, so that it has the same share of the loop as a new request. */
+  private void queueChecks() {
+    for (; queuedChecks < due.size(); queuedChecks++) {
+      tasks.background(
+          () -> {
+            queuedChecks--;
+            checkNext();
+            publish.run();
+          });
+    }
+  }
+
+  private void checkNext() {
+    if (!due.isEmpty()) {
       count--;
       proceedOrWait(due.remove());
     }
-    publish.run();
-    return due.isEmpty();
   }
 
   private boolean proceedOrWait(Waiter waiter) {
@@ -145,7 +160,7 @@ final class Waiters {
       byHolder.computeIfAbsent(holder, _ -> new ArrayList<>()).add(waiter);
     } else {
       due.add(waiter);
-      checking.runLater();
+      queueChecks();
     }
     return false;
   }

@@ -1,6 +1,8 @@
 package io.leasefs.master.lease;
 
 import io.leasefs.common.model.FilePath;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /** One delegated directory. Only {@link DelegationTable} changes it. */
@@ -20,6 +22,12 @@ final class Delegation {
   /** The number of the holder's latest revocation that demands a flush of it. */
   long lastFlush;
 
+  /** For each unacknowledged flush, the number of a lookup that arrived before it was sent. */
+  final Deque<Long> flushingFor = new ArrayDeque<>(0);
+
+  /** The lookups up to this number need no further flush. */
+  long flushedFor;
+
   boolean recalled;
   boolean ended;
 
@@ -32,6 +40,6 @@ final class Delegation {
 
   /** Whether its holder has yet to return or flush it. */
   boolean isWanted() {
-    return recalled || lastFlush > holder.acknowledged();
+    return recalled || !flushingFor.isEmpty();
   }
 }

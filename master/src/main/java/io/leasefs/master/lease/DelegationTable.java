@@ -52,6 +52,7 @@ public final class DelegationTable {
   private final Listener listener;
   private long bytes;
   private long grants;
+  private long lookups;
 
   DelegationTable(
       CacheHolders holders,
@@ -178,27 +179,32 @@ public final class DelegationTable {
 
   /** Begins a lookup, which may belong to a session. */
   public FlushRequest flushFor(Optional<Caching.Session> reader) {
-    return new FlushRequest(this, holders, reader, grants);
+    lookups++;
+    return new FlushRequest(this, holders, reader, lookups, grants);
   }
 
   /**
-   * Returns the number of the revocation to wait for. Readers share one until it has been sent.
+   * Demands a flush or a return for this lookup. Readers share a flush until it has been sent.
    *
    * @param byOwnClient a holder that asks for shared leases there has stopped using the delegation
    */
-  long demandFlush(Delegation delegation, boolean byOwnClient, long now) {
-    CacheHolder holder = delegation.holder;
-    if (delegation.lastFlush <= holder.sent()) {
-      ReadPressure pressure = delegation.pressure;
-      if (pressure == null || byOwnClient || pressure.isExcessiveAfterFlush(now)) {
-        demandReturn(delegation, Demand.RETURN);
-      } else {
-        holder.add(new CacheRevocation.Recall(delegation, Demand.FLUSH));
-        delegation.lastFlush = holder.revocations();
-        onRevocation.accept(holder);
-      }
+  void demandFlush(Delegation delegation, long lookup, boolean byOwnClient, long now) {
+    if (!delegation.flushingFor.isEmpty() && delegation.flushingFor.getLast() >= lookup) {
+      return;
     }
-    return holder.revocations();
+    CacheHolder holder = delegation.holder;
+    ReadPressure pressure = delegation.pressure;
+    if (delegation.lastFlush > holder.sent()) {
+      delegation.flushingFor.removeLast();
+      delegation.flushingFor.addLast(lookups);
+    } else if (pressure == null || byOwnClient || pressure.isExcessiveAfterFlush(now)) {
+      demandReturn(delegation, Demand.RETURN);
+    } else {
+      holder.add(new CacheRevocation.Recall(delegation, Demand.FLUSH));
+      delegation.lastFlush = holder.revocations();
+      delegation.flushingFor.addLast(lookups);
+      onRevocation.accept(holder);
+    }
   }
 
   long grants() {
@@ -210,7 +216,9 @@ public final class DelegationTable {
   }
 
   void acknowledged(CacheRevocation.Recall recall) {
-    if (recall.demand() != Demand.FLUSH) {
+    if (recall.demand() == Demand.FLUSH) {
+      recall.delegation().flushedFor = recall.delegation().flushingFor.removeFirst();
+    } else {
       drop(recall.delegation());
     }
   }

@@ -3,9 +3,7 @@ package io.leasefs.master.lease;
 import io.leasefs.common.api.Caching;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.Iterator;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -23,8 +21,8 @@ public final class FlushRequest {
   private final Optional<Caching.Session> reader;
   private final long lastEarlierGrant;
 
-  /** The number of the revocation that the holder of each delegation must acknowledge. */
-  private final Map<Delegation, Long> flushes = new HashMap<>();
+  /** Counts the lookups of this term. */
+  private final long number;
 
   // The current pass. There is none while its scope is null.
   private @Nullable Scope passScope;
@@ -36,7 +34,9 @@ public final class FlushRequest {
       DelegationTable table,
       CacheHolders holders,
       Optional<Caching.Session> reader,
+      long number,
       long lastEarlierGrant) {
+    this.number = number;
     this.table = table;
     this.holders = holders;
     this.reader = reader;
@@ -96,12 +96,12 @@ public final class FlushRequest {
 
   private boolean awaitsFlush(Delegation delegation, long now) {
     CacheHolder holder = delegation.holder;
-    if (delegation.ended || isReader(holder)) {
+    if (delegation.ended || delegation.flushedFor >= number || isReader(holder)) {
       return false;
     }
     boolean ownClient = reader.filter(own -> holder.session().isOf(own.client())).isPresent();
-    return holder.acknowledged()
-        < flushes.computeIfAbsent(delegation, _ -> table.demandFlush(delegation, ownClient, now));
+    table.demandFlush(delegation, number, ownClient, now);
+    return true;
   }
 
   private boolean isReader(CacheHolder holder) {

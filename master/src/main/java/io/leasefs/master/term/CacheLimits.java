@@ -29,7 +29,7 @@ public record CacheLimits(long leaseBytes, int sessions, int sessionsPerIdentity
   /** A session keeps one call open, and its user needs calls for other requests too. */
   private static final int CALLS_PER_SESSION = 4;
 
-  private static final int SLICE_ITEMS = 16_384;
+  private static final int SLICE_ITEMS = 2_048;
 
   /** The limits for this heap, and this limit on the open calls of one identity. */
   public static CacheLimits of(long heapBytes, long callsPerIdentity) {

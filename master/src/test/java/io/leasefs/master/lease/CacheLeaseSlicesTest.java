@@ -110,6 +110,25 @@ class CacheLeaseSlicesTest {
     assertThat(flush.advance(scope, slice(1), 0)).isNull();
   }
 
+  @Test
+  void lookupsShareAFlushOnlyUntilItIsSent() {
+    Scope scope = new Scope(new FilePath("/a"), false);
+    CacheHolder holder = holding("/a");
+    delegations.flushFor(Optional.empty()).advance(scope, slice(1), 0);
+    FlushRequest early = delegations.flushFor(Optional.empty());
+    assertThat(early.advance(scope, slice(1), 0)).isSameAs(holder);
+    assertThat(holder.send(0, 0)).hasSize(1);
+    FlushRequest late = delegations.flushFor(Optional.empty());
+    assertThat(late.advance(scope, slice(1), 0)).isSameAs(holder);
+
+    table.renew(holder, 1, 0);
+
+    assertThat(early.advance(scope, slice(1), 0)).isNull();
+    assertThat(late.advance(scope, slice(1), 0)).isSameAs(holder);
+    assertThat(acknowledge(holder)).hasSize(1);
+    assertThat(late.advance(scope, slice(1), 0)).isNull();
+  }
+
   private void step(Client client, FilePath path) {
     switch (random.nextInt(24)) {
       case 0 -> {
