@@ -85,6 +85,7 @@ public final class HeartbeatService {
   private final Runnable onRollback;
   private final ReportProcessor reports;
   private final ProbeRing probes;
+  private final Backlog<Stream> replies;
   private final Backlog<ServerId> updates;
   private final Backlog<ServerId> repeats;
 
@@ -140,8 +141,9 @@ public final class HeartbeatService {
     this.reconfigurator = reconfigurator;
     this.onRollback = onRollback;
     this.probes = new ProbeRing(settings.terms().ttlNanos());
-    this.updates = new Backlog<>(clock, tasks::background, this::sendUpdates);
-    this.repeats = new Backlog<>(clock, tasks::background, this::sendAgain);
+    this.replies = new Backlog<>(clock, tasks::urgent, this::answer);
+    this.updates = new Backlog<>(clock, tasks::urgent, this::sendUpdates);
+    this.repeats = new Backlog<>(clock, tasks::urgent, this::sendAgain);
     this.reports =
         new ReportProcessor(
             settings, clock, term, tasks, events, registry, replicas, this::answerServer);
@@ -395,7 +397,7 @@ public final class HeartbeatService {
 
   private void backed(Stream stream, Request request) {
     stream.backed = request;
-    answer(stream);
+    replies.addAll(List.of(stream));
   }
 
   /** When the next barrier may start, if one is needed. */

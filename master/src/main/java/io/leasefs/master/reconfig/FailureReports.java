@@ -63,8 +63,8 @@ public final class FailureReports {
     this.servers = servers;
     this.driver = driver;
     this.requests = requests;
-    this.blameChecks = new Backlog<>(clock, tasks::background, this::checkBlame);
-    this.silenceChecks = new Backlog<>(clock, tasks::background, this::checkSilence);
+    this.blameChecks = new Backlog<>(clock, tasks::urgent, this::checkBlame);
+    this.silenceChecks = new Backlog<>(clock, tasks::urgent, this::checkSilence);
   }
 
   /** A member reports a broken pipeline, or a recovery source reports a failed target. */

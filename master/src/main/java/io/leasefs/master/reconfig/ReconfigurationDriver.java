@@ -110,7 +110,7 @@ public final class ReconfigurationDriver {
     this.slots = slots;
     this.fences = fences;
     this.restored = restored;
-    this.checks = new Backlog<>(clock, tasks::background, this::check);
+    this.checks = new Backlog<>(clock, tasks::urgent, this::check);
     this.awaited = new AwaitedServers(servers);
   }
 

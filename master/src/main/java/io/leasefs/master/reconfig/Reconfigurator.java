@@ -127,9 +127,9 @@ public final class Reconfigurator {
             requests,
             this::sync);
     this.waiters = new ChunkWaiters(settings, term, metadata);
-    this.adoptions = new Backlog<>(clock, tasks::background, this::adopt);
-    this.syncs = new Backlog<>(clock, tasks::background, this::sync);
-    this.lostLeases = new Backlog<>(clock, tasks::background, this::replacePrimary);
+    this.adoptions = new Backlog<>(clock, tasks::urgent, this::adopt);
+    this.syncs = new Backlog<>(clock, tasks::urgent, this::sync);
+    this.lostLeases = new Backlog<>(clock, tasks::urgent, this::replacePrimary);
   }
 
   /** Begins to adopt the leases and pending reconfigurations of earlier terms. */

@@ -36,7 +36,7 @@ final class SilentHolders {
     this.pauses = pauses;
     this.leaseTable = leaseTable;
     this.failOver = failOver;
-    this.expiring = new Backlog<>(clock, tasks::background, this::failOverIfSilent);
+    this.expiring = new Backlog<>(clock, tasks::urgent, this::failOverIfSilent);
   }
 
   /** Watches the session until it ends. */

@@ -9,30 +9,30 @@ import java.util.function.Consumer;
 
 /**
  * Applies one action to many items without holding up the control loop. As many as fit in a {@link
- * Slice} are handled at once, and the rest in background tasks. An item that is waiting is not
- * added again, so the action must read the current state. Control loop only.
+ * Slice} are handled at once, and the rest in later tasks. An item that is waiting is not added
+ * again, so the action must read the current state. Control loop only.
  */
 public final class Backlog<T> {
   private static final int SLICE_ITEMS = 1_024;
 
-  /** Calls within this time share a slice, because they may all come from one task. */
-  private static final long SHARED_SLICE_NANOS = 20_000_000;
+  /** A call this soon after the last work shares its slice, because it may be in the same task. */
+  private static final long SHARED_SLICE_NANOS = 1_000_000;
 
   /** Limits {@link #poll} to 10,000 items per second. */
   private static final long POLL_NANOS_PER_ITEM = 100_000;
 
   private final SequencedSet<T> waiting = new LinkedHashSet<>();
   private final Clock clock;
-  private final Executor background;
+  private final Executor later;
   private final Consumer<T> action;
   private Slice slice;
   private long sharedUntilNanos = Long.MIN_VALUE;
   private long nextPollNanos = Long.MIN_VALUE;
   private boolean scheduled;
 
-  public Backlog(Clock clock, Executor background, Consumer<T> action) {
+  public Backlog(Clock clock, Executor later, Consumer<T> action) {
     this.clock = clock;
-    this.background = background;
+    this.later = later;
     this.action = action;
     this.slice = new Slice(clock, SLICE_ITEMS);
   }
@@ -77,11 +77,12 @@ public final class Backlog<T> {
     try {
       while (!waiting.isEmpty() && slice.take()) {
         action.accept(waiting.removeFirst());
+        sharedUntilNanos = clock.nanos() + SHARED_SLICE_NANOS;
       }
     } finally {
       if (!waiting.isEmpty() && !scheduled) {
         scheduled = true;
-        background.execute(this::resume);
+        later.execute(this::resume);
       }
     }
   }

@@ -15,6 +15,11 @@ public final class TermTasks {
     this.scheduler = scheduler;
   }
 
+  /** Runs a short task in turn with heartbeats and ahead of requests, if the term lasts. */
+  public void urgent(Runnable task) {
+    queue.urgent(inThisTerm(task));
+  }
+
   /** Runs a short task behind heartbeats and queued requests, if the term lasts. */
   public void background(Runnable task) {
     queue.background(inThisTerm(task));
