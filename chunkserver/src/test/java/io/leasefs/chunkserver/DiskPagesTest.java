@@ -22,7 +22,8 @@ class DiskPagesTest {
       }
     }
     DiskPages.Listing<Long> listing =
-        (disk, after, limit) -> disks.get(disk).tailSet(after, false).stream().limit(limit).toList();
+        (disk, after, limit) ->
+            disks.get(disk).tailSet(after, false).stream().limit(limit).toList();
 
     for (long after = 0; after < 30_000; after += 4_096) {
       List<Long> read =

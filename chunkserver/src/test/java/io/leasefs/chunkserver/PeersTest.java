@@ -2,28 +2,27 @@ package io.leasefs.chunkserver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.common.model.ReplicaId;
-import io.leasefs.common.model.DiskId;
-import io.leasefs.common.model.Member;
-import io.leasefs.common.model.ServerAddress;
-import java.util.stream.IntStream;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.lang.reflect.Proxy;
-import io.leasefs.common.api.ChunkApi;
 import io.leasefs.chunkserver.pipeline.FlightBudget;
 import io.leasefs.chunkserver.pipeline.PayloadReferences;
-import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.chunkserver.pipeline.PeerInbox;
 import io.leasefs.chunkserver.pipeline.Peers;
+import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.peer.FailureDetector;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class PeersTest {
@@ -50,7 +49,17 @@ class PeersTest {
       };
 
   private final ChunkHandle chunk = new ChunkHandle(7);
-  private final Peers peers = new Peers(server(0), (_, _) -> remote(), new FailureDetector(time, Optional.of(server(0))), time, time, inbox, new FlightBudget(1), new PayloadReferences(_ -> {}), 1 << 20);
+  private final Peers peers =
+      new Peers(
+          server(0),
+          (_, _) -> remote(),
+          new FailureDetector(time, Optional.of(server(0))),
+          time,
+          time,
+          inbox,
+          new FlightBudget(1),
+          new PayloadReferences(_ -> {}),
+          1 << 20);
 
   @Test
   void droppedMessageIsReportedOnlyToItsOwnReplica() {
@@ -63,7 +72,10 @@ class PeersTest {
   @Test
   void streamCarriesOnlyTheAddressesOfItsChainsAndRepeatsThemAfterAChange() {
     IntStream.range(0, 1_000).forEach(number -> learn(number, 1));
-    List<Member> chain = IntStream.range(0, 3).mapToObj(number -> new Member(server(number), new DiskId("disk"), new ReplicaId(1))).toList();
+    List<Member> chain =
+        IntStream.range(0, 3)
+            .mapToObj(number -> new Member(server(number), new DiskId("disk"), new ReplicaId(1)))
+            .toList();
     PeerMessage query = new PeerMessage.PromiseQuery(chunk, 1, 1, chain);
 
     peers.send(server(1), query);
@@ -71,7 +83,11 @@ class PeersTest {
     learn(2, 2);
     peers.send(server(1), query);
 
-    assertThat(open.getFirst().introductions).containsExactly(Set.of(server(0)), Set.of(server(1), server(2)), Set.of(server(0), server(1), server(2)));
+    assertThat(open.getFirst().introductions)
+        .containsExactly(
+            Set.of(server(0)),
+            Set.of(server(1), server(2)),
+            Set.of(server(0), server(1), server(2)));
   }
 
   @Test
@@ -101,15 +117,19 @@ class PeersTest {
   }
 
   private ChunkApi remote() {
-    return (ChunkApi) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {ChunkApi.class},
-        (_, method, _) -> switch (method.getName()) {
-          case "peer" -> {
-            open.add(new RecordingStream());
-            yield open.getLast();
-          }
-          case "receivedBytes" -> 0L;
-          default -> new CompletableFuture<>();
-        });
+    return (ChunkApi)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {ChunkApi.class},
+            (_, method, _) ->
+                switch (method.getName()) {
+                  case "peer" -> {
+                    open.add(new RecordingStream());
+                    yield open.getLast();
+                  }
+                  case "receivedBytes" -> 0L;
+                  default -> new CompletableFuture<>();
+                });
   }
 
   private final class RecordingStream implements ChunkApi.PeerStream {

@@ -50,7 +50,9 @@ public final class LogWitness {
 
   /** A server whose highest ordinal passes the test. */
   public Optional<Heard> find(LongPredicate ordinal) {
-    return heard.values().stream().filter(one -> ordinal.test(one.ordinal)).min(Comparator.comparing(Heard::server));
+    return heard.values().stream()
+        .filter(one -> ordinal.test(one.ordinal))
+        .min(Comparator.comparing(Heard::server));
   }
 
   /** A generation higher than {@code own} and than that of every ordinal and term reported. */

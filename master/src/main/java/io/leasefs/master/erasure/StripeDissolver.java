@@ -126,7 +126,8 @@ final class StripeDissolver {
   }
 
   private boolean mayStart() {
-    return running.size() < Math.max(MIN_RUNNING, servers.inServiceCount() / SERVERS_PER_CONVERSION);
+    return running.size()
+        < Math.max(MIN_RUNNING, servers.inServiceCount() / SERVERS_PER_CONVERSION);
   }
 
   private void end(ChunkHandle id) {

@@ -153,7 +153,8 @@ final class StripeEncoder {
     Encoding encoding = new Encoding(scheme, data, clock.nanos());
     data.forEach(replica -> encoding.servers.add(replica.member().server()));
     List<Candidate> targets =
-        placer.chooseForParity(scheme.parity(), encoding.lengths().max().orElseThrow(), encoding.servers);
+        placer.chooseForParity(
+            scheme.parity(), encoding.lengths().max().orElseThrow(), encoding.servers);
     if (targets.size() < scheme.parity()) {
       return true;
     }

@@ -69,7 +69,11 @@ public final class BalancePlan {
   }
 
   /** As above, but only to the accepted racks. */
-  public Optional<Move> choose(List<ServerId> holders, long bytes, Predicate<String> acceptsRack, Predicate<ServerId> accepts) {
+  public Optional<Move> choose(
+      List<ServerId> holders,
+      long bytes,
+      Predicate<String> acceptsRack,
+      Predicate<ServerId> accepts) {
     if (bytes == 0 || !nodes.keySet().containsAll(holders)) {
       return Optional.empty();
     }
@@ -94,7 +98,8 @@ public final class BalancePlan {
   }
 
   /** Searches only up to the loads at which a move from this source can be an improvement. */
-  private Optional<EmptiestFirst.Entry> emptiestTarget(Node source, long bytes, Predicate<String> racks, Predicate<ServerId> accepts) {
+  private Optional<EmptiestFirst.Entry> emptiestTarget(
+      Node source, long bytes, Predicate<String> racks, Predicate<ServerId> accepts) {
     double maxLoad = source.loadWith(-bytes / 2.0) - bytes / 2.0 / maxCapacityBytes;
     if (source.load() <= meanLoad + tolerance) {
       maxLoad = Math.min(maxLoad, meanLoad - tolerance);
@@ -102,7 +107,9 @@ public final class BalancePlan {
     // A move between two servers on one side of the mean would have to be followed by another. A
     // rack that cannot reach the cluster's mean is still evened out around its own.
     Optional<EmptiestFirst.Entry> target =
-        source.load() >= meanLoad ? targets.first(racks, Math.min(maxLoad, meanLoad), accepts) : Optional.empty();
+        source.load() >= meanLoad
+            ? targets.first(racks, Math.min(maxLoad, meanLoad), accepts)
+            : Optional.empty();
     double rackLoad = rackLoad(source.rack());
     return target.isEmpty() && source.load() >= rackLoad && racks.test(source.rack())
         ? targets.firstOn(source.rack(), Math.min(maxLoad, rackLoad), accepts)

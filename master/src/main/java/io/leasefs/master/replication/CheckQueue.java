@@ -1,21 +1,20 @@
 package io.leasefs.master.replication;
 
-import io.leasefs.master.replication.ChunkScans.Scan;
-import java.util.LinkedHashMap;
-import java.util.HashMap;
-import java.util.EnumMap;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
+import io.leasefs.master.replication.ChunkScans.Scan;
 import io.leasefs.master.term.ChunkSet;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**

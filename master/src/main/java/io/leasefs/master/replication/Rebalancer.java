@@ -199,7 +199,8 @@ final class Rebalancer {
     if (planIsOld) {
       refreshPlan();
     }
-    List<ChunkEntry> chunks = balanced ? List.of() : metadata.read(view -> view.chunksAfter(cursor, SLICE));
+    List<ChunkEntry> chunks =
+        balanced ? List.of() : metadata.read(view -> view.chunksAfter(cursor, SLICE));
     if (chunks.isEmpty()) {
       endPass();
       return false;
@@ -259,8 +260,13 @@ final class Rebalancer {
     Move best = move.get();
     if (!moves.canStart(best)) {
       // The emptiest server must not hold up the others that need replicas.
-      move = choose(entry, holders,
-              other -> plan.isUnderfull(other) && moves.canStart(new Move(best.source(), other, best.bytes())));
+      move =
+          choose(
+              entry,
+              holders,
+              other ->
+                  plan.isUnderfull(other)
+                      && moves.canStart(new Move(best.source(), other, best.bytes())));
     }
     Optional<Candidate> target = move.map(Move::target).flatMap(placer::candidate);
     if (move.isEmpty() || target.isEmpty()) {
@@ -274,7 +280,8 @@ final class Rebalancer {
     return true;
   }
 
-  private Optional<Move> choose(ChunkEntry entry, List<ServerId> holders, Predicate<ServerId> accepts) {
+  private Optional<Move> choose(
+      ChunkEntry entry, List<ServerId> holders, Predicate<ServerId> accepts) {
     Set<ServerId> occupied = new HashSet<>(replicas.of(entry.handle()).keySet());
     occupied.addAll(metadata.read(view -> view.stripes().excludedServers(entry)));
     minCapacityBytes = Math.min(minCapacityBytes, entry.spec().capacityBytes());

@@ -8,7 +8,6 @@ import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.gc.ReplicaFacts;
-import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.replication.ReplicationPlanner.Copy;
 import io.leasefs.master.replication.ReplicationPlanner.Facts;
 import io.leasefs.master.replication.ReplicationPlanner.Health;

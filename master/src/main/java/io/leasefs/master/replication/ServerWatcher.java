@@ -1,28 +1,27 @@
 package io.leasefs.master.replication;
 
-import io.leasefs.common.model.ChunkHandle;
-import java.util.Collection;
-import java.util.ArrayList;
-import io.leasefs.common.model.Member;
-import io.leasefs.master.state.chunk.ChunkEntry;
-import java.util.HashSet;
-import java.util.TreeSet;
-import java.util.Set;
 import io.leasefs.common.api.Heartbeat.DiskReport;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.RepairDelays;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** Queues the affected chunks when a server goes down, returns, drains, or is declared lost. */
 final class ServerWatcher {

@@ -1,9 +1,9 @@
 package io.leasefs.master.term;
 
-import java.util.List;
+import io.leasefs.common.model.ChunkHandle;
 import java.util.ArrayList;
 import java.util.Arrays;
-import io.leasefs.common.model.ChunkHandle;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;

@@ -74,10 +74,11 @@ class BackgroundCapacityTest {
 
   private long stripesStarted() {
     return world.servers.values().stream()
-        .flatMap(server -> server.commands.stream())
-        .filter(Heartbeat.CopyCommand.class::isInstance)
-        .map(Heartbeat.Command::chunk)
-        .distinct()
-        .count() / PARITY;
+            .flatMap(server -> server.commands.stream())
+            .filter(Heartbeat.CopyCommand.class::isInstance)
+            .map(Heartbeat.Command::chunk)
+            .distinct()
+            .count()
+        / PARITY;
   }
 }

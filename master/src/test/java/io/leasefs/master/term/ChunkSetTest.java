@@ -2,8 +2,8 @@ package io.leasefs.master.term;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import io.leasefs.common.model.ChunkHandle;
+import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;

@@ -62,7 +62,8 @@ class ReplicaPlacerTest {
   private long clockReads;
 
   ReplicaPlacerTest() {
-    Clock clock = new Clock() {
+    Clock clock =
+        new Clock() {
           @Override
           public long nanos() {
             clockReads++;
@@ -75,7 +76,8 @@ class ReplicaPlacerTest {
           }
         };
     MetadataState state = new MetadataState();
-    StateReads reads = new StateReads() {
+    StateReads reads =
+        new StateReads() {
           @Override
           public <T> T read(Function<StateView, T> function) {
             return function.apply(state);
@@ -83,8 +85,19 @@ class ReplicaPlacerTest {
         };
     ReplicaMap replicas = new ReplicaMap(Runnable::run);
     PauseDetector pauses = new PauseDetector(terms, 0);
-    servers = new ServerView(registry, replicas, leases, new SlowServers(), pauses, reads, clock, terms);
-    placer = new ReplicaPlacer(clock, reads, servers, registry, pauses, replicas, streams, new SpreadPlacement(), new Random(1)::nextLong);
+    servers =
+        new ServerView(registry, replicas, leases, new SlowServers(), pauses, reads, clock, terms);
+    placer =
+        new ReplicaPlacer(
+            clock,
+            reads,
+            servers,
+            registry,
+            pauses,
+            replicas,
+            streams,
+            new SpreadPlacement(),
+            new Random(1)::nextLong);
     Arrays.fill(free, DISK / 2);
   }
 
@@ -146,17 +159,30 @@ class ReplicaPlacerTest {
   void parityGoesToTheRackWithoutData() {
     start(i -> i >= 997 ? "small" : "r" + i % 2);
     Set<ServerId> data = ids(IntStream.range(0, 6));
-    assertCheap(() -> assertThat(placer.chooseForParity(3, CHUNK, data)).extracting(Candidate::rack).containsExactly("small", "small", "small"));
+    assertCheap(
+        () ->
+            assertThat(placer.chooseForParity(3, CHUNK, data))
+                .extracting(Candidate::rack)
+                .containsExactly("small", "small", "small"));
   }
 
   @Test
   void fullClusterRefusesCheaplyUntilAHeartbeatReportsRoom() {
     Arrays.fill(free, CHUNK - 1);
     start(i -> "r" + i / 40);
-    assertCheap(() -> assertThatThrownBy(this::place).isInstanceOfSatisfying(LeaseFsException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.NO_SPACE)));
+    assertCheap(
+        () ->
+            assertThatThrownBy(this::place)
+                .isInstanceOfSatisfying(
+                    LeaseFsException.class,
+                    e -> assertThat(e.code()).isEqualTo(ErrorCode.NO_SPACE)));
     free[617] = DISK;
     beat(617);
-    assertCheap(() -> assertThat(placer.places(1, CHUNK, Set.of())).extracting(Placement::server).containsExactly(id(617)));
+    assertCheap(
+        () ->
+            assertThat(placer.places(1, CHUNK, Set.of()))
+                .extracting(Placement::server)
+                .containsExactly(id(617)));
   }
 
   @Test
@@ -210,12 +236,25 @@ class ReplicaPlacerTest {
     SessionId session = new SessionId(server + 1);
     leases.open(session, terms.ttlNanos(), now);
     Endpoints endpoints = Endpoints.of(new ServerAddress("Host" + server + ".example", 1));
-    registry.sync(new ServerEntry(id(server), endpoints, rack, 1, 1, "boot", List.of(disk(server)), Optional.of(session), draining, 0), now);
+    registry.sync(
+        new ServerEntry(
+            id(server),
+            endpoints,
+            rack,
+            1,
+            1,
+            "boot",
+            List.of(disk(server)),
+            Optional.of(session),
+            draining,
+            0),
+        now);
     beat(server);
   }
 
   private void beat(int server) {
-    registry.heard(id(server), now, List.of(new DiskReport(disk(server), free[server], DISK, false, false)));
+    registry.heard(
+        id(server), now, List.of(new DiskReport(disk(server), free[server], DISK, false, false)));
   }
 
   private List<Integer> place() {
@@ -223,7 +262,10 @@ class ReplicaPlacerTest {
   }
 
   private List<Integer> place(Set<ServerId> without, Locality writer) {
-    List<Integer> chain = placer.places(3, CHUNK, without, writer).stream().map(one -> Integer.valueOf(one.server().name())).toList();
+    List<Integer> chain =
+        placer.places(3, CHUNK, without, writer).stream()
+            .map(one -> Integer.valueOf(one.server().name()))
+            .toList();
     assertThat(Set.copyOf(chain)).hasSize(3);
     chain.forEach(server -> placed[server]++);
     return chain;
