@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -222,8 +223,12 @@ final class ServerRegistrar {
     Optional<SessionId> older = servers.session(operation.server());
     List<ChunkHandle> held =
         older.stream()
-            .flatMap(id -> leaseTable.leasesOf(id).stream())
-            .map(LeaseTable.Lease::chunk)
+            .flatMap(
+                id ->
+                    Stream.concat(
+                        leaseTable.leasesOf(id).stream().map(LeaseTable.Lease::chunk),
+                        reconfigurator.inheritedLeasesOf(id).stream()))
+            .distinct()
             .toList();
     registered(operation, session, older, held);
   }

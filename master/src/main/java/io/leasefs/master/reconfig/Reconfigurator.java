@@ -154,6 +154,11 @@ public final class Reconfigurator {
     inherited.removeAll(session).forEach(adoptions::handleNow);
   }
 
+  /** Those of a session that has sent no heartbeat in this term. The lease table may lack them. */
+  public List<ChunkHandle> inheritedLeasesOf(SessionId session) {
+    return List.copyOf(inherited.get(session));
+  }
+
   private void adopt(ChunkHandle chunk) {
     metadata.read(view -> view.spare(chunk)).ifPresent(spare -> leases.syncSpare(spare, true));
     ChunkEntry entry = metadata.chunk(chunk);
