@@ -10,6 +10,7 @@ import io.leasefs.common.api.AdminApi.ChunkStatus;
 import io.leasefs.common.api.AdminApi.Finding;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.model.Durability;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Writer;
 import io.leasefs.simulator.world.ChunkNode;
@@ -49,6 +50,32 @@ class PowerCutScenariosTest {
         drain(script, dead);
       }
       script.atRest();
+    }
+  }
+
+  @Test
+  void staleReplicaMakesRoomForACopyOfTheOnlySurvivor() {
+    try (Script script = new Script(1, 3, Durability.REPLICATED, false)) {
+      Writer writer = writeAndSync(script);
+      ChunkNode stale = members(script).getLast();
+      script.world.kill(stale.host());
+      writer.appendAndWait(15 * SECOND);
+      assertThat(members(script)).hasSize(2).doesNotContain(stale);
+      sync(script);
+      writer.kill();
+      ChunkNode dead = members(script).getFirst();
+      cutPower(script, List.of(dead, stale));
+      script.pass(10 * SECOND);
+      script.restart(stale);
+      script.pass(5 * SECOND);
+      assertWaitsFor(script, dead);
+      assertThat(script.report(stale, script.chunk().handle()).accepted()).isEqualTo(1);
+
+      drain(script, dead);
+
+      script.until(15 * SECOND, "a new replica", () -> members(script).contains(stale));
+      script.readWhole(FILE, ReadMode.DEFAULT, true);
+      script.writer(2).appendAndWait(10 * SECOND);
     }
   }
 
@@ -117,6 +144,11 @@ class PowerCutScenariosTest {
     script.pass(SECOND);
     Writer writer = script.writer(1);
     writer.appendAndWait(5 * SECOND);
+    sync(script);
+    return writer;
+  }
+
+  private static void sync(Script script) {
     ChunkEntry chunk = script.chunk();
     for (ChunkNode node : members(script)) {
       var sync =
@@ -124,7 +156,6 @@ class PowerCutScenariosTest {
       script.until(SECOND, "the sync", sync::isDone);
       assertThat(sync).isCompleted();
     }
-    return writer;
   }
 
   private static void cutPower(Script script, List<ChunkNode> dead) {

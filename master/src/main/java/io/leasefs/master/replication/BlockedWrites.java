@@ -1,6 +1,7 @@
 package io.leasefs.master.replication;
 
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.SealAnswer;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -95,21 +96,39 @@ final class BlockedWrites {
   }
 
   /**
-   * Whether the member on this server is on a failed disk, and has no record that the waiting seed
-   * lacks. An uncertain seed is then enough to replace it.
+   * Whether the member on this server is unrecoverable or on a failed disk, and has no record that
+   * the waiting seed lacks. An uncertain seed is then enough to replace it.
    */
   private boolean isDispensable(ChunkEntry entry, ServerId server) {
     ReplicaReport report = replicas.find(entry.handle(), server).orElse(null);
     return report != null
         && ReplicaFacts.isMember(entry, server, report.replica())
-        && hasFailedDisk(server, report.disk())
-        && reconfigurator
-            .driver()
-            .moving(entry.handle())
-            .flatMap(one -> one.waitingSeed(seed -> !seed.equals(server) && isUsable(entry, seed)))
+        && (report.condemned() || hasFailedDisk(server, report.disk()))
+        && waitingSeed(entry, server)
             .filter(seed -> seed.accepted() == report.accepted())
             .filter(seed -> seed.lastSerial() >= report.lastSerial())
             .isPresent();
+  }
+
+  /**
+   * Whether a waiting seed, even an uncertain one, makes this orphan useless. An orphan is never a
+   * seed, and would be collected as soon as the chunk had recovered. After a restore, however, one
+   * that has the active version may have become a member since the backup.
+   */
+  private boolean isSuperseded(ChunkEntry entry, ServerId server, ReplicaReport orphan) {
+    boolean stale = facts.accepted(server, orphan) < entry.active().version();
+    return (stale || !reconfigurator.restored().isRestored(entry))
+        && waitingSeed(entry, server)
+            .filter(seed -> !entry.isSealed() || seed.lastSerial() >= entry.committedSerial())
+            .isPresent();
+  }
+
+  /** The promise of a seed that lacks only replicas, and can be copied to the target. */
+  private Optional<SealAnswer> waitingSeed(ChunkEntry entry, ServerId target) {
+    return reconfigurator
+        .driver()
+        .moving(entry.handle())
+        .flatMap(one -> one.waitingSeed(seed -> !seed.equals(target) && isUsable(entry, seed)));
   }
 
   private boolean isUsable(ChunkEntry entry, ServerId server) {
@@ -150,13 +169,12 @@ final class BlockedWrites {
 
   /** Deletes one orphan replica so that its server can take a new one. */
   void makeRoom(ChunkEntry entry, Set<ServerId> without) {
-    if (!needsRoom(entry)) {
-      return;
-    }
+    boolean mayDelete = needsRoom(entry);
     for (Map.Entry<ServerId, ReplicaReport> one : replicas.of(entry.handle()).entrySet()) {
       ServerId server = one.getKey();
       ReplicaReport report = one.getValue();
       if (!without.contains(server)
+          && (mayDelete || isSuperseded(entry, server, report))
           && servers.status(server).mayTakeReplica()
           && facts.isOutside(entry, server, report)
           && !ReplicaFacts.isWhole(entry, report)) {

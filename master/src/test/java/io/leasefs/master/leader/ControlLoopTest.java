@@ -1070,6 +1070,32 @@ class ControlLoopTest {
   }
 
   @Test
+  void unrecoverableMemberIsReplacedFromAnUncertainSurvivorUnlessItHasMore() {
+    assertThat(replacesUnrecoverableMember(0)).isTrue();
+    assertThat(replacesUnrecoverableMember(1)).isFalse();
+  }
+
+  private static boolean replacesUnrecoverableMember(int extraRecords) {
+    World world = World.with("cs1", "cs2");
+    ChunkHandle chunk = world.create("/f", 2).last().orElseThrow().handle();
+    FakeServer holder = primary(world, chunk);
+    FakeServer loser = secondary(world, chunk);
+    Member lost = world.chunk(chunk).active().memberAt(loser.id).orElseThrow();
+    holder.kill();
+    loser.kill();
+    holder.copy(chunk).certainty = Heartbeat.Certainty.UNCERTAIN;
+    loser.copy(chunk).certainty = Heartbeat.Certainty.DAMAGED;
+    loser.copy(chunk).state = Heartbeat.ReplicaState.DAMAGED;
+    loser.copy(chunk).lastSerial += extraRecords;
+    holder.start();
+    loser.start();
+
+    world.pass(20 * SECOND);
+
+    return !world.chunk(chunk).active().members().contains(lost);
+  }
+
+  @Test
   void learnerThatIsDamagedNoMoreIsAskedAgain() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = world.create("/f", 2).last().orElseThrow().handle();
