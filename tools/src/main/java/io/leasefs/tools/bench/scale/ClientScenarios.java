@@ -74,17 +74,20 @@ final class ClientScenarios {
     compare(
         run,
         "stat of a file of 1 chunk",
-        _ -> micros(cluster, 1000, () -> client.ask(master -> master.stat(small))),
+        _ -> micros(cluster, run.count, () -> client.ask(master -> master.stat(small))),
         "stat of a file of " + run.count + " chunks",
-        _ -> micros(cluster, 1000, () -> client.ask(master -> master.stat(large))));
+        _ -> micros(cluster, run.count, () -> client.ask(master -> master.stat(large))));
     run.report(
         "locating its last chunk",
-        micros(cluster, 1000, () -> client.ask(master -> master.layout(large, run.count - 1, 1))),
+        micros(
+            cluster, run.count, () -> client.ask(master -> master.layout(large, run.count - 1, 1))),
         "us");
     run.report(
         "listing " + LARGE_FILES + " such files",
         micros(
-            cluster, 10, () -> client.ask(master -> master.list(large.parent(), "", LARGE_FILES))),
+            cluster,
+            run.count / 100,
+            () -> client.ask(master -> master.list(large.parent(), "", LARGE_FILES))),
         "us");
   }
 

@@ -21,6 +21,7 @@ import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.RepairDelays;
@@ -43,7 +44,9 @@ final class InMemoryGroup {
   private static final LeaseTerms TERMS = LeaseTerms.ofTtl(Duration.ofSeconds(10).toNanos());
   private static final long COMMIT_NANOS = 1_000_000;
   private static final long ELECTION_NANOS = 3_000_000_000L;
-  private static final int MAX_PENDING = 10_000;
+
+  /** As on a master with the heap of {@link CacheLimits#DEFAULT}. */
+  private static final int MAX_PENDING = CacheLimits.DEFAULT.sessions() / 2;
 
   /** Has one observer for each master, where a master's own state has only one. */
   private static final class SharedState extends ReplicatedState {

@@ -33,6 +33,7 @@ final class SyntheticClient {
   private final MasterRouter router;
   private final SyntheticServers servers;
   private final Consumer<String> lost;
+  private final ClientSession writerSession;
 
   /** {@code lost} is told of each session that ends against the client's will. */
   SyntheticClient(
@@ -41,6 +42,8 @@ final class SyntheticClient {
     this.router = router;
     this.servers = servers;
     this.lost = lost;
+    writerSession = new ClientSession(edges, router);
+    writerSession.whenEnded(id -> lost.accept("the session " + id + " of a writer"));
   }
 
   <T> CompletableFuture<T> ask(Function<MasterApi, CompletableFuture<T>> question) {
@@ -77,17 +80,20 @@ final class SyntheticClient {
             });
   }
 
-  /** Writes a file of full chunks, and ends the session. */
+  /** Writes a file of full chunks. */
   CompletableFuture<FileStatus> write(String path, int chunks) {
     return open(path)
         .thenCompose(
             file -> {
+              keepAlive(file);
               var last = CompletableFuture.completedFuture(file.last().orElseThrow());
               for (int i = 1; i < chunks; i++) {
                 last = last.thenCompose(chunk -> addChunk(file, chunk));
               }
               return last.thenCompose(
-                  chunk -> close(file, Optional.of(new SealedChunk(chunk.handle(), fill(chunk)))));
+                  chunk ->
+                      close(
+                          file, Optional.of(new SealedChunk(chunk.handle(), fill(chunk))), false));
             });
   }
 
@@ -112,14 +118,15 @@ final class SyntheticClient {
   /** Creates an empty file in a session that ends at once, as a short-lived process does. */
   CompletableFuture<SessionId> touch(String path) {
     return openEmpty(path)
-        .thenCompose(file -> close(file, Optional.empty()).thenApply(_ -> file.session()));
+        .thenCompose(file -> close(file, Optional.empty(), true).thenApply(_ -> file.session()));
   }
 
-  private CompletableFuture<FileStatus> close(OpenFile file, Optional<SealedChunk> sealed) {
+  private CompletableFuture<FileStatus> close(
+      OpenFile file, Optional<SealedChunk> sealed, boolean endSession) {
     return change(
         (master, id) ->
             master.close(
-                id, file.status().id(), file.openNumber(), sealed, Optional.empty(), true));
+                id, file.status().id(), file.openNumber(), sealed, Optional.empty(), endSession));
   }
 
   /** The real client's cache, as a mount has it. */
@@ -138,9 +145,7 @@ final class SyntheticClient {
 
   /** Renews the session of a writer from now on. */
   void keepAlive(OpenFile file) {
-    ClientSession session = new ClientSession(edges, router);
-    session.whenEnded(id -> lost.accept("the session " + id + " of a writer"));
-    session.seen(file.session());
+    writerSession.seen(file.session());
   }
 
   /** Renews a cache or delegation session from now on. */
