@@ -63,6 +63,7 @@ class SpreadReadsTest {
     pass(3 * SECOND);
     world.checks().load().enforce(3);
     await(client(0).writeFile(PATH, FILE_BYTES, 4 * MIB, MIB));
+    pass(10 * MILLI); // Until its seal is logged, the last chunk is read from its primary.
     assertThat(read(client(1), FILE_BYTES).shares().get(1)).as("same host").isGreaterThan(0.99);
 
     BulkClient reader = client(2);
