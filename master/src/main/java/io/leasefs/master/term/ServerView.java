@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServerView implements Reconfiguration.Servers {
   /** A summary of all servers, which is computed again only after one has come, gone or changed. */
-  private final class Summary<T> {
+  private static final class Summary<T> {
     private final Supplier<T> compute;
     private @Nullable T value;
     private long version;
@@ -44,9 +44,9 @@ public final class ServerView implements Reconfiguration.Servers {
       this.compute = compute;
     }
 
-    T get() {
-      if (value == null || version != registry.version()) {
-        version = registry.version();
+    T get(long currentVersion) {
+      if (value == null || version != currentVersion) {
+        version = currentVersion;
         value = compute.get();
       }
       return value;
@@ -150,7 +150,7 @@ public final class ServerView implements Reconfiguration.Servers {
   }
 
   public int drainingCount() {
-    return draining.get();
+    return draining.get(registry.version());
   }
 
   /** The servers that are alive and not draining. One may count until its death is logged. */
@@ -159,16 +159,17 @@ public final class ServerView implements Reconfiguration.Servers {
   }
 
   RackSizes rackSizes() {
-    return rackSizes.get();
+    return rackSizes.get(registry.version());
   }
 
   HostIndex hosts() {
-    return hosts.get();
+    return hosts.get(registry.version());
   }
 
   /** Whether a server may be missing only because this master has just started or resumed. */
   boolean areReconnecting(boolean masterResumed) {
-    return unconnected.get().stream().anyMatch(one -> status(one).isReconnecting(masterResumed));
+    return unconnected.get(registry.version()).stream()
+        .anyMatch(one -> status(one).isReconnecting(masterResumed));
   }
 
   private int countDraining() {
