@@ -149,8 +149,8 @@ final class ClientScenarios {
                 .stat(cachedPath(i % clients % dataSets, random.nextInt(run.count))));
     long hits = caches.stream().mapToLong(MetadataCache::hits).sum() - hitsBefore;
     run.report(what + ": hits", 100.0 * hits / lookups, "%");
-    run.step(
-        cluster, what + ", closing", () -> cluster.awaitAll(clients, i -> caches.get(i).close()));
+    cluster.awaitAll(clients, i -> caches.get(i).close());
+    cluster.sleep(Duration.ofSeconds(10)); // The master frees their leases in the background.
   }
 
   private static FilePath cachedPath(int dataSet, int file) {

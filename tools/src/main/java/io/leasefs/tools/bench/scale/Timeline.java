@@ -99,7 +99,7 @@ final class Timeline implements Clock, Scheduler {
 
   /** Runs the next event or task. */
   void step() {
-    long start = Math.max(now, busyUntilNanos);
+    long start = coreFreeNanos();
     boolean idle = controlTasks.isEmpty() && otherTasks.isEmpty();
     if (idle || (!events.isEmpty() && events.element().dueNanos <= start)) {
       Event event = events.remove();
@@ -112,6 +112,10 @@ final class Timeline implements Clock, Scheduler {
       controlRanLast = otherTasks.isEmpty() || (!controlRanLast && !controlTasks.isEmpty());
       runTask((controlRanLast ? controlTasks : otherTasks).remove());
     }
+  }
+
+  private long coreFreeNanos() {
+    return Math.max(now, busyUntilNanos);
   }
 
   private void runTask(Runnable task) {
@@ -127,13 +131,14 @@ final class Timeline implements Clock, Scheduler {
 
   /** Measures the tasks that run during an action. Measurements may be nested. */
   Cost measure(Runnable action) {
-    long startNanos = now;
+    long startNanos = coreFreeNanos();
     long cpuBefore = cpuNanos;
     long longestBefore = longestNanos;
     longestNanos = 0;
     action.run();
     Cost cost =
-        new Cost((now - startNanos) / 1e9, (cpuNanos - cpuBefore) / 1e9, longestNanos / 1e6);
+        new Cost(
+            (coreFreeNanos() - startNanos) / 1e9, (cpuNanos - cpuBefore) / 1e9, longestNanos / 1e6);
     longestNanos = Math.max(longestBefore, longestNanos);
     return cost;
   }
