@@ -11,6 +11,7 @@
     <module>proto</module>
     <module>common</module>
     <module>client</module>
+    <module>mirror</module>
     <module>cli</module>
     <module>cli/picocli-relocation</module>
     <module>simulator/disk</module>
@@ -105,6 +106,7 @@
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-master</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-chunkserver</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-mirror</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator-disk</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator</artifactId><version>${project.version}</version></dependency>

@@ -8,6 +8,7 @@
 
   <dependencies>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-client</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-mirror</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId></dependency>

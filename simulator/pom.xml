@@ -15,6 +15,7 @@
 
   <dependencies>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-client</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-mirror</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-master</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-chunkserver</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator-disk</artifactId></dependency>

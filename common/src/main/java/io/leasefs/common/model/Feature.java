@@ -25,7 +25,10 @@ public enum Feature {
   COMMITS_DURING_DRAINS(2, "committing small files that a draining server has stored"),
   REFUSAL_TAG(3, "logging refusals under their own tag"),
   DELETION_IN_STEPS(3, "freeing large files and a large trash in steps"),
-  LOGGED_REBALANCE(3, "continuing a rebalance under a new leader");
+  LOGGED_REBALANCE(3, "continuing a rebalance under a new leader"),
+  SHARED_SNAPSHOTS(3, "snapshots that share unchanged directories"),
+  LOCKED_SNAPSHOTS(3, "locked snapshots"),
+  MIRRORS(3, "mirrors");
 
   private final int level;
   private final String description;
