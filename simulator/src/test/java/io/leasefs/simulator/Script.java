@@ -34,6 +34,7 @@ import io.leasefs.simulator.workload.RecordLedger;
 import io.leasefs.simulator.workload.SimulatedClient;
 import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.SimulatedWorld;
+import io.leasefs.simulator.world.Sites;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -131,6 +132,22 @@ final class Script implements AutoCloseable {
     records = new RecordLedger(loop);
     world.startAll();
     until(10 * SECOND, "all servers live", () -> liveServers() == chunkServers);
+  }
+
+  /** Another cluster with the same settings, on the same event loop. */
+  private Script(Script first, int masters) {
+    writeTimeoutNanos = first.writeTimeoutNanos;
+    swarm = first.swarm;
+    loop = first.loop;
+    world = new SimulatedWorld(loop, swarm, masters, Sites.SECOND_PREFIX);
+    records = new RecordLedger(loop);
+    world.startAll();
+    until(10 * SECOND, "all servers live", () -> liveServers() == swarm.chunkServers());
+  }
+
+  /** Starts a second cluster. Time passes for both, whichever script advances it. */
+  Script addSite(int masters) {
+    return new Script(this, masters);
   }
 
   /** A quiet world with three masters, one of which has been elected. */

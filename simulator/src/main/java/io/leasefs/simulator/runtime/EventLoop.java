@@ -118,8 +118,8 @@ public final class EventLoop {
   private final @Nullable Consumer<String> trace;
   private final PriorityQueue<Event> events = new PriorityQueue<>();
   private final ArrayDeque<Note> newest = new ArrayDeque<>();
-  private Consumer<Host> died = host -> {};
-  private BiConsumer<Host, String> stepped = (host, what) -> {};
+  private final List<Consumer<Host>> deathListeners = new ArrayList<>();
+  private final List<BiConsumer<Host, String>> stepListeners = new ArrayList<>();
   private long now = BEGINNING;
   private long order;
   private long steps;
@@ -154,14 +154,14 @@ public final class EventLoop {
     this.trace = trace;
   }
 
-  /** Sets the listener for processes that die during a task. */
+  /** Adds a listener for processes that die during a task. */
   public void onDeath(Consumer<Host> listener) {
-    died = listener;
+    deathListeners.add(listener);
   }
 
-  /** Sets the listener that receives the host and name of each completed event. */
+  /** Adds a listener that receives the host and name of each completed event. */
   public void onStep(BiConsumer<Host, String> listener) {
-    stepped = listener;
+    stepListeners.add(listener);
   }
 
   /** Returns the run's main random source. */
@@ -528,11 +528,13 @@ public final class EventLoop {
   private void conclude(Event event, @Nullable Host host, @Nullable Throwable thrown) {
     if (thrown == null) {
       if (host != null) {
-        stepped.accept(host, event.what);
+        for (BiConsumer<Host, String> listener : stepListeners) {
+          listener.accept(host, event.what);
+        }
       }
     } else if (thrown instanceof ProcessDied) {
       if (host != null) {
-        died.accept(host);
+        deathListeners.forEach(listener -> listener.accept(host));
       }
     } else if (thrown instanceof Error error) {
       throw error;

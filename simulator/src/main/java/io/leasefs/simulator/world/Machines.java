@@ -6,8 +6,10 @@ import io.leasefs.simulator.runtime.SimulatedNetwork;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 
 /** Creates the machines of a world with their clock drift, and ends their processes. */
 final class Machines {
@@ -16,13 +18,21 @@ final class Machines {
   private final EventLoop loop;
   private final Swarm swarm;
   private final SimulatedNetwork network;
+  private final String prefix;
+  private final Set<Host> hosts = new HashSet<>();
   private final Map<String, Runnable> cleanups = new HashMap<>();
 
-  Machines(EventLoop loop, Swarm swarm, SimulatedNetwork network) {
+  Machines(EventLoop loop, Swarm swarm, SimulatedNetwork network, String prefix) {
     this.loop = loop;
     this.swarm = swarm;
     this.network = network;
+    this.prefix = prefix;
     loop.onDeath(this::died);
+  }
+
+  /** Makes a name distinct from those of another world on the same event loop. */
+  String qualify(String name) {
+    return prefix + name;
   }
 
   Host add(String name, Host.Role role) {
@@ -39,6 +49,7 @@ final class Machines {
     }
     Host host = new Host(name, role, loop, random.nextInt(1_000_000) * 1_000_000L, drift);
     network.add(host);
+    hosts.add(host);
     return host;
   }
 
@@ -48,8 +59,10 @@ final class Machines {
   }
 
   private void died(Host host) {
-    loop.note("DIED " + host + " in the middle of a disk operation");
-    kill(host);
+    if (hosts.contains(host)) {
+      loop.note("DIED " + host + " in the middle of a disk operation");
+      kill(host);
+    }
   }
 
   /** Kills the host's process. Its kernel resets the connections. */

@@ -81,7 +81,7 @@ public final class SimulatedChunkServers {
 
   /** Adds a machine with an empty disk, and does not start it. */
   public ChunkNode add() {
-    ServerId id = new ServerId("cs" + (nodes.size() + 1));
+    ServerId id = new ServerId(machines.qualify("cs" + (nodes.size() + 1)));
     SimulatedDisk disk = new SimulatedDisk(loop.random().nextLong(), ChunkNode.DISK_BYTES);
     ChunkNode node = new ChunkNode(id, machines.add(id.name(), Host.Role.CHUNKSERVER), disk);
     disk.setHook(new DiskHook(node));

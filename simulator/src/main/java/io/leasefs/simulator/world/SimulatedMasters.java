@@ -104,7 +104,7 @@ public final class SimulatedMasters {
 
   /** Adds a master's machine. */
   void add() {
-    ServerId id = new ServerId("m" + (nodes.size() + 1));
+    ServerId id = new ServerId(machines.qualify("m" + (nodes.size() + 1)));
     Host host = machines.add(id.name(), Host.Role.MASTER);
     machines.onEnd(host, this::ended);
     nodes.put(id.name(), new MasterNode(id, host));
@@ -280,7 +280,7 @@ public final class SimulatedMasters {
     ControlSettings settings =
         new ControlSettings(
             self,
-            "simulated",
+            machines.qualify("simulated"),
             "simulated",
             swarm.terms(),
             swarm.clientTtlNanos(),

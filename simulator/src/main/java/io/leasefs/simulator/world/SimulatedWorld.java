@@ -51,8 +51,17 @@ public final class SimulatedWorld {
     this(loop, swarm, 1);
   }
 
-  /** Machines draw their clocks as they are added, so their order is part of what a seed means. */
   public SimulatedWorld(EventLoop loop, Swarm swarm, int masterCount) {
+    this(loop, swarm, masterCount, "");
+  }
+
+  /**
+   * Machines draw their clocks as they are added, so their order is part of what a seed means.
+   *
+   * @param prefix begins the cluster id and each host name, and must differ between the worlds of
+   *     one event loop
+   */
+  public SimulatedWorld(EventLoop loop, Swarm swarm, int masterCount, String prefix) {
     this.loop = loop;
     this.swarm = swarm;
     this.network = new SimulatedNetwork(loop, swarm.wireNanos());
@@ -64,7 +73,7 @@ public final class SimulatedWorld {
             Math.min(2, swarm.replication()),
             swarm.clocksInBound(),
             swarm.mayCorruptReplicas());
-    this.machines = new Machines(loop, swarm, network);
+    this.machines = new Machines(loop, swarm, network, prefix);
     EventRecorder events = new EventRecorder(loop, checks);
     this.masters = new SimulatedMasters(loop, swarm, network, checks, machines, events);
     checks.cluster.newestLogIs(masters::state);
@@ -72,7 +81,8 @@ public final class SimulatedWorld {
     this.chunkServers =
         new SimulatedChunkServers(loop, swarm, network, checks, machines, events, masters);
     for (int i = 1; i <= swarm.clients(); i++) {
-      clientHosts.put("c" + i, machines.add("c" + i, Host.Role.CLIENT));
+      Host host = addClientHost("c" + i);
+      clientHosts.put(host.name(), host);
     }
     for (int i = 2; i <= masterCount; i++) {
       masters.add();
@@ -128,6 +138,15 @@ public final class SimulatedWorld {
 
   public LeaseTerms terms() {
     return terms;
+  }
+
+  public Swarm swarm() {
+    return swarm;
+  }
+
+  /** Adds a machine that is not among {@link #hosts}, so that the usual faults spare it. */
+  public Host addClientHost(String name) {
+    return machines.add(machines.qualify(name), Host.Role.CLIENT);
   }
 
   public List<Host> clientHosts() {
