@@ -201,6 +201,30 @@ public final class MasterRouter {
     return start(what, waitNanos, a -> question.apply(edges.network().master(a)));
   }
 
+  /** Asks each listed master but the presumed leader once, and returns the timely answers. */
+  <T> CompletableFuture<List<T>> askOthers(
+      long limitNanos, Function<MasterApi, CompletableFuture<T>> question) {
+    ServerAddress leader = current;
+    List<CompletableFuture<Optional<T>>> answers =
+        masters.stream()
+            .filter(master -> !master.equals(leader))
+            .map(master -> askOnce(master, limitNanos, question))
+            .toList();
+    return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> answers.stream().flatMap(one -> one.join().stream()).toList());
+  }
+
+  private <T> CompletableFuture<Optional<T>> askOnce(
+      ServerAddress master, long limitNanos, Function<MasterApi, CompletableFuture<T>> question) {
+    CompletableFuture<Optional<T>> answer =
+        CompletableFuture.completedFuture(master)
+            .thenCompose(address -> question.apply(edges.network().master(address)))
+            .handle((value, failure) -> Optional.ofNullable(value));
+    Scheduler.Cancellable timer =
+        edges.scheduler().after(limitNanos, () -> answer.complete(Optional.empty()));
+    return answer.whenComplete((value, failure) -> timer.cancel());
+  }
+
   /** A reply, and the time at which the successful attempt was sent. */
   public record Timed<T>(T reply, SendTime requested) {}
 

@@ -31,7 +31,7 @@ import java.util.concurrent.CompletableFuture;
  * often it is retried. The listener that receives a request determines which of a server's two
  * addresses is returned.
  */
-public interface MasterApi extends LockApi, SnapshotApi {
+public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   /** Identifies the cluster and its leader. Called once per connection. */
   CompletableFuture<Greeting> greet(ClientId client);
 
