@@ -39,7 +39,6 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.Concatenation;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.term.ControlSettings;
-import io.leasefs.master.term.Distances;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.server.security.TokenSigner;
 import java.util.List;
@@ -137,7 +136,7 @@ public final class ClientService implements MasterApi {
               true,
               true,
               view.featureLevel(),
-              Distances.rackOfHost(locality, view.servers()).orElse(""));
+              view.hosts().rackOf(locality).orElse(""));
         });
   }
 

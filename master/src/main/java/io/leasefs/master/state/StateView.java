@@ -35,6 +35,7 @@ import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.Trash;
 import io.leasefs.master.state.session.ClientEntry;
+import io.leasefs.master.state.session.HostIndex;
 import io.leasefs.master.state.session.MaintenanceTable;
 import io.leasefs.master.state.session.RequestHistory;
 import io.leasefs.master.state.session.Reservations;
@@ -116,6 +117,10 @@ public abstract sealed class StateView permits MetadataState {
 
   public List<ServerEntry> servers() {
     return List.copyOf(sessions.servers().values());
+  }
+
+  public HostIndex hosts() {
+    return sessions.hosts();
   }
 
   /** The wall-clock time at which the server's latest incarnation stopped cleanly, if it did. */

@@ -20,6 +20,7 @@ import io.leasefs.master.lease.Reconfiguration;
 import io.leasefs.master.placement.RackSizes;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.session.HostIndex;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

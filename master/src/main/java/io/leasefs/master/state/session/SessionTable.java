@@ -33,6 +33,9 @@ public final class SessionTable {
   private final RecentEnds recentEnds = new RecentEnds();
   private long digest;
 
+  /** Null until it is needed. Concurrent readers may each build it. */
+  private volatile @Nullable HostIndex hosts;
+
   private record LastRegistration(long incarnation, long mark) {}
 
   public Reservations reservations() {
@@ -55,6 +58,16 @@ public final class SessionTable {
     return servers;
   }
 
+  /** The servers by host. It is built again only after one has been added, removed or moved. */
+  public HostIndex hosts() {
+    HostIndex index = hosts;
+    if (index == null) {
+      index = new HostIndex(servers.values());
+      hosts = index;
+    }
+    return index;
+  }
+
   public @Nullable SessionEntry session(SessionId session) {
     return sessions.get(session);
   }
@@ -74,6 +87,11 @@ public final class SessionTable {
 
   public void put(ServerEntry server) {
     ServerEntry old = servers.put(server.server(), server);
+    if (old == null
+        || !old.endpoints().equals(server.endpoints())
+        || !old.rack().equals(server.rack())) {
+      hosts = null;
+    }
     if (old != null && old.incarnation() != server.incarnation()) {
       stops.remove(server.server());
     }
@@ -90,6 +108,7 @@ public final class SessionTable {
   public void remove(ServerId server) {
     stops.remove(server);
     servers.remove(server);
+    hosts = null;
     maintenance.remove(server);
   }
 

@@ -1,4 +1,4 @@
-package io.leasefs.master.term;
+package io.leasefs.master.state.session;
 
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.LinkedHashMultimap;
@@ -7,7 +7,6 @@ import com.google.common.collect.SetMultimap;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.state.session.ServerEntry;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -42,7 +41,7 @@ public final class HostIndex {
   }
 
   /** A server appears once for each of its names that the client has. */
-  List<ServerId> serversOf(Locality client) {
+  public List<ServerId> serversOf(Locality client) {
     List<ServerId> found = new ArrayList<>();
     client.hostNames().forEach(name -> found.addAll(servers.get(name)));
     return found;
