@@ -78,7 +78,7 @@ class OwnershipTest {
       """
       Greet Stat List Usage Trash ListTrash IsFileClosed CheckAccess GetQuota OpenLockSession
       GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Probe Calls ListSnapshots
-      DiffSnapshots ListSnapshotSchedules
+      DiffSnapshots CompareDirectories ListSnapshotSchedules
       """;
 
   /** {@link RpcAccessTest} refuses these to users, and to servers that give another's name. */

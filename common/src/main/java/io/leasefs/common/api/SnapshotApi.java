@@ -148,6 +148,20 @@ public interface SnapshotApi {
     return unsupported();
   }
 
+  /**
+   * Compares the entries of one directory in {@code to} with those that the same directory has in
+   * {@code from}, even if it was renamed in between. If {@code from} lacks it, every entry is new.
+   * Either snapshot may be the older one, but both must have been taken at feature level 3.
+   *
+   * @param to a snapshot, or empty for the directory as it is now
+   * @param path relative to the root of {@code to}; empty for that root
+   * @param after the cursor from the previous page; empty for the first page
+   */
+  default CompletableFuture<DirectoryComparison> compareDirectories(
+      FilePath directory, String from, Optional<String> to, String path, String after) {
+    return unsupported();
+  }
+
   /** Makes a writable copy of a file or directory tree and returns the copy's status. */
   default CompletableFuture<FileStatus> cloneTree(
       RequestId id, FilePath source, FilePath target, CloneMode mode) {

@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc.codec;
 
+import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.api.SnapshotApi.DiffPage;
@@ -9,6 +10,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.proto.v1.CloneModeProto;
+import io.leasefs.proto.v1.CompareDirectoriesResponse;
 import io.leasefs.proto.v1.DiffSnapshotsResponse;
 import io.leasefs.proto.v1.DifferenceKindProto;
 import io.leasefs.proto.v1.DifferenceProto;
@@ -96,6 +98,49 @@ public final class SnapshotsCodec {
                 new Difference(
                     DIFFERENCE_KIND.toModel(one.getKind()), one.getPath(), one.getDirectory())),
         from.hasNext() ? Optional.of(from.getNext()) : Optional.empty());
+  }
+
+  public static CompareDirectoriesResponse toProto(DirectoryComparison page) {
+    var to = CompareDirectoriesResponse.newBuilder();
+    for (DirectoryComparison.Pair one : page.pairs()) {
+      var pair = to.addPairsBuilder().setName(one.name());
+      one.before().ifPresent(side -> pair.setBefore(fromSide(side)));
+      one.after().ifPresent(side -> pair.setAfter(fromSide(side)));
+    }
+    page.next().ifPresent(to::setNext);
+    return to.build();
+  }
+
+  public static DirectoryComparison toModel(CompareDirectoriesResponse from) {
+    return new DirectoryComparison(
+        ProtoCodec.each(
+            from.getPairsList(),
+            one ->
+                new DirectoryComparison.Pair(
+                    one.getName(),
+                    one.hasBefore() ? Optional.of(toSide(one.getBefore())) : Optional.empty(),
+                    one.hasAfter() ? Optional.of(toSide(one.getAfter())) : Optional.empty())),
+        from.hasNext() ? Optional.of(from.getNext()) : Optional.empty());
+  }
+
+  private static CompareDirectoriesResponse.Side fromSide(DirectoryComparison.Side side) {
+    var to =
+        CompareDirectoriesResponse.Side.newBuilder()
+            .setStatus(ProtoCodec.toProto(side.status()))
+            .setOrigin(side.origin())
+            .setSameChunks(side.sameChunks());
+    side.counterpart().ifPresent(other -> to.setCounterpart(ProtoCodec.toProto(other)));
+    return to.build();
+  }
+
+  private static DirectoryComparison.Side toSide(CompareDirectoriesResponse.Side from) {
+    return new DirectoryComparison.Side(
+        ProtoCodec.toModel(from.getStatus()),
+        from.getOrigin(),
+        from.hasCounterpart()
+            ? Optional.of(ProtoCodec.toModel(from.getCounterpart()))
+            : Optional.empty(),
+        from.getSameChunks());
   }
 
   public static SnapshotScheduleProto fromSchedule(SnapshotSchedule schedule) {

@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc.table;
 
+import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -10,6 +11,7 @@ import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.SnapshotsCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.CloneRequest;
+import io.leasefs.proto.v1.CompareDirectoriesRequest;
 import io.leasefs.proto.v1.DeleteSnapshotResponse;
 import io.leasefs.proto.v1.DiffSnapshotsRequest;
 import io.leasefs.proto.v1.ListSnapshotSchedulesRequest;
@@ -149,6 +151,33 @@ public interface SnapshotRpcs extends SnapshotApi {
     to.ifPresent(request::setTo);
     cursor.ifPresent(request::setCursor);
     return DIFF_SNAPSHOTS.call(calls(), request.build());
+  }
+
+  Rpc<CompareDirectoriesRequest, DirectoryComparison> COMPARE_DIRECTORIES =
+      TABLE.add(
+          SnapshotServiceGrpc.getCompareDirectoriesMethod(),
+          Access.CLIENTS,
+          (api, request) ->
+              api.compareDirectories(
+                  new FilePath(request.getDirectory()),
+                  request.getFrom(),
+                  request.hasTo() ? Optional.of(request.getTo()) : Optional.empty(),
+                  request.getPath(),
+                  request.getAfter()),
+          SnapshotsCodec::toProto,
+          SnapshotsCodec::toModel);
+
+  @Override
+  default CompletableFuture<DirectoryComparison> compareDirectories(
+      FilePath directory, String from, Optional<String> to, String path, String after) {
+    var request =
+        CompareDirectoriesRequest.newBuilder()
+            .setDirectory(directory.text())
+            .setFrom(from)
+            .setPath(path)
+            .setAfter(after);
+    to.ifPresent(request::setTo);
+    return COMPARE_DIRECTORIES.call(calls(), request.build());
   }
 
   Rpc<CloneRequest, FileStatus> CLONE =
