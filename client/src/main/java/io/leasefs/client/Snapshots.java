@@ -8,9 +8,11 @@ import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SnapshotSchedule;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -44,6 +46,18 @@ public final class Snapshots {
     FilePath path = parse(directory, name);
     masters.change(
         "delete a snapshot of " + path, (master, id) -> master.deleteSnapshot(id, path, name));
+  }
+
+  /**
+   * Keeps everyone, administrators included, from deleting a snapshot for at least this long. It
+   * cannot be undone, and an existing lock that lasts longer stays. Fails with INVALID_ARGUMENT
+   * below one second, or above the masters' setting {@code snapshot.max-lock}.
+   */
+  public void lock(String directory, String name, Duration duration) {
+    FilePath path = parse(directory, name);
+    long millis = TimeUnit.MILLISECONDS.convert(duration);
+    masters.change(
+        "lock a snapshot of " + path, (master, id) -> master.lockSnapshot(id, path, name, millis));
   }
 
   /** Renames a snapshot and returns the status of its root. */
@@ -90,6 +104,18 @@ public final class Snapshots {
   /** Has the master take and expire snapshots of the directory. Replaces an earlier schedule. */
   public void setSchedule(String directory, SnapshotSchedule schedule) {
     changeSchedule(FilePath.parse(directory), Optional.of(schedule));
+  }
+
+  /**
+   * Sets a schedule that nobody can remove or weaken for at least this long. Until it is removed,
+   * it {@linkplain #lock locks} each new snapshot for the same time, but not beyond its expiry.
+   */
+  public void setLockedSchedule(String directory, SnapshotSchedule schedule, Duration duration) {
+    FilePath path = FilePath.parse(directory);
+    long millis = TimeUnit.MILLISECONDS.convert(duration);
+    masters.change(
+        "schedule snapshots of " + path,
+        (master, id) -> master.lockSnapshotSchedule(id, path, schedule, millis));
   }
 
   /** Removes the directory's schedule, if any. Its snapshots stay, and no longer expire. */

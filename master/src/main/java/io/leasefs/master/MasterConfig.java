@@ -13,6 +13,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.ratis.BackupSchedule;
 import io.leasefs.master.log.ratis.RatisSettings;
+import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.RepairDelays;
 import io.leasefs.server.admin.ConsoleAccess;
 import io.leasefs.server.config.Config;
@@ -64,6 +65,10 @@ record MasterConfig(
   static final ConfigKey<Duration> QUARANTINE_EXPIRY =
       ConfigKey.duration("quarantine.expiry", "how long replicas of unknown chunks are kept")
           .withDefault("24h");
+  static final ConfigKey<Duration> SNAPSHOT_MAX_LOCK =
+      ConfigKey.duration(
+              "snapshot.max-lock", "longest new lock on a snapshot or schedule; 0 allows none")
+          .withDefault(ControlSettings.MAX_SNAPSHOT_LOCK.toDays() + "d");
   static final ConfigKey<DataSize> COPY_RATE =
       ConfigKey.size("copy.rate", "bytes of background copies per second and chunkserver")
           .withDefault((Copies.Rate.DEFAULT.bytesPerSecond() >> 20) + "MiB");
@@ -135,6 +140,7 @@ record MasterConfig(
         REPLICATION,
         TRASH_EXPIRY,
         QUARANTINE_EXPIRY,
+        SNAPSHOT_MAX_LOCK,
         REPAIR_DELAY_CRASH,
         REPAIR_DELAY_STOP,
         COPY_RATE,

@@ -280,7 +280,8 @@ public final class MasterMain {
         ControlSettings.COPY_SLICE,
         mine.copyRate(),
         new FeatureLevel(config.get(MasterConfig.INITIAL_FEATURE_LEVEL).intValue()),
-        caches);
+        caches,
+        config.get(MasterConfig.SNAPSHOT_MAX_LOCK));
   }
 
   private static Master master(

@@ -92,6 +92,7 @@ public final class ErrorReport {
       case OPEN_CHUNK_QUOTA ->
           "an open chunk is charged in full, so a file that was created with a smaller --chunk-size may fit; otherwise "
               + usualHint(error.code());
+      case SNAPSHOT_LOCKED -> "nobody can remove or shorten a lock; try again when it has ended";
       case IS_A_SYMLINK -> "commands do not follow links; 'leasefs ls' shows this one's target";
       case READ_ONLY_SNAPSHOT ->
           "make a writable copy with 'leasefs cp -r --reflink', or delete a whole snapshot with 'leasefs snapshot rm'";

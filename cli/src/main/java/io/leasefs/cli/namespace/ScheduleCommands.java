@@ -7,9 +7,15 @@ import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -33,6 +39,8 @@ final class ScheduleCommands {
           """
 
           They are named auto-TIME. Rename one to keep it.
+          With --lock, nobody can remove or weaken the schedule for that long. Until it is removed,
+          it locks each new snapshot for that long too, but not for longer than --keep.
 
           Examples:
             leasefs mkdir -p /reports
@@ -56,18 +64,29 @@ final class ScheduleCommands {
         description = "When they expire, after 1 to 200 intervals.")
     private String keep = "";
 
+    @Option(
+        names = "--lock",
+        paramLabel = "DURATION",
+        description = "Lock the schedule and its snapshots. This cannot be undone.")
+    private @Nullable String lock;
+
     @Override
     protected int run() {
       var schedule =
           new SnapshotSchedule(
               Quantities.parseDuration(every) / 1_000_000,
               Quantities.parseDuration(keep) / 1_000_000);
-      client().snapshots().setSchedule(directory, schedule);
       String path = FilePath.parse(directory).text();
-      out()
-          .answer(
-              Json.object("scheduled", path),
-              Printable.of(path + " gets a snapshot every " + every + ", kept for " + keep));
+      String answer = path + " gets a snapshot every " + every + ", kept for " + keep;
+      if (lock == null) {
+        client().snapshots().setSchedule(directory, schedule);
+      } else {
+        Duration time =
+            SnapshotLockCommand.confirmed(lock, "the schedule of " + path, this::confirm);
+        client().snapshots().setLockedSchedule(directory, schedule, time);
+        answer += "; the schedule is locked for at least " + DurationText.print(time);
+      }
+      out().answer(Json.object("scheduled", path), Printable.of(answer));
       return ExitCode.DONE;
     }
   }
@@ -104,6 +123,9 @@ final class ScheduleCommands {
       footer =
           """
 
+          If any schedule was set with --lock, LOCKED shows how much longer it is locked itself,
+          and LOCKS how long it locks each new snapshot.
+
           Examples:
             leasefs snapshot schedules
             leasefs snapshot schedules / --json
@@ -114,13 +136,18 @@ final class ScheduleCommands {
 
     @Override
     protected int run() {
-      Listing listing = out().listing(">EVERY", ">KEEP", ">SNAPSHOTS", "LAST", "PATH");
-      client().snapshots().schedules(directory).forEach(status -> add(listing, status));
+      List<SnapshotApi.ScheduleStatus> found = client().snapshots().schedules(directory);
+      boolean locks = found.stream().anyMatch(status -> status.snapshotLockMillis() > 0);
+      Listing listing =
+          locks
+              ? out().listing(">EVERY", ">KEEP", ">SNAPSHOTS", "LAST", ">LOCKED", ">LOCKS", "PATH")
+              : out().listing(">EVERY", ">KEEP", ">SNAPSHOTS", "LAST", "PATH");
+      found.forEach(status -> add(listing, status, locks));
       listing.finish();
       return ExitCode.DONE;
     }
 
-    private static void add(Listing listing, SnapshotApi.ScheduleStatus status) {
+    private static void add(Listing listing, SnapshotApi.ScheduleStatus status, boolean locks) {
       String path = status.directory().text();
       SnapshotSchedule schedule = status.schedule();
       Map<String, Object> object =
@@ -136,14 +163,21 @@ final class ScheduleCommands {
       if (status.lastMillis() != 0) {
         object.put("last", Quantities.instant(status.lastMillis()));
       }
-      listing.add(
-          path,
-          object,
+      object.put("lockedMillis", status.lockedMillis());
+      object.put("snapshotLockMillis", status.snapshotLockMillis());
+      List<String> cells = new ArrayList<>();
+      Collections.addAll(
+          cells,
           Quantities.exactDuration(schedule.intervalMillis()),
           Quantities.exactDuration(schedule.expiryMillis()),
           Integer.toString(status.snapshots()),
-          status.lastMillis() == 0 ? "never" : Quantities.minute(status.lastMillis()),
-          path);
+          status.lastMillis() == 0 ? "never" : Quantities.minute(status.lastMillis()));
+      if (locks) {
+        cells.add(SnapshotLockCommand.cell(status.lockedMillis()));
+        cells.add(SnapshotLockCommand.cell(status.snapshotLockMillis()));
+      }
+      cells.add(path);
+      listing.add(path, object, cells.toArray(String[]::new));
     }
   }
 }

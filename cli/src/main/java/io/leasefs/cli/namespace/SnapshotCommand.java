@@ -13,6 +13,8 @@ import io.leasefs.common.api.SnapshotApi.Difference;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -33,6 +35,7 @@ import picocli.CommandLine.Parameters;
       SnapshotCommand.Restore.class,
       SnapshotCommand.Rename.class,
       SnapshotCommand.Rm.class,
+      SnapshotLockCommand.class,
       ScheduleCommands.Schedule.class,
       ScheduleCommands.Unschedule.class,
       ScheduleCommands.Schedules.class
@@ -102,6 +105,7 @@ final class SnapshotCommand extends CommandGroup {
 
           BYTES is the length of a snapshot's files. STORED is the size of the replicas that only
           snapshots still need; a chunk that several share counts for the newest.
+          If any is locked, LOCKED shows for how much longer.
 
           Examples:
             leasefs snapshot ls /
@@ -129,28 +133,37 @@ final class SnapshotCommand extends CommandGroup {
       Snapshots snapshots = client().snapshots();
       List<SnapshotStatus> found =
           recursive ? snapshots.listBelow(directory) : snapshots.list(directory);
-      Listing listing = out().listing("CREATED", ">FILES", ">BYTES", ">STORED", "PATH");
+      boolean locks = found.stream().anyMatch(snapshot -> snapshot.lockedMillis() > 0);
+      Listing listing =
+          locks
+              ? out().listing("CREATED", ">FILES", ">BYTES", ">STORED", ">LOCKED", "PATH")
+              : out().listing("CREATED", ">FILES", ">BYTES", ">STORED", "PATH");
       found.stream()
           .sorted(Comparator.comparingLong(SnapshotStatus::createdMillis))
-          .forEach(snapshot -> add(listing, snapshot));
+          .forEach(snapshot -> add(listing, snapshot, locks));
       listing.finish();
       return ExitCode.DONE;
     }
 
-    private void add(Listing listing, SnapshotStatus snapshot) {
+    private void add(Listing listing, SnapshotStatus snapshot, boolean locks) {
       Map<String, Object> object = json(snapshot.path(), snapshot.createdMillis());
       object.put("files", snapshot.files());
       object.put("directories", snapshot.directories());
       object.put("lengthBytes", snapshot.lengthBytes());
       object.put("storedBytes", snapshot.storedBytes());
-      listing.add(
-          snapshot.path().text(),
-          object,
+      object.put("lockedMillis", snapshot.lockedMillis());
+      List<String> cells = new ArrayList<>();
+      Collections.addAll(
+          cells,
           Quantities.minute(snapshot.createdMillis()),
           Long.toString(snapshot.files()),
           Quantities.size(snapshot.lengthBytes(), human),
-          Quantities.size(snapshot.storedBytes(), human),
-          snapshot.path().text());
+          Quantities.size(snapshot.storedBytes(), human));
+      if (locks) {
+        cells.add(SnapshotLockCommand.cell(snapshot.lockedMillis()));
+      }
+      cells.add(snapshot.path().text());
+      listing.add(snapshot.path().text(), object, cells.toArray(String[]::new));
     }
   }
 

@@ -46,6 +46,7 @@ import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.MasterServiceGrpc;
@@ -161,6 +162,10 @@ class OwnershipTest {
     withRequestId("RenameSnapshot", id -> master.renameSnapshot(id, PATH, "a", "b"));
     withRequestId(
         "SetSnapshotSchedule", id -> master.setSnapshotSchedule(id, PATH, Optional.empty()));
+    withRequestId("LockSnapshot", id -> master.lockSnapshot(id, PATH, "a", 1_000));
+    withRequestId(
+        "LockSnapshotSchedule",
+        id -> master.lockSnapshotSchedule(id, PATH, new SnapshotSchedule(1_000, 1_000), 1_000));
     withRequestId("RestoreSnapshot", id -> master.restoreSnapshot(id, PATH, "a"));
     withRequestId("Clone", id -> master.cloneTree(id, path(writable), PATH, CloneMode.CREATE));
     withRequestId("ReserveChunks", id -> master.reserveChunks(id, 1, 1, List.of()));

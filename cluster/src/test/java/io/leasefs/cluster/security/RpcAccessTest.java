@@ -69,6 +69,7 @@ class RpcAccessTest {
       ua-m SnapshotService CreateSnapshot DeleteSnapshot RenameSnapshot RestoreSnapshot Clone
       ua-m SnapshotService ListSnapshots DiffSnapshots SetSnapshotSchedule ListSnapshotSchedules
       ua-m SnapshotService CompareDirectories
+      ua-m SnapshotService LockSnapshot LockSnapshotSchedule
       ua-m AdminService Status Nodes Space
       -a-m AdminService Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
       -a-m AdminService DeleteQuarantined AcceptMixedFiles CacheHolders Rebalance MoveLease

@@ -47,6 +47,7 @@ public interface SnapshotApi {
    * @param directories includes the snapshot's root
    * @param storedBytes the size of all replicas of the chunks that count towards this snapshot. A
    *     chunk counts towards the file that wrote it, and after that towards its newest copy.
+   * @param lockedMillis how much longer it is locked; 0 if it is not
    */
   record SnapshotStatus(
       FilePath directory,
@@ -55,7 +56,20 @@ public interface SnapshotApi {
       long files,
       long directories,
       long lengthBytes,
-      long storedBytes) {
+      long storedBytes,
+      long lockedMillis) {
+    /** A snapshot that is not locked. */
+    public SnapshotStatus(
+        FilePath directory,
+        String name,
+        long createdMillis,
+        long files,
+        long directories,
+        long lengthBytes,
+        long storedBytes) {
+      this(directory, name, createdMillis, files, directories, lengthBytes, storedBytes, 0);
+    }
+
     /** Where the snapshot can be read. */
     public FilePath path() {
       return SnapshotApi.path(directory, name);
@@ -94,9 +108,22 @@ public interface SnapshotApi {
    *
    * @param snapshots how many of its snapshots will expire
    * @param lastMillis when it last took one; 0 if never
+   * @param lockedMillis how much longer the schedule is locked; 0 if it is not
+   * @param snapshotLockMillis how long it locks each snapshot that it takes; 0 if not at all
    */
   record ScheduleStatus(
-      FilePath directory, SnapshotSchedule schedule, int snapshots, long lastMillis) {}
+      FilePath directory,
+      SnapshotSchedule schedule,
+      int snapshots,
+      long lastMillis,
+      long lockedMillis,
+      long snapshotLockMillis) {
+    /** A schedule without locks. */
+    public ScheduleStatus(
+        FilePath directory, SnapshotSchedule schedule, int snapshots, long lastMillis) {
+      this(directory, schedule, snapshots, lastMillis, 0, 0);
+    }
+  }
 
   /** The path of a snapshot. Throws INVALID_PATH unless the name is a valid file name. */
   static FilePath path(FilePath directory, String name) {
@@ -176,6 +203,18 @@ public interface SnapshotApi {
 
   /** Lists the schedules at and below a directory that the caller may list, by path. */
   default CompletableFuture<List<ScheduleStatus>> listSnapshotSchedules(FilePath directory) {
+    return unsupported();
+  }
+
+  /** Keeps a snapshot from being deleted for at least this long, and returns its status. */
+  default CompletableFuture<FileStatus> lockSnapshot(
+      RequestId id, FilePath directory, String name, long millis) {
+    return unsupported();
+  }
+
+  /** Sets a schedule that locks its snapshots, and is itself locked for at least this long. */
+  default CompletableFuture<FileStatus> lockSnapshotSchedule(
+      RequestId id, FilePath directory, SnapshotSchedule schedule, long millis) {
     return unsupported();
   }
 

@@ -55,6 +55,17 @@ public final class DurationText {
     return Duration.ofNanos(nanos(text).min(BigInteger.valueOf(max.toNanos())).longValue());
   }
 
+  /** Like {@link #print}, rounded up to whole seconds or to a larger unit that fits twice. */
+  public static String printRoundedUp(Duration duration) {
+    long nanos = duration.toNanos();
+    long unit =
+        UNITS.values().stream()
+            .filter(size -> nanos >= 2 * size || size == 1_000_000_000L)
+            .findFirst()
+            .orElseThrow();
+    return print(Duration.ofNanos((nanos + unit - 1) / unit * unit));
+  }
+
   private static BigInteger nanos(String text) {
     String lower = text.strip().toLowerCase(Locale.ROOT);
     Matcher part = TEXT.matcher(lower);

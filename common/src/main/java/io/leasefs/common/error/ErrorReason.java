@@ -82,6 +82,12 @@ public enum ErrorReason {
   /** A chunk of the source is shared by too many files. Its data can still be copied. */
   CLONE_LIMIT(
       ErrorCode.QUOTA_EXCEEDED, " clones and snapshots; copy its data instead", String::endsWith),
+  /**
+   * The request would delete a locked snapshot, or remove or weaken a locked schedule. The code is
+   * NOT_EMPTY if it would do so by deleting a directory, and otherwise PERMISSION.
+   */
+  SNAPSHOT_LOCKED,
+
   /** The file has as many names as it may have. */
   LINK_LIMIT(ErrorCode.QUOTA_EXCEEDED, ": has too many hard links", String::endsWith),
   /**

@@ -79,6 +79,8 @@ final class WriteSet {
       case Operation.DeleteSnapshot o -> replaces(view, o.snapshot().parent());
       case Operation.ExpireSnapshot o -> replaces(view, o.snapshot().parent());
       case Operation.SetSnapshotSchedule o -> reaches(view, o.directory(), false);
+      case Operation.LockSchedule o -> reaches(view, o.directory(), false);
+      case Operation.LockSnapshot o -> reaches(view, o.snapshot(), false);
       case Operation.RenameSnapshot o -> replaces(view, o.snapshot().parent());
       case Operation.AdoptReplicas o -> mayReopen(view, o.chunk());
       case Operation.AdoptReplacement o -> modifies(view, o.file());
@@ -119,6 +121,7 @@ final class WriteSet {
           Operation.ReserveChunks _,
           Operation.StageCopy _,
           Operation.DropStagedCopy _,
+          Operation.AdvanceLockClock _,
           Operation.ReserveCopy _,
           Operation.AbandonCopy _,
           Operation.EmptyTrash _,

@@ -29,6 +29,7 @@ import io.leasefs.master.replication.Decommissioner;
 import io.leasefs.master.replication.ReplicationMonitor;
 import io.leasefs.master.restore.Origins;
 import io.leasefs.master.restore.RollbackGuard;
+import io.leasefs.master.snapshot.SnapshotLockTimer;
 import io.leasefs.master.snapshot.SnapshotScheduler;
 import io.leasefs.master.snapshot.TreeCopies;
 import io.leasefs.master.state.StateView;
@@ -112,6 +113,7 @@ public final class LeaderState {
   private final LockManager locks;
   private final TreeCopies copies;
   private final SnapshotScheduler schedules;
+  private final SnapshotLockTimer snapshotLocks;
   private long nextExpiryNanos = Long.MAX_VALUE;
   private long nextRepeatNanos = Long.MIN_VALUE;
 
@@ -376,6 +378,7 @@ public final class LeaderState {
             closer,
             mutations::mutate,
             replication);
+    snapshotLocks = new SnapshotLockTimer(settings, clock, term, metadata, log);
     schedules =
         new SnapshotScheduler(
             clock, expiry, metadata, log, tasks, caches.gate(), copies, environment.random());
@@ -462,6 +465,7 @@ public final class LeaderState {
     reconfigurator.leases().revokeUnusedSpares();
     edits.tick();
     copies.tick();
+    snapshotLocks.tick();
     schedules.tick();
     trash.tick();
     decommissioner.handOverLeases();

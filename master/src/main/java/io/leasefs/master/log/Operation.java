@@ -653,6 +653,22 @@ public sealed interface Operation {
   /** Deletes a snapshot, provided that it is a scheduled one and has expired at this time. */
   record ExpireSnapshot(FilePath snapshot, long wallMillis) implements SnapshotOperation {}
 
+  /** Keeps a snapshot from being deleted for at least this long. */
+  record LockSnapshot(ClientCall call, FilePath snapshot, long millis)
+      implements SnapshotOperation, NamespaceOperation {}
+
+  /** Sets a schedule that locks its snapshots, and is itself locked for at least this long. */
+  record LockSchedule(ClientCall call, FilePath directory, SnapshotSchedule schedule, long millis)
+      implements SnapshotOperation, NamespaceOperation {}
+
+  /**
+   * Records a reading of the clock by which the locks of snapshots start and end.
+   *
+   * @param readAfter the last ordinal that the leader had applied when it took the reading
+   */
+  record AdvanceLockClock(long term, long readingMillis, long readAfter)
+      implements SnapshotOperation {}
+
   /** Marks a snapshot for purging. */
   record DeleteSnapshot(ClientCall call, FilePath snapshot, long wallMillis)
       implements SnapshotOperation, NamespaceOperation {}

@@ -92,6 +92,9 @@ final class OperationTagCodec {
       case RENAME_SNAPSHOT -> SnapshotOperationCodec.toModel(from.getRenameSnapshot());
       case SET_SNAPSHOT_SCHEDULE -> SnapshotOperationCodec.toModel(from.getSetSnapshotSchedule());
       case EXPIRE_SNAPSHOT -> SnapshotOperationCodec.toModel(from.getExpireSnapshot());
+      case LOCK_SNAPSHOT -> SnapshotOperationCodec.toModel(from.getLockSnapshot());
+      case LOCK_SCHEDULE -> SnapshotOperationCodec.toModel(from.getLockSchedule());
+      case ADVANCE_LOCK_CLOCK -> SnapshotOperationCodec.toModel(from.getAdvanceLockClock());
       case RESERVE_COPY -> SnapshotOperationCodec.toModel(from.getReserveCopy());
       case ABANDON_COPY -> SnapshotOperationCodec.toModel(from.getAbandonCopy());
       case REPLACE_CHUNK -> SnapshotOperationCodec.toModel(from.getReplaceChunk(), false);

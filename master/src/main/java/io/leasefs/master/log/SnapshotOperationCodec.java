@@ -53,6 +53,9 @@ final class SnapshotOperationCodec {
               OperationProto.ExpireSnapshot.newBuilder()
                   .setSnapshot(o.snapshot().text())
                   .setWallMillis(o.wallMillis()));
+      case Operation.LockSnapshot o -> to.setLockSnapshot(message(o));
+      case Operation.LockSchedule o -> to.setLockSchedule(message(o));
+      case Operation.AdvanceLockClock o -> to.setAdvanceLockClock(message(o));
       case ReserveCopy o ->
           to.setReserveCopy(
               OperationProto.ReserveCopy.newBuilder()
@@ -96,6 +99,51 @@ final class SnapshotOperationCodec {
             .setDirectory(o.directory().text());
     o.schedule().ifPresent(one -> to.setSchedule(SnapshotsCodec.fromSchedule(one)));
     return to.build();
+  }
+
+  private static OperationProto.LockSnapshot message(Operation.LockSnapshot o) {
+    return OperationProto.LockSnapshot.newBuilder()
+        .setCall(SharedFieldsCodec.toProto(o.call()))
+        .setSnapshot(o.snapshot().text())
+        .setMillis(o.millis())
+        .build();
+  }
+
+  private static OperationProto.LockSchedule message(Operation.LockSchedule o) {
+    return OperationProto.LockSchedule.newBuilder()
+        .setCall(SharedFieldsCodec.toProto(o.call()))
+        .setDirectory(o.directory().text())
+        .setSchedule(SnapshotsCodec.fromSchedule(o.schedule()))
+        .setMillis(o.millis())
+        .build();
+  }
+
+  private static OperationProto.AdvanceLockClock message(Operation.AdvanceLockClock o) {
+    return OperationProto.AdvanceLockClock.newBuilder()
+        .setTerm(o.term())
+        .setReadingMillis(o.readingMillis())
+        .setReadAfter(o.readAfter())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.LockSnapshot from) {
+    return new Operation.LockSnapshot(
+        SharedFieldsCodec.toModel(from.getCall()),
+        new FilePath(from.getSnapshot()),
+        from.getMillis());
+  }
+
+  static Operation toModel(OperationProto.LockSchedule from) {
+    return new Operation.LockSchedule(
+        SharedFieldsCodec.toModel(from.getCall()),
+        new FilePath(from.getDirectory()),
+        SnapshotsCodec.toSchedule(from.getSchedule()),
+        from.getMillis());
+  }
+
+  static Operation toModel(OperationProto.AdvanceLockClock from) {
+    return new Operation.AdvanceLockClock(
+        from.getTerm(), from.getReadingMillis(), from.getReadAfter());
   }
 
   static Operation toModel(OperationProto.SetSnapshotSchedule from) {

@@ -652,6 +652,18 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
+  public CompletableFuture<FileStatus> lockSnapshot(
+      RequestId id, FilePath directory, String name, long millis) {
+    return snapshots.lockSnapshot(id, directory, name, millis);
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> lockSnapshotSchedule(
+      RequestId id, FilePath directory, SnapshotSchedule schedule, long millis) {
+    return snapshots.lockSnapshotSchedule(id, directory, schedule, millis);
+  }
+
+  @Override
   public CompletableFuture<FileStatus> cloneTree(
       RequestId id, FilePath source, FilePath target, CloneMode mode) {
     return snapshots.cloneTree(id, source, target, mode);

@@ -4,6 +4,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -12,6 +13,7 @@ import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
@@ -19,6 +21,7 @@ import io.leasefs.master.log.Operation.DeleteSnapshot;
 import io.leasefs.master.log.Operation.RenameSnapshot;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.snapshot.TreeCopies;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -129,6 +132,39 @@ final class SnapshotService implements SnapshotApi {
     return requests.lookUp(
         new Scope(directory, true),
         view -> view.snapshots().schedules().list(view.access(caller), directory));
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> lockSnapshot(
+      RequestId id, FilePath directory, String name, long millis) {
+    return requests.mutateFile(
+        id,
+        (leader, call) -> {
+          checkLock(leader, call, directory, millis);
+          return new Operation.LockSnapshot(call, SnapshotApi.path(directory, name), millis);
+        });
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> lockSnapshotSchedule(
+      RequestId id, FilePath directory, SnapshotSchedule schedule, long millis) {
+    return requests.mutateFile(
+        id,
+        (leader, call) -> {
+          checkLock(leader, call, directory, millis);
+          return new Operation.LockSchedule(call, directory, schedule, millis);
+        });
+  }
+
+  private static void checkLock(
+      LeaderState leader, Operation.ClientCall call, FilePath directory, long millis) {
+    leader.features().require(Feature.LOCKED_SNAPSHOTS, call);
+    Duration limit = leader.settings().maxSnapshotLock();
+    if (millis > limit.toMillis()) {
+      throw invalid(
+          "%s: a lock can last at most %s; check the duration, or raise the masters' snapshot.max-lock"
+              .formatted(directory, DurationText.print(limit)));
+    }
   }
 
   /** The paths are built on the control loop, so that an invalid name fails the reply. */

@@ -54,6 +54,7 @@ import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.state.session.SessionTable;
 import io.leasefs.master.state.snapshot.SnapshotApplier;
 import io.leasefs.master.state.snapshot.SnapshotGuard;
+import io.leasefs.master.state.snapshot.SnapshotLockApplier;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -75,6 +76,7 @@ public final class MetadataState extends StateView {
   private final ChangeApplier changes;
   private final RestoreApplier restoreApplier;
   private final SnapshotApplier snapshotApplier;
+  private final SnapshotLockApplier lockApplier;
   private final CopyOnWriteApplier copyOnWrite;
   private final StripeApplier stripeApplier;
   private final SnapshotGuard guard;
@@ -97,6 +99,7 @@ public final class MetadataState extends StateView {
     fileApplier = new FileApplier(namespace, chunks, chunkApplier, sessionApplier);
     restoreApplier = new RestoreApplier(namespace, chunks, sessions);
     snapshotApplier = new SnapshotApplier(namespace, chunks);
+    lockApplier = new SnapshotLockApplier(namespace, snapshotApplier);
     copyOnWrite = new CopyOnWriteApplier(namespace, chunks, sessions, chunkApplier);
     stripeApplier = new StripeApplier(namespace, chunks, sessions, stripes());
     guard = new SnapshotGuard(namespace, chunks);
@@ -264,6 +267,22 @@ public final class MetadataState extends StateView {
               _ -> fileApplier.touched(snapshotApplier.schedule(o, access(o.call().caller()))));
       case Operation.ExpireSnapshot o ->
           applied(snapshotApplier.expire(o, access(Optional.empty())));
+      case Operation.LockSnapshot o ->
+          once(
+              o.call(),
+              at,
+              term,
+              _ -> fileApplier.touched(lockApplier.lock(o, access(o.call().caller()), at)));
+      case Operation.LockSchedule o ->
+          once(
+              o.call(),
+              at,
+              term,
+              _ -> fileApplier.touched(lockApplier.lock(o, access(o.call().caller()), at)));
+      case Operation.AdvanceLockClock o -> {
+        SessionApplier.checkTerm(o.term(), term);
+        yield applied(lockApplier.advance(o));
+      }
       case ReserveCopy o -> applied(copyOnWrite.reserve(o, at));
       case AbandonCopy o -> applied(copyOnWrite.abandon(o));
       case ReplaceChunk o -> applied(copyOnWrite.replace(o, at));

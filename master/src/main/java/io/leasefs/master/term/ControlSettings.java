@@ -4,6 +4,7 @@ import io.leasefs.common.api.Copies;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerId;
+import java.time.Duration;
 
 /**
  * Settings of the control loop.
@@ -23,6 +24,7 @@ import io.leasefs.common.model.ServerId;
  * @param copyRate applies unless an operator has set another
  * @param initialLevel the feature level of a new cluster
  * @param caches the limits on caching clients
+ * @param maxSnapshotLock the longest lock that a request may put on a snapshot or schedule
  */
 public record ControlSettings(
     ServerId self,
@@ -39,7 +41,11 @@ public record ControlSettings(
     int copySlice,
     Copies.Rate copyRate,
     FeatureLevel initialLevel,
-    CacheLimits caches) {
+    CacheLimits caches,
+    Duration maxSnapshotLock) {
+  /** A lock cannot be undone, so a mistyped duration must not hold space for years. */
+  public static final Duration MAX_SNAPSHOT_LOCK = Duration.ofDays(90);
+
   /** Takes some tens of milliseconds to apply. */
   public static final int COPY_SLICE = 8192;
 
@@ -81,6 +87,42 @@ public record ControlSettings(
         copyRate,
         initialLevel,
         CacheLimits.DEFAULT);
+  }
+
+  /** Settings with {@link #MAX_SNAPSHOT_LOCK}. */
+  public ControlSettings(
+      ServerId self,
+      String clusterId,
+      String version,
+      LeaseTerms terms,
+      long clientTtlNanos,
+      long chunkBytes,
+      int replication,
+      long trashExpiryMillis,
+      long quarantineNanos,
+      RepairDelays repairDelays,
+      int maxPending,
+      int copySlice,
+      Copies.Rate copyRate,
+      FeatureLevel initialLevel,
+      CacheLimits caches) {
+    this(
+        self,
+        clusterId,
+        version,
+        terms,
+        clientTtlNanos,
+        chunkBytes,
+        replication,
+        trashExpiryMillis,
+        quarantineNanos,
+        repairDelays,
+        maxPending,
+        copySlice,
+        copyRate,
+        initialLevel,
+        caches,
+        MAX_SNAPSHOT_LOCK);
   }
 
   /** The minimum number of members of an active configuration, for this replication factor. */

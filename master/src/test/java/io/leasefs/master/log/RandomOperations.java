@@ -282,7 +282,14 @@ public final class RandomOperations {
               100,
               wall);
     }
-    return switch (random.nextInt(12)) {
+    return switch (random.nextInt(15)) {
+      case 12 -> new Operation.LockSnapshot(call(), someSnapshot(), 1_000L * random.nextInt(4));
+      case 13 ->
+          new Operation.LockSchedule(
+              call(), writtenPath().parent(), new SnapshotSchedule(1_000, 2_000), 1_000);
+      case 14 ->
+          new Operation.AdvanceLockClock(
+              3, state.snapshots().locks().clockMillis() + 2_000, state.lastApplied());
       case 10 ->
           new Operation.SetSnapshotSchedule(
               call(),

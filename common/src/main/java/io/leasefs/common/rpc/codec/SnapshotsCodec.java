@@ -58,7 +58,8 @@ public final class SnapshotsCodec {
               .setFiles(one.files())
               .setDirectories(one.directories())
               .setLengthBytes(one.lengthBytes())
-              .setStoredBytes(one.storedBytes()));
+              .setStoredBytes(one.storedBytes())
+              .setLockedMillis(one.lockedMillis()));
     }
     return to.build();
   }
@@ -74,7 +75,8 @@ public final class SnapshotsCodec {
                 one.getFiles(),
                 one.getDirectories(),
                 one.getLengthBytes(),
-                one.getStoredBytes()));
+                one.getStoredBytes(),
+                one.getLockedMillis()));
   }
 
   public static DiffSnapshotsResponse toProto(DiffPage page) {
@@ -162,7 +164,9 @@ public final class SnapshotsCodec {
           .setDirectory(one.directory().text())
           .setSchedule(fromSchedule(one.schedule()))
           .setSnapshots(one.snapshots())
-          .setLastMillis(one.lastMillis());
+          .setLastMillis(one.lastMillis())
+          .setLockedMillis(one.lockedMillis())
+          .setSnapshotLockMillis(one.snapshotLockMillis());
     }
     return to.build();
   }
@@ -175,6 +179,8 @@ public final class SnapshotsCodec {
                 new FilePath(one.getDirectory()),
                 toSchedule(one.getSchedule()),
                 one.getSnapshots(),
-                one.getLastMillis()));
+                one.getLastMillis(),
+                one.getLockedMillis(),
+                one.getSnapshotLockMillis()));
   }
 }

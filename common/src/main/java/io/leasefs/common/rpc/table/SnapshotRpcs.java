@@ -16,6 +16,8 @@ import io.leasefs.proto.v1.DeleteSnapshotResponse;
 import io.leasefs.proto.v1.DiffSnapshotsRequest;
 import io.leasefs.proto.v1.ListSnapshotSchedulesRequest;
 import io.leasefs.proto.v1.ListSnapshotsRequest;
+import io.leasefs.proto.v1.LockSnapshotRequest;
+import io.leasefs.proto.v1.LockSnapshotScheduleRequest;
 import io.leasefs.proto.v1.RenameSnapshotRequest;
 import io.leasefs.proto.v1.SetSnapshotScheduleRequest;
 import io.leasefs.proto.v1.SnapshotRequest;
@@ -225,6 +227,54 @@ public interface SnapshotRpcs extends SnapshotApi {
             .setDirectory(directory.text());
     schedule.ifPresent(one -> request.setSchedule(SnapshotsCodec.fromSchedule(one)));
     return SET_SNAPSHOT_SCHEDULE.call(calls(), request.build());
+  }
+
+  Rpc<LockSnapshotRequest, FileStatus> LOCK_SNAPSHOT =
+      TABLE.addStatus(
+          SnapshotServiceGrpc.getLockSnapshotMethod(),
+          Access.CLIENTS.withAudit(),
+          (api, request) ->
+              api.lockSnapshot(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getDirectory()),
+                  request.getName(),
+                  request.getMillis()));
+
+  @Override
+  default CompletableFuture<FileStatus> lockSnapshot(
+      RequestId id, FilePath directory, String name, long millis) {
+    return LOCK_SNAPSHOT.call(
+        calls(),
+        LockSnapshotRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setDirectory(directory.text())
+            .setName(name)
+            .setMillis(millis)
+            .build());
+  }
+
+  Rpc<LockSnapshotScheduleRequest, FileStatus> LOCK_SNAPSHOT_SCHEDULE =
+      TABLE.addStatus(
+          SnapshotServiceGrpc.getLockSnapshotScheduleMethod(),
+          Access.CLIENTS.withAudit(),
+          (api, request) ->
+              api.lockSnapshotSchedule(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getDirectory()),
+                  SnapshotsCodec.toSchedule(request.getSchedule()),
+                  request.getMillis()));
+
+  @Override
+  default CompletableFuture<FileStatus> lockSnapshotSchedule(
+      RequestId id, FilePath directory, SnapshotSchedule schedule, long millis) {
+    return LOCK_SNAPSHOT_SCHEDULE.call(
+        calls(),
+        LockSnapshotScheduleRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setDirectory(directory.text())
+            .setSchedule(SnapshotsCodec.fromSchedule(schedule))
+            .setMillis(millis)
+            .build());
   }
 
   Rpc<ListSnapshotSchedulesRequest, List<ScheduleStatus>> LIST_SNAPSHOT_SCHEDULES =

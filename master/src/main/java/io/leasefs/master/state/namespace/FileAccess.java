@@ -89,6 +89,7 @@ public final class FileAccess {
     if (!unrestricted) {
       new OperationPermissions(namespace, this).checkDelete(path, true);
     }
+    namespace.snapshotLocks().checkNoneWithin(namespace.require(path));
     namespace.snapshots().checkNoneWithin(namespace.require(path), path, namespace::pathOf);
   }
 

@@ -57,6 +57,7 @@ public final class Namespace {
   private final RestoreTable restores = new RestoreTable();
   private final ErasurePolicies erasurePolicies = new ErasurePolicies(this);
   private final ScheduleTable schedules = new ScheduleTable(this);
+  private final SnapshotLocks snapshotLocks = new SnapshotLocks(this);
   public final InodeTree tree;
   private final SnapshotTable snapshots;
   private final HardLinks links;
@@ -105,6 +106,7 @@ public final class Namespace {
     formerAncestors.read(source, inodes);
     erasurePolicies.read(source);
     schedules.read(source);
+    snapshotLocks.read(source);
   }
 
   // ---------------------------------------------------------------- feature level
@@ -331,6 +333,10 @@ public final class Namespace {
 
   public ScheduleTable schedules() {
     return schedules;
+  }
+
+  public SnapshotLocks snapshotLocks() {
+    return snapshotLocks;
   }
 
   public HardLinks links() {
@@ -635,6 +641,7 @@ public final class Namespace {
     }
     if (existing != null) {
       checkReplaceable(moved, existing, to, ifExists);
+      snapshotLocks.checkNoneWithin(existing);
     }
     Inode.Directory target =
         existing == null ? slotFor(to, false).existing() : Objects.requireNonNull(existing.parent);
@@ -749,6 +756,7 @@ public final class Namespace {
     formerAncestors.capture(snapshot);
     erasurePolicies.capture(snapshot);
     schedules.capture(snapshot);
+    snapshotLocks.capture(snapshot);
   }
 
   /** Follows the chunks in a checkpoint, because charges are computed from their lengths. */
@@ -798,6 +806,7 @@ public final class Namespace {
     }
     writers.invariant(inodes);
     holds.invariant(inodes);
+    snapshotLocks.invariant();
     tree.links.invariant(inodes);
     tree.retained.invariant(
         inodes,

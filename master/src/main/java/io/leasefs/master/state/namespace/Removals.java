@@ -69,6 +69,7 @@ public final class Removals {
     if (inode == namespace.root()) {
       throw invalid("/: the root cannot be deleted");
     }
+    namespace.snapshotLocks().checkNoneWithin(inode);
     namespace.snapshots().checkNoneWithin(inode, path, namespace::pathOf);
     if (inode instanceof Inode.Directory directory && directory.children.size() > 0 && !recursive) {
       throw LeaseFsException.at(path.text(), ErrorCode.NOT_EMPTY, "directory is not empty");

@@ -68,7 +68,9 @@ public final class ScheduleTable {
                     namespace.pathOf(directory),
                     row.schedule(),
                     row.snapshots().size(),
-                    row.lastMillis()));
+                    row.lastMillis(),
+                    namespace.snapshotLocks().leftMillis(directory),
+                    namespace.snapshotLocks().perSnapshotMillis(directory, row.schedule())));
           }
         });
     found.sort(Comparator.comparing(one -> one.directory().text()));
@@ -82,12 +84,13 @@ public final class ScheduleTable {
       return Optional.empty();
     }
     Inode directory = namespace.known(id.value());
-    // Only the oldest is examined. One that a wrong clock dated ahead must not hold up the others.
+    // One that is locked, or that a wrong clock dated ahead, must not hold up the others.
     Optional<FilePath> expired =
         expirable(row)
             .filter(snapshot -> snapshot.createdMillis <= wallMillis)
+            .takeWhile(snapshot -> row.isTooOld(snapshot, wallMillis))
+            .filter(snapshot -> namespace.snapshotLocks().leftMillis(snapshot) == 0)
             .findFirst()
-            .filter(snapshot -> row.isTooOld(snapshot, wallMillis))
             .map(namespace::pathOf);
     return (row.isDue(wallMillis) || expired.isPresent())
             && namespace.placeOf(directory) == FileEntry.Place.VISIBLE
@@ -116,7 +119,13 @@ public final class ScheduleTable {
   }
 
   public void remove(Inode directory) {
-    rows.remove(directory.id);
+    if (rows.remove(directory.id) != null) {
+      namespace.snapshotLocks().forgetSchedule(directory);
+    }
+  }
+
+  Optional<SnapshotSchedule> of(Inode.Directory directory) {
+    return Optional.ofNullable(rows.get(directory.id)).map(Row::schedule);
   }
 
   boolean isSetOn(Inode.Directory directory) {

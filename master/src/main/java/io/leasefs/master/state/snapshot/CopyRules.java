@@ -145,6 +145,7 @@ final class CopyRules {
     }
     Inode.Directory snapshot = requireSnapshot(namespace, access, copy.source());
     Inode.Directory directory = namespace.requireDirectory(target);
+    namespace.snapshotLocks().checkNoScheduleBelow(directory);
     namespace
         .snapshots()
         .within(directory)

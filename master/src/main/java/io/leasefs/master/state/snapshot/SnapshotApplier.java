@@ -102,6 +102,7 @@ public final class SnapshotApplier {
     if (snapshots.isReadOnly(directory)) {
       throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
     }
+    namespace.snapshotLocks().checkScheduleChange(directory, operation.schedule());
     operation
         .schedule()
         .ifPresentOrElse(
@@ -124,6 +125,7 @@ public final class SnapshotApplier {
   }
 
   private Value delete(Inode.Directory snapshot, long wallMillis) {
+    namespace.snapshotLocks().checkDeletable(snapshot);
     Inode.Directory holder = Objects.requireNonNull(snapshot.parent);
     namespace.schedules().release(snapshot);
     namespace.removals().deletePermanently(snapshot, wallMillis);
@@ -246,6 +248,7 @@ public final class SnapshotApplier {
         .charge(attach(holder, root, operation.target(), operation.wallMillis()), holder);
     if (operation.kind() == CopyTree.Kind.SCHEDULED_SNAPSHOT) {
       namespace.schedules().add(directory, root, operation.wallMillis());
+      namespace.snapshotLocks().lockScheduled(directory, root, ordinal);
     }
     return root;
   }

@@ -19,6 +19,7 @@ import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.ScheduleTable;
+import io.leasefs.master.state.namespace.SnapshotLocks;
 import io.leasefs.master.state.namespace.SnapshotTable;
 import java.util.List;
 import java.util.NavigableMap;
@@ -73,7 +74,8 @@ public final class SnapshotReads {
         usage.files(),
         usage.folders(),
         usage.lengthBytes(),
-        usage.storedBytes());
+        usage.storedBytes(),
+        namespace.snapshotLocks().leftMillis(snapshot));
   }
 
   /** See {@link SnapshotApi#diffSnapshots}. */
@@ -151,6 +153,10 @@ public final class SnapshotReads {
 
   public boolean hasStagedCopy() {
     return namespace.snapshots().staged != null;
+  }
+
+  public SnapshotLocks locks() {
+    return namespace.snapshotLocks();
   }
 
   public ScheduleTable schedules() {
