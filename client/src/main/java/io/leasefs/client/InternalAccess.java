@@ -4,6 +4,7 @@ import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.SharedMemory;
 import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.delegation.DelegationClient;
+import io.leasefs.client.file.FileContext;
 import io.leasefs.client.delegation.NewEntry;
 import io.leasefs.client.lock.RangeSession;
 import io.leasefs.client.meta.Patience;
@@ -20,6 +21,10 @@ public final class InternalAccess {
 
   public static NamespaceClient namespace(LeaseFs client) {
     return client.namespace;
+  }
+
+  public static FileContext files(LeaseFs client) {
+    return client.files;
   }
 
   /** Makes {@link #namespace} use delegations. Call it once, before any handle is opened. */

@@ -110,7 +110,7 @@ public final class LeaseFs implements AutoCloseable {
   private final Callbacks callbacks = new Callbacks();
   private final UnclosedWriters openWriters = new UnclosedWriters();
   private final FileHandles handles;
-  private final FileContext files;
+  final FileContext files;
   final NamespaceClient namespace;
   private final AtomicBoolean delegating = new AtomicBoolean();
   private final AtomicBoolean disconnected = new AtomicBoolean();

@@ -31,6 +31,8 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.mirror.tree.ClientFiles;
+import io.leasefs.mirror.tree.ClusterFiles;
 import io.leasefs.simulator.rules.FloorRules;
 import io.leasefs.simulator.rules.SmallFileRules;
 import io.leasefs.simulator.runtime.EventLoop;
@@ -116,6 +118,11 @@ public final class ClientStack {
 
   SmallFileClient newSmallFileClient() {
     return new SmallFileClient(edges, router, session, openFiles, limits);
+  }
+
+  /** This client's cluster, as a mirror sees it. */
+  public ClusterFiles newClusterFiles() {
+    return new ClientFiles(newFileContext(newSmallFileClient()));
   }
 
   NamespaceClient newNamespaceClient() {

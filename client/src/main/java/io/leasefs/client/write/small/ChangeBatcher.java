@@ -31,7 +31,7 @@ final class ChangeBatcher {
   /** How long a change with no waiting caller is delayed, so that it can share a batch. */
   private static final long LINGER_NANOS = 1_000_000;
 
-  /** The master's answer to one change. */
+  /** The master's answer to one change, or to the last member of a group. */
   record Answer(Outcome outcome, SessionId session, long openNumber) {
     FileStatus statusOrThrow() {
       if (outcome instanceof Failed failed) {
@@ -129,9 +129,11 @@ final class ChangeBatcher {
   private List<Entry> takeEntries() {
     List<Entry> entries = new ArrayList<>();
     int pathChars = 0;
-    while (!queue.isEmpty() && entries.size() < SmallFiles.MAX_BATCH) {
+    int members = 0;
+    while (!queue.isEmpty()) {
+      members += queue.element().change.members().size();
       pathChars += queue.element().change.pathChars();
-      if (pathChars > SmallFiles.MAX_BATCH_PATH_CHARS) {
+      if (members > SmallFiles.MAX_BATCH || pathChars > SmallFiles.MAX_BATCH_PATH_CHARS) {
         break;
       }
       entries.add(queue.remove());
@@ -140,7 +142,11 @@ final class ChangeBatcher {
   }
 
   private void answered(List<Entry> entries, BatchResult result) {
-    if (result.outcomes().size() != entries.size()) {
+    int members = 0;
+    for (Entry entry : entries) {
+      members += entry.change.members().size();
+    }
+    if (result.outcomes().size() != members) {
       failed(
           entries,
           new LeaseFsException(
@@ -148,11 +154,11 @@ final class ChangeBatcher {
       return;
     }
 
-    for (int i = 0; i < entries.size(); i++) {
-      entries
-          .get(i)
-          .answer
-          .complete(new Answer(result.outcomes().get(i), result.session(), result.openNumber()));
+    int last = -1;
+    for (Entry entry : entries) {
+      last += entry.change.members().size();
+      entry.answer.complete(
+          new Answer(result.outcomes().get(last), result.session(), result.openNumber()));
     }
     finished();
   }

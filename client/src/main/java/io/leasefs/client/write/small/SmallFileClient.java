@@ -236,6 +236,17 @@ public final class SmallFileClient {
   }
 
   /**
+   * Applies an atomic group in one batch with other callers' changes, and returns the status after
+   * its last member. The caller must know that the masters support all of its members.
+   */
+  public CompletableFuture<FileStatus> applyBatched(FilePath subject, ChangeGroup group) {
+    SmallFiles.verify(new Batch(List.of(group), List.of(), false));
+    return new Write(subject, Optional.empty(), none -> group, false)
+        .start()
+        .thenApply(Answer::statusOrThrow);
+  }
+
+  /**
    * Applies an atomic group, and returns the status after each member. An older master refuses the
    * whole batch, so the group travels alone.
    */

@@ -1,0 +1,74 @@
+package io.leasefs.mirror.tree;
+
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Xattrs;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds the changes that give a copy the owner, mode, times and attributes of its original. */
+final class Attributes {
+  private Attributes() {}
+
+  static boolean sameTimeAndLength(FileStatus one, FileStatus other) {
+    return one.lengthBytes() == other.lengthBytes()
+        && one.modifiedTime().equals(other.modifiedTime());
+  }
+
+  /** An access time that nobody has set is the creation time, which a copy does not keep. */
+  static boolean hasAccessTime(FileStatus status) {
+    return status.details().times().accessed().isPresent();
+  }
+
+  /** The changes name the copy by its id, and may be followed by others in an atomic group. */
+  static List<PathChange.At> changes(FileStatus wanted, FileStatus copy) {
+    List<PathChange> changes = new ArrayList<>();
+    Optional<String> owner = ifDifferent(wanted.owner(), copy.owner());
+    Optional<String> group = ifDifferent(wanted.group(), copy.group());
+    if (owner.isPresent() || group.isPresent()) {
+      changes.add(new PathChange.SetOwner(owner, group));
+    }
+    Optional<Integer> mode = ifDifferent(wanted.mode(), copy.mode());
+    if (mode.isPresent()) {
+      changes.add(new PathChange.SetAttributes(Optional.empty(), mode, Optional.empty()));
+    }
+    changes.addAll(xattrChanges(S3Stamp.xattrsFor(wanted, copy), copy.details().xattrs()));
+    var times =
+        new ExactTimes(
+            ifDifferent(wanted.accessedTime(), copy.accessedTime())
+                .filter(_ -> hasAccessTime(wanted) || hasAccessTime(copy)),
+            ifDifferent(wanted.modifiedTime(), copy.modifiedTime()));
+    if (!times.isEmpty()) {
+      changes.add(new PathChange.SetTimes(times));
+    }
+    FilePath byId = FilePath.ofId(copy.id());
+    return changes.stream().map(change -> change.at(byId)).toList();
+  }
+
+  /** Old values go first, so that the attributes never exceed their size limit in between. */
+  private static List<PathChange> xattrChanges(Xattrs wanted, Xattrs present) {
+    List<PathChange> changes = new ArrayList<>();
+    for (String name : present.names()) {
+      if (!only(name, present).equals(only(name, wanted))) {
+        changes.add(new PathChange.RemoveXattr(name));
+      }
+    }
+    for (String name : wanted.names()) {
+      if (!only(name, present).equals(only(name, wanted))) {
+        changes.add(new PathChange.SetXattr(only(name, wanted), true, true));
+      }
+    }
+    return changes;
+  }
+
+  private static Xattrs only(String name, Xattrs all) {
+    return all.get(name).map(value -> Xattrs.NONE.with(name, value)).orElse(Xattrs.NONE);
+  }
+
+  private static <T> Optional<T> ifDifferent(T wanted, T present) {
+    return wanted.equals(present) ? Optional.empty() : Optional.of(wanted);
+  }
+}

@@ -1,0 +1,76 @@
+package io.leasefs.mirror.tree;
+
+import static io.leasefs.mirror.tree.Steps.done;
+import static io.leasefs.mirror.tree.Steps.tolerate;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.api.DirectoryComparison.Side;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Creates, places and updates entries from the top down. After {@link DetachPhase}, whatever is at a
+ * path of the new snapshot belongs there.
+ */
+final class BuildPhase {
+  private final Transfer transfer;
+  private final ClusterCalls target;
+  private final FilePlacer files;
+
+  BuildPhase(Transfer transfer, FilePlacer files) {
+    this.transfer = transfer;
+    this.target = transfer.target();
+    this.files = files;
+  }
+
+  CompletableFuture<Void> run() {
+    return buildBelow(transfer.job().newRoot(), transfer.job().target(), false)
+        .thenCompose(_ -> files.finish());
+  }
+
+  /** Nothing needs to be looked up in a directory that this run has {@code created}. */
+  private CompletableFuture<Void> buildBelow(FilePath wanted, FilePath directory, boolean created) {
+    return transfer
+        .walk()
+        .visit(
+            transfer.changesInNew(wanted),
+            Change::isDirectory,
+            change ->
+                change.entry().map(it -> build(it, directory, created)).orElseGet(Steps::done));
+  }
+
+  private CompletableFuture<Void> build(Side entry, FilePath directory, boolean created) {
+    FilePath path = directory.child(entry.status().path().name());
+    if (!entry.status().isDirectory()) {
+      return files.place(entry, path, created).exceptionallyCompose(why -> failedAt(path, why));
+    }
+    return placeDirectory(entry, path)
+        .thenCompose(isNew -> buildBelow(entry.status().path(), path, isNew))
+        // Last, because each change of its entries sets the directory's time.
+        .thenCompose(_ -> transfer.copyAttributes(entry.status(), path));
+  }
+
+  /** Completes with whether it has created the directory. */
+  private CompletableFuture<Boolean> placeDirectory(Side entry, FilePath path) {
+    if (entry.counterpart().isEmpty()) {
+      var mkdir = new PathChange.Mkdir(false, Staging.PRIVATE_MODE);
+      return tolerate(target.apply(path, mkdir), ErrorCode.ALREADY_EXISTS)
+          .thenApply(Optional::isPresent);
+    }
+    return target
+        .find(path)
+        .thenCompose(found -> found.isPresent() ? done() : transfer.unstage(entry, path))
+        .thenApply(_ -> false);
+  }
+
+  /** The failure itself may name only a staged file. */
+  private static CompletableFuture<Void> failedAt(FilePath path, Throwable thrown) {
+    LeaseFsException failure = Futures.failureOf(thrown);
+    return failedFuture(failure.saying("copying to " + path + ": " + failure.getMessage()));
+  }
+}

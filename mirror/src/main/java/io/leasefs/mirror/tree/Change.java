@@ -1,0 +1,29 @@
+package io.leasefs.mirror.tree;
+
+import io.leasefs.common.api.DirectoryComparison;
+import io.leasefs.common.api.DirectoryComparison.Side;
+import io.leasefs.common.model.FileStatus;
+import java.util.Optional;
+
+/**
+ * A name that differs between two snapshots, as seen from one of them.
+ *
+ * @param entry what has the name in this snapshot; empty if only the other has the name
+ * @param sameOrigin whether the name belongs to the same file or directory in both
+ */
+record Change(Optional<Side> entry, boolean sameOrigin) {
+  static Change of(DirectoryComparison.Pair pair) {
+    return new Change(
+        pair.after(), pair.before().map(Side::origin).equals(pair.after().map(Side::origin)));
+  }
+
+  /** An entry of a first copy. */
+  static Change created(FileStatus status) {
+    var entry = new Side(status, status.id().value(), Optional.empty(), /* sameChunks= */ false);
+    return new Change(Optional.of(entry), false);
+  }
+
+  boolean isDirectory() {
+    return entry.isPresent() && entry.get().status().isDirectory();
+  }
+}

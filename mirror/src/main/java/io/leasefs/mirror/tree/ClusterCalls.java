@@ -1,0 +1,133 @@
+package io.leasefs.mirror.tree;
+
+import static io.leasefs.mirror.tree.Steps.done;
+import static io.leasefs.mirror.tree.Steps.tolerate;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.collect.Lists;
+import io.leasefs.client.read.AsyncReader;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.DataRange;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** The requests of one job to one cluster. Their futures complete as steps of that job. */
+final class ClusterCalls {
+  private static final long FIRST_PAUSE_NANOS = 10_000_000;
+  private static final long MAX_PAUSE_NANOS = 1_000_000_000;
+  private static final long MAX_SEAL_WAIT_NANOS = 60_000_000_000L;
+
+  private final Steps steps;
+  private final ClusterFiles files;
+
+  ClusterCalls(Steps steps, ClusterFiles files) {
+    this.steps = steps;
+    this.files = files;
+  }
+
+  <T> CompletableFuture<T> call(Function<ClusterFiles, CompletableFuture<T>> request) {
+    return steps.call(() -> request.apply(files));
+  }
+
+  CompletableFuture<Optional<FileStatus>> find(FilePath path) {
+    return steps.call(() -> files.find(path));
+  }
+
+  CompletableFuture<FileStatus> stat(FilePath path) {
+    return find(path)
+        .thenApply(found -> found.orElseThrow(() -> ErrorReason.NO_SUCH_PATH.at(path.text())));
+  }
+
+  Cursor<FileStatus> list(FilePath directory) {
+    return Cursor.ofPages(after -> steps.call(() -> files.list(directory, after)));
+  }
+
+  CompletableFuture<FileStatus> apply(FilePath path, PathChange change) {
+    return steps.call(() -> files.apply(List.of(change.at(path))));
+  }
+
+  /** Applies changes in order. They are atomic unless they need more than one batch. */
+  CompletableFuture<Void> applyAll(List<PathChange.At> changes) {
+    CompletableFuture<Void> applied = done();
+    for (List<PathChange.At> group : Lists.partition(changes, SmallFiles.MAX_BATCH)) {
+      applied = applied.thenCompose(_ -> steps.call(() -> files.apply(group))).thenAccept(_ -> {});
+    }
+    return applied;
+  }
+
+  /** Deletes a file or tree without the trash. Completes with whether it existed. */
+  CompletableFuture<Boolean> delete(FilePath path) {
+    var delete = new PathChange.Delete(/* recursive= */ true, /* skipTrash= */ true, false);
+    return tolerate(apply(path, delete), ErrorCode.NOT_FOUND).thenApply(Optional::isPresent);
+  }
+
+  /** Renames to a free name. Completes with whether the source existed. */
+  CompletableFuture<Boolean> move(FilePath from, FilePath to) {
+    return tolerate(apply(from, new PathChange.Rename(to, false)), ErrorCode.NOT_FOUND)
+        .thenApply(Optional::isPresent);
+  }
+
+  CompletableFuture<ChunkMap> chunks(FilePath file) {
+    return steps
+        .call(() -> files.layout(file, 0))
+        .thenCompose(first -> addPages(file, new ChunkMap(first), first));
+  }
+
+  private CompletableFuture<ChunkMap> addPages(FilePath file, ChunkMap map, FileLayout page) {
+    page.chunks().forEach(map::add);
+    return page.complete()
+        ? completedFuture(map)
+        : steps
+            .call(() -> files.layout(file, page.nextIndex()))
+            .thenCompose(next -> addPages(file, map, next));
+  }
+
+  /** Waits until the master has the checksums of all chunks, which is soon after a close. */
+  CompletableFuture<ChunkMap> sealedChunks(FilePath file) {
+    return sealedChunks(file, 0);
+  }
+
+  private CompletableFuture<ChunkMap> sealedChunks(FilePath file, long waitedNanos) {
+    return chunks(file)
+        .thenCompose(
+            map -> {
+              if (map.isSealed()) {
+                return completedFuture(map);
+              }
+              if (waitedNanos >= MAX_SEAL_WAIT_NANOS) {
+                throw LeaseFsException.at(file.text(), ErrorCode.BUSY, "is still being written");
+              }
+              long nanos = Math.clamp(waitedNanos / 2, FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS);
+              return steps.pause(nanos).thenCompose(_ -> sealedChunks(file, waitedNanos + nanos));
+            });
+  }
+
+  AsyncReader reader(ChunkMap file) {
+    return files.reader(file.firstPage());
+  }
+
+  /** Reads a range that lies within the file. */
+  CompletableFuture<ByteBuffer> read(AsyncReader file, DataRange range) {
+    ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(range.end() - range.start()));
+    return steps
+        .call(() -> file.read(range.start(), bytes))
+        .thenApply(
+            _ -> {
+              if (bytes.hasRemaining()) {
+                throw LeaseFsException.at(
+                    file.path().text(), ErrorCode.BUSY, "became shorter while it was read");
+              }
+              return bytes.flip();
+            });
+  }
+}

@@ -1,0 +1,57 @@
+package io.leasefs.mirror.tree;
+
+import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.read.AsyncReader;
+import io.leasefs.client.write.append.AsyncAppender;
+import io.leasefs.client.write.overwrite.AsyncEditor;
+import io.leasefs.common.api.DirectoryComparison;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Xattrs;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The files of one cluster. Any thread may call, and no call blocks. Futures complete on the
+ * client's threads, after its usual retries. A change that fails may still have been applied.
+ */
+public interface ClusterFiles {
+  MasterRouter router();
+
+  ClientEdges edges();
+
+  /** The status with its extended attributes, or nothing if the path does not exist. */
+  CompletableFuture<Optional<FileStatus>> find(FilePath path);
+
+  /** One page of a directory's entries. The first page follows the empty name. */
+  CompletableFuture<Page<FileStatus>> list(FilePath directory, String after);
+
+  /** One page of the names that differ between a snapshot's directory and its other version. */
+  CompletableFuture<DirectoryComparison> compare(
+      FilePath directory, String from, String to, String path, String after);
+
+  /** One page of a file's chunks. */
+  CompletableFuture<FileLayout> layout(FilePath file, int fromIndex);
+
+  /** A reader of a file that does not change, given the first page of its chunks. */
+  AsyncReader reader(FileLayout firstPage);
+
+  /** Applies an atomic group, and returns the last status, which has no extended attributes. */
+  CompletableFuture<FileStatus> apply(List<PathChange.At> group);
+
+  /** Creates a small file. A file that it replaces skips the trash. */
+  CompletableFuture<FileStatus> put(SmallFiles.Create file, ByteBuffer content, Xattrs xattrs);
+
+  /** Creates a file that shares the chunks of another. */
+  CompletableFuture<FileStatus> cloneFile(FilePath source, FilePath target);
+
+  CompletableFuture<AsyncAppender> openAppender(FilePath file);
+
+  CompletableFuture<AsyncEditor> openEditor(FilePath file);
+}

@@ -1,0 +1,149 @@
+package io.leasefs.mirror.tree;
+
+import static io.leasefs.mirror.tree.Steps.done;
+import static io.leasefs.mirror.tree.Steps.tolerate;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.api.DirectoryComparison.Side;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Removes every name that the new snapshot lacks or gives to something else. What is still needed
+ * moves to the staging directory.
+ *
+ * <p>It works from the bottom up and creates no name in the tree. So an entry is either at its old
+ * path, or an earlier run has dealt with it.
+ */
+final class DetachPhase {
+  private final Transfer transfer;
+  private final ClusterCalls target;
+
+  DetachPhase(Transfer transfer) {
+    this.transfer = transfer;
+    this.target = transfer.target();
+  }
+
+  CompletableFuture<Void> run() {
+    TreeTransfer.Job job = transfer.job();
+    if (job.from().isEmpty()) {
+      return deleteExtras(job.newRoot(), job.target()).thenCompose(_ -> transfer.createStaging());
+    }
+    return transfer
+        .createStaging()
+        .exceptionallyCompose(
+            failure ->
+                Futures.failureOf(failure).code() == ErrorCode.QUOTA_EXCEEDED
+                    ? makeRoom(job.oldRoot(), job.target())
+                        .thenCompose(_ -> transfer.createStaging())
+                    : failedFuture(failure))
+        .thenCompose(_ -> detachBelow(job.oldRoot(), job.target(), false));
+  }
+
+  /** A changed file is cloned again, and must not count twice towards a quota meanwhile. */
+  private boolean isUnwanted(Side entry) {
+    return entry.counterpart().isEmpty()
+        || (transfer.sameCluster() && !entry.status().isDirectory() && !entry.sameChunks());
+  }
+
+  /** Deletes what can be deleted without a staging directory. */
+  private CompletableFuture<Void> makeRoom(FilePath old, FilePath directory) {
+    return transfer
+        .walk()
+        .visit(
+            transfer.changesInOld(old),
+            Change::isDirectory,
+            change -> change.entry().map(it -> makeRoomAt(it, directory)).orElseGet(Steps::done));
+  }
+
+  private CompletableFuture<Void> makeRoomAt(Side entry, FilePath directory) {
+    FilePath old = entry.status().path();
+    FilePath path = directory.child(old.name());
+    CompletableFuture<Void> below = entry.status().isDirectory() ? makeRoom(old, path) : done();
+    if (!isUnwanted(entry)) {
+      return below;
+    }
+    var delete = new PathChange.Delete(/* recursive= */ false, /* skipTrash= */ true, false);
+    return below
+        .thenCompose(
+            _ -> tolerate(target.apply(path, delete), ErrorCode.NOT_FOUND, ErrorCode.NOT_EMPTY))
+        .thenAccept(_ -> {});
+  }
+
+  /** If the directory is {@code doomed}, deleting it will delete the entries that are left. */
+  private CompletableFuture<Void> detachBelow(FilePath old, FilePath directory, boolean doomed) {
+    return transfer
+        .walk()
+        .visit(
+            transfer.changesInOld(old),
+            Change::isDirectory,
+            change -> change.entry().isEmpty() ? done() : detach(change, directory, doomed));
+  }
+
+  private CompletableFuture<Void> detach(Change change, FilePath directory, boolean doomed) {
+    Side entry = change.entry().orElseThrow();
+    FilePath old = entry.status().path();
+    FilePath path = directory.child(old.name());
+    boolean gone = isUnwanted(entry);
+    return (change.isDirectory() ? detachBelow(old, path, gone) : done())
+        .thenCompose(
+            _ -> {
+              if (gone) {
+                return doomed ? done() : delete(path);
+              }
+              return change.sameOrigin() ? stageIfItGainsNames(entry, path) : stage(entry, path);
+            });
+  }
+
+  /** One of a file's names is enough in the staging directory. */
+  private CompletableFuture<Void> stage(Side entry, FilePath path) {
+    return tolerate(target.move(path, transfer.staging().moved(entry)), ErrorCode.ALREADY_EXISTS)
+        .thenCompose(moved -> moved.isPresent() ? done() : delete(path));
+  }
+
+  private CompletableFuture<Void> stageIfItGainsNames(Side entry, FilePath path) {
+    FileStatus old = entry.status();
+    if (old.isDirectory()
+        || entry.counterpart().orElseThrow().details().links() <= old.details().links()) {
+      return done();
+    }
+    return tolerate(
+            target.apply(transfer.staging().moved(entry), new PathChange.CreateLink(path)),
+            ErrorCode.ALREADY_EXISTS,
+            ErrorCode.NOT_FOUND)
+        .thenAccept(_ -> {});
+  }
+
+  /** Without an old snapshot, only a listing tells what the target holds. */
+  private CompletableFuture<Void> deleteExtras(FilePath wanted, FilePath directory) {
+    return transfer
+        .walk()
+        .visit(
+            new MergedListing(transfer.source().list(wanted), target.list(directory)),
+            MergedListing.Pair::areDirectories,
+            pair -> {
+              FilePath path = directory.child(pair.name());
+              if (pair.areDirectories()) {
+                return deleteExtras(wanted.child(pair.name()), path);
+              }
+              boolean stays = !isExtra(pair) || path.equals(transfer.staging().directory());
+              return stays ? done() : delete(path);
+            });
+  }
+
+  private static boolean isExtra(MergedListing.Pair pair) {
+    Optional<Boolean> actual = pair.actual().map(FileStatus::isDirectory);
+    return actual.isPresent() && !actual.equals(pair.expected().map(FileStatus::isDirectory));
+  }
+
+  private CompletableFuture<Void> delete(FilePath path) {
+    return target
+        .delete(path)
+        .thenAccept(existed -> transfer.counters().deleted.addAndGet(existed ? 1 : 0));
+  }
+}

@@ -1,0 +1,225 @@
+package io.leasefs.mirror.tree;
+
+import static io.leasefs.mirror.tree.Steps.done;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+import com.google.common.primitives.Longs;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.read.AsyncReader;
+import io.leasefs.client.write.append.AsyncAppender;
+import io.leasefs.client.write.overwrite.AsyncEditor;
+import io.leasefs.common.api.HoleChange;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.DataRange;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.SealedChunk;
+import io.leasefs.common.model.Xattrs;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Writes ranges of one file into a copy whose other bytes are already right.
+ *
+ * <p>A range that reaches the end is cut off and appended, and the others are overwritten. In a
+ * sparse file all ranges first become holes, into which the data is written. Pieces are sent in
+ * order, and the offset reached is saved now and then, so that a later run continues there.
+ */
+final class RangeCopy {
+  private static final int PIECES_IN_FLIGHT = 16;
+  private static final int PIECES_PER_SAVE = 8;
+  private static final String OFFSET_XATTR = "mirror.offset";
+
+  private final Steps steps;
+  private final ClusterCalls source;
+  private final ClusterCalls target;
+  private final Throttle throttle;
+  private final ChunkMap wanted;
+  private final long lengthBytes;
+  private final AsyncReader reader;
+  private final FileStatus copy;
+  private final FilePath progress;
+  private final Counters.Share share;
+
+  /** Completes when the writes of all pieces so far have begun. */
+  private CompletableFuture<?> begun = done();
+
+  /** Completes when they have ended. */
+  private CompletableFuture<Void> written = done();
+
+  private long pieces;
+  private Optional<SealedChunk> seal = Optional.empty();
+
+  RangeCopy(
+      Transfer transfer,
+      Throttle throttle,
+      ChunkMap wanted,
+      FileStatus copy,
+      Counters.Share share) {
+    this.steps = transfer.steps();
+    this.source = transfer.source();
+    this.target = transfer.target();
+    this.throttle = throttle;
+    this.wanted = wanted;
+    this.lengthBytes = wanted.status().lengthBytes();
+    this.reader = source.reader(wanted);
+    this.copy = copy;
+    this.progress = transfer.staging().progress(copy);
+    this.share = share;
+  }
+
+  /** Completes with whether the whole copy then has the checksum of the original. */
+  CompletableFuture<Boolean> run(RangeSet<Long> changed) {
+    return savedOffset()
+        .thenCompose(offset -> write(changed.subRangeSet(Range.atLeast(offset))))
+        .thenCompose(_ -> target.sealedChunks(copy.path()))
+        .thenApply(wanted::hasChecksumOf);
+  }
+
+  private CompletableFuture<Void> write(RangeSet<Long> ranges) {
+    RangeSet<Long> stored = TreeRangeSet.create(ranges);
+    stored.removeAll(wanted.holes());
+    share.setLeft(
+        stored.asRanges().stream().mapToLong(it -> it.upperEndpoint() - it.lowerEndpoint()).sum());
+
+    Range<Long> tail = ranges.rangeContaining(lengthBytes - 1);
+    long keptBytes = tail == null ? lengthBytes : tail.lowerEndpoint();
+    RangeSet<Long> inner = ranges.subRangeSet(Range.lessThan(keptBytes));
+    if (wanted.status().isSparse()) {
+      return edit(keptBytes, editor -> writeSparse(editor, inner, ranges));
+    }
+    CompletableFuture<Void> edited =
+        inner.isEmpty() && endsAt(keptBytes)
+            ? done()
+            : edit(keptBytes, editor -> overwrite(editor, inner, TreeRangeSet.create()));
+    return tail == null ? edited : edited.thenCompose(_ -> append(ranges.subRangeSet(tail)));
+  }
+
+  private boolean endsAt(long offset) {
+    return copy.lengthBytes() == offset && !copy.lengthIncomplete();
+  }
+
+  /** Opens the copy and cuts it to a length, before the other edits. */
+  private CompletableFuture<Void> edit(
+      long keptBytes, Function<AsyncEditor, CompletableFuture<Void>> edits) {
+    return target
+        .call(files -> files.openEditor(copy.path()))
+        .thenCompose(
+            editor -> {
+              CompletableFuture<Void> cut =
+                  endsAt(keptBytes) ? done() : steps.call(() -> editor.truncate(keptBytes));
+              return steps.closing(cut.thenCompose(_ -> edits.apply(editor)), editor::close);
+            });
+  }
+
+  /** Only whole chunks become holes, so what is left of the others is overwritten with zeros. */
+  private CompletableFuture<Void> writeSparse(
+      AsyncEditor editor, RangeSet<Long> inner, RangeSet<Long> ranges) {
+    List<HoleChange> holes = new ArrayList<>();
+    for (Range<Long> range : inner.asRanges()) {
+      holes.add(new HoleChange.Punch(range.lowerEndpoint(), range.upperEndpoint()));
+    }
+    holes.add(new HoleChange.Extend(lengthBytes));
+    return ForEach.run(
+            steps, Cursor.of(holes.iterator()), 1, hole -> steps.call(() -> editor.makeHole(hole)))
+        .thenCompose(_ -> target.chunks(copy.path()))
+        .thenCompose(chunks -> overwrite(editor, ranges, chunks.holes()));
+  }
+
+  private CompletableFuture<Void> overwrite(
+      AsyncEditor editor, RangeSet<Long> ranges, RangeSet<Long> zeroed) {
+    return send(ranges, zeroed, (offset, bytes) -> writeFully(editor, offset, bytes));
+  }
+
+  private CompletableFuture<Void> writeFully(AsyncEditor editor, long offset, ByteBuffer bytes) {
+    if (!bytes.hasRemaining()) {
+      return done();
+    }
+    return steps
+        .call(() -> editor.write(offset, bytes))
+        .thenApply(AsyncEditor.Part::bytes)
+        .thenCompose(
+            count ->
+                writeFully(editor, offset + count, bytes.slice(count, bytes.remaining() - count)));
+  }
+
+  private CompletableFuture<Void> append(RangeSet<Long> tail) {
+    return target
+        .call(files -> files.openAppender(copy.path()))
+        .thenCompose(
+            appender ->
+                steps.closing(
+                    send(tail, TreeRangeSet.create(), (at, bytes) -> appendAt(appender, at, bytes)),
+                    () -> appender.close(seal, false)));
+  }
+
+  private CompletableFuture<Void> appendAt(AsyncAppender appender, long offset, ByteBuffer bytes) {
+    boolean last = offset + bytes.remaining() == lengthBytes;
+    return steps
+        .call(() -> appender.appendCut(bytes, last))
+        .thenAccept(
+            result -> {
+              if (last) {
+                seal = result.seal();
+              }
+            });
+  }
+
+  private interface Writer {
+    CompletableFuture<Void> write(long offset, ByteBuffer bytes);
+  }
+
+  private CompletableFuture<Void> send(
+      RangeSet<Long> ranges, RangeSet<Long> zeroed, Writer writer) {
+    var cursor = new Pieces(steps, reader, ranges, zeroed, throttle.pieceBytes());
+    return ForEach.run(steps, cursor, PIECES_IN_FLIGHT, piece -> sendPiece(piece, writer));
+  }
+
+  /** Reads may end in any order, but each write begins after that of the previous piece. */
+  private CompletableFuture<Void> sendPiece(DataRange piece, Writer writer) {
+    var read = new CompletableFuture<ByteBuffer>();
+    CompletableFuture<CompletableFuture<Void>> write =
+        read.thenCombine(begun, (bytes, _) -> writer.write(piece.start(), bytes));
+    begun = write;
+    CompletableFuture<Void> moved =
+        throttle.move(
+            piece,
+            () -> {
+              Futures.pass(source.read(reader, piece), read);
+              return write.thenCompose(running -> running);
+            });
+    Futures.onDone(moved, _ -> share.sent(piece.end() - piece.start()), read::completeExceptionally);
+    written = CompletableFuture.allOf(written, moved);
+    if (++pieces % PIECES_PER_SAVE == 0) {
+      written = written.thenCompose(_ -> saveOffset(piece.end()));
+    }
+    return written;
+  }
+
+  private CompletableFuture<Long> savedOffset() {
+    if (endsAt(0)) {
+      return completedFuture(0L);
+    }
+    return target
+        .find(progress)
+        .thenApply(found -> found.flatMap(file -> file.details().xattrs().get(OFFSET_XATTR)))
+        .thenApply(value -> value.map(Longs::fromByteArray).orElse(0L));
+  }
+
+  private CompletableFuture<Void> saveOffset(long offset) {
+    var file =
+        new SmallFiles.Create(
+            progress, false, 1, copy.chunkBytes(), copy.durability(), Staging.PRIVATE_MODE);
+    Xattrs value = Xattrs.NONE.with(OFFSET_XATTR, Longs.toByteArray(offset));
+    return target
+        .call(files -> files.put(file, ByteBuffer.allocate(0), value))
+        .thenAccept(_ -> {});
+  }
+}

@@ -1,0 +1,40 @@
+package io.leasefs.mirror.tree;
+
+import io.leasefs.common.api.DirectoryComparison.Side;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+
+/** Names what a job keeps in its temporary directory, which is an entry of the target. */
+record Staging(FilePath directory) {
+  /** Only the mirror may see an entry until it has its final owner and mode. */
+  static final int PRIVATE_MODE = 0700;
+
+  /** An entry that has left its old name, or is about to get another. */
+  FilePath moved(Side entry) {
+    return directory.child(Long.toHexString(entry.origin()));
+  }
+
+  /** A new version of a file, which may be incomplete. */
+  FilePath part(FileStatus wanted) {
+    return name("part-", wanted);
+  }
+
+  /** A new version of a file that shares the chunks of another. */
+  FilePath cloned(FileStatus wanted) {
+    return name("clone-", wanted);
+  }
+
+  /** A complete new version of a file with several names. */
+  FilePath linked(FileStatus wanted) {
+    return name("linked-", wanted);
+  }
+
+  /** Records how far a file in the target has been written. */
+  FilePath progress(FileStatus copy) {
+    return name("progress-", copy);
+  }
+
+  private FilePath name(String prefix, FileStatus file) {
+    return directory.child(prefix + Long.toHexString(file.id().value()));
+  }
+}

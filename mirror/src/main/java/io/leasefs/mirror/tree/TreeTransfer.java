@@ -1,0 +1,167 @@
+package io.leasefs.mirror.tree;
+
+import static io.leasefs.mirror.tree.Steps.done;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * One run of a job that makes a directory equal to a snapshot. Thread-safe and non-blocking.
+ *
+ * <p>A run may be interrupted anywhere. The next run of the same job finds what is left from the
+ * saved {@link Phase} and from the target itself. Nothing else may change the target meanwhile.
+ */
+public final class TreeTransfer {
+  private static final String STAGING_PREFIX = ".leasefs-mirror-";
+
+  /**
+   * What to copy.
+   *
+   * @param directory the directory that has the snapshots
+   * @param from the snapshot that the target equals before the first run. Without one, the target
+   *     may hold anything, and keeps the files that have the right time, length and checksum.
+   * @param target an existing directory
+   */
+  public record Job(FilePath directory, Optional<String> from, String to, FilePath target) {
+    FilePath oldRoot() {
+      return SnapshotApi.path(directory, from.orElseThrow());
+    }
+
+    FilePath newRoot() {
+      return SnapshotApi.path(directory, to);
+    }
+  }
+
+  /** Each phase can be repeated, but the first must not run once the second has begun. */
+  public enum Phase {
+    /** Deletes entries, and sets aside those that are renamed. */
+    DETACH,
+    /** Creates, places and updates entries. */
+    BUILD
+  }
+
+  /**
+   * The progress of one run.
+   *
+   * @param bytesLeft an estimate, in which a changed file counts whole until its turn comes
+   * @param files the names of files that have been created, updated or found finished
+   * @param deleted a deleted tree counts once
+   */
+  public record Totals(long bytesLeft, long bytesSent, long files, long renamed, long deleted) {}
+
+  private final Job job;
+  private final Steps steps;
+  private final ClusterCalls source;
+  private final ClusterCalls target;
+  private final Throttle throttle;
+  private final boolean sameCluster;
+  private final Counters counters = new Counters();
+
+  private TreeTransfer(
+      ClusterFiles source, ClusterFiles target, Job job, long bytesPerSecond, boolean sameCluster) {
+    this.job = job;
+    this.steps = new Steps(target.edges());
+    this.source = new ClusterCalls(steps, source);
+    this.target = new ClusterCalls(steps, target);
+    this.throttle = new Throttle(steps, bytesPerSecond);
+    this.sameCluster = sameCluster;
+  }
+
+  /** Copies to another cluster. A rate of 0 is unlimited. */
+  public static TreeTransfer between(
+      ClusterFiles source, ClusterFiles target, Job job, long bytesPerSecond) {
+    return new TreeTransfer(source, target, job, bytesPerSecond, /* sameCluster= */ false);
+  }
+
+  /** Clones files instead of sending them. With the directory as the target, this rolls it back. */
+  public static TreeTransfer within(ClusterFiles cluster, Job job) {
+    return new TreeTransfer(cluster, cluster, job, 0, /* sameCluster= */ true);
+  }
+
+  /**
+   * Starts the run; call it once. It fails with its first error, after its requests have ended.
+   *
+   * @param resumeAt the phase that was last saved, or DETACH
+   * @param save stores a phase durably, before that phase begins
+   */
+  public CompletableFuture<Void> run(Phase resumeAt, Function<Phase, CompletableFuture<?>> save) {
+    return steps.start(
+        () -> source.stat(job.newRoot()).thenCompose(root -> copy(root, resumeAt, save)));
+  }
+
+  /** Makes the run fail with BUSY, unless it ends first. */
+  public void cancel() {
+    steps.later(() -> steps.stop(Steps.cancelled()));
+  }
+
+  public Totals totals() {
+    return new Totals(
+        Math.max(0, counters.bytesLeft.get()),
+        counters.bytesSent.get(),
+        counters.files.get(),
+        counters.renamed.get(),
+        counters.deleted.get());
+  }
+
+  private CompletableFuture<Void> copy(
+      FileStatus root, Phase resumeAt, Function<Phase, CompletableFuture<?>> save) {
+    return unusedName(STAGING_PREFIX + Long.toHexString(root.id().value()))
+        .thenCompose(
+            name -> {
+              var staging = new Staging(job.target().child(name));
+              var walk = new TreeWalk(steps);
+              var transfer =
+                  new Transfer(job, sameCluster, steps, walk, source, target, staging, counters);
+              return new Survey(transfer)
+                  .run()
+                  .thenCompose(differs -> differs ? runPhases(transfer, resumeAt, save) : done())
+                  .thenCompose(_ -> transfer.copyAttributes(root, job.target()));
+            })
+        .thenRun(() -> counters.bytesLeft.set(0));
+  }
+
+  /** A snapshot may contain the staging directory of another job. */
+  private CompletableFuture<String> unusedName(String name) {
+    FilePath oldRoot = job.from().isPresent() ? job.oldRoot() : job.newRoot();
+    return source
+        .find(job.newRoot().child(name))
+        .thenCombine(source.find(oldRoot.child(name)), (now, old) -> now.isEmpty() && old.isEmpty())
+        .thenCompose(unused -> unused ? completedFuture(name) : unusedName(name + "+"));
+  }
+
+  private CompletableFuture<Void> runPhases(
+      Transfer transfer, Phase resumeAt, Function<Phase, CompletableFuture<?>> save) {
+    return (resumeAt == Phase.DETACH ? detach(transfer, save) : transfer.createStaging())
+        .thenCompose(_ -> replicationRule())
+        .thenCompose(
+            rule -> {
+              var contents = new FileContents(transfer, throttle, rule);
+              return new BuildPhase(transfer, new FilePlacer(transfer, contents, rule)).run();
+            })
+        .thenCompose(_ -> target.delete(transfer.staging().directory()))
+        .thenAccept(_ -> {});
+  }
+
+  private CompletableFuture<Void> detach(
+      Transfer transfer, Function<Phase, CompletableFuture<?>> save) {
+    return new DetachPhase(transfer)
+        .run()
+        .thenCompose(_ -> steps.call(() -> save.apply(Phase.BUILD).thenAccept(_ -> {})));
+  }
+
+  private CompletableFuture<ReplicationRule> replicationRule() {
+    if (sameCluster) {
+      return completedFuture(FileStatus::replication);
+    }
+    return source
+        .call(files -> files.router().greeting())
+        .thenCombine(
+            target.call(files -> files.router().greeting()),
+            (from, to) -> ReplicationRule.between(from.replication(), to.replication()));
+  }
+}
