@@ -793,7 +793,10 @@ public final class LeaseFs implements AutoCloseable {
    */
   public FileStatus setOwner(String path, @Nullable String owner, @Nullable String group) {
     return change(
-        path, new PathChange.SetOwner(Optional.ofNullable(owner), Optional.ofNullable(group)));
+        path,
+        new PathChange.SetOwner(
+            Optional.ofNullable(owner).map(Identity::checkName),
+            Optional.ofNullable(group).map(Identity::checkName)));
   }
 
   /**

@@ -165,12 +165,21 @@ final class ChangeService {
       }
       case PathChange.RequireUnused _ -> leader.features().require(Feature.UNUSED_CONDITION);
       case PathChange.SetOwner set -> {
-        set.owner().ifPresent(Identity::checkName);
-        set.group().ifPresent(Identity::checkName);
+        set.owner().ifPresent(name -> checkOwner(leader, name));
+        set.group().ifPresent(name -> checkOwner(leader, name));
       }
       default -> {}
     }
     return List.of();
+  }
+
+  /** The empty name stands for the administrators. A mirror must be able to copy it. */
+  private static void checkOwner(LeaderState leader, String name) {
+    if (name.isEmpty()) {
+      leader.features().require(Feature.MIRRORS);
+    } else {
+      Identity.checkName(name);
+    }
   }
 
   /** Throws NOT_FOUND if the file has been deleted permanently, even if it is not yet purged. */
