@@ -85,6 +85,7 @@ public final class CommandCatalogue {
             "chunk.Fsck",
             "chunk.Quarantine",
             "admin.Masters",
+            "mirror.Mirror",
             "admin.Upgrade",
             "admin.Identity",
             "admin.Whoami",

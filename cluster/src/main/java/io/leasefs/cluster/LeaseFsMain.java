@@ -23,7 +23,7 @@ public final class LeaseFsMain {
           "chunkserver", "io.leasefs.chunkserver.ChunkServerMain");
 
   private static final Set<String> LONG_RUNNING =
-      Set.of("master", "chunkserver", "mount", "s3", "csi", "mini");
+      Set.of("master", "chunkserver", "mount", "s3", "csi", "mini", "mirror");
 
   private LeaseFsMain() {}
 

@@ -74,7 +74,7 @@ class LauncherFlagsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"master", "chunkserver", "s3", "mount", "csi"})
+  @ValueSource(strings = {"master", "chunkserver", "s3", "mount", "csi", "mirror"})
   void heapOfAServiceIsAShareOfTheMemory(String command) throws Exception {
     assertThat(launch(Map.of(), command))
         .contains("-XX:MinHeapSize=32m", "-XX:MaxRAMPercentage=25")

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -66,6 +67,22 @@ public final class Settings {
     this.environment = environment;
   }
 
+  /** The settings of a saved cluster, without the flags and variables that describe another. */
+  public Settings ofContext(String name) {
+    GlobalOptions chosen = new GlobalOptions();
+    chosen.context = name;
+    chosen.timeout = options.timeout;
+    Map<String, String> variables = new HashMap<>(environment);
+    for (String key : List.of(MASTER, TLS_CERT, TLS_KEY, TLS_CA, RACK)) {
+      variables.remove(variableOf(key));
+    }
+    return new Settings(chosen, variables, directory, warnings);
+  }
+
+  private static String variableOf(String key) {
+    return "LEASEFS_" + key.toUpperCase(Locale.ROOT).replace('-', '_');
+  }
+
   /** A value and where it came from. */
   public record Sourced(String text, String source) {}
 
@@ -74,7 +91,7 @@ public final class Settings {
     if (flag != null) {
       return new Sourced(flag, "flag");
     }
-    String variable = "LEASEFS_" + key.toUpperCase(Locale.ROOT).replace('-', '_');
+    String variable = variableOf(key);
     String set = environment.get(variable);
     if (set != null && !set.isEmpty()) {
       return new Sourced(set, variable);

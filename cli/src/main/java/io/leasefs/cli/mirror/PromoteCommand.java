@@ -1,0 +1,60 @@
+package io.leasefs.cli.mirror;
+
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Printable;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.MirrorApi.Round;
+import io.leasefs.common.api.MirrorApi.Status;
+import io.leasefs.mirror.MirrorOptions;
+import io.leasefs.mirror.Site;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs mirror promote}. */
+@Command(
+    name = "promote",
+    description = "Make a standby writable, as of its last complete round.",
+    footer =
+        """
+        For when the source is lost; otherwise use 'leasefs mirror switch'. It first
+        waits for the site lease to end. If it is interrupted, run it again.
+
+        Examples:
+          leasefs mirror status dr:/data
+          leasefs mirror promote dr:/data --yes
+        """)
+final class PromoteCommand extends SitesCommand {
+  @Parameters(paramLabel = "STANDBY", description = "/PATH or CONTEXT:/PATH.")
+  private String standby = "";
+
+  @Option(
+      names = "--force",
+      description = "Also if the standby was restored from a backup, or its site lease is not in force yet.")
+  private boolean force;
+
+  @Override
+  int runOnSites() throws InterruptedException {
+    Site site = site(standby);
+    Status before = await(site.status()).orElseThrow(site::notMirrored);
+    boolean wasStandby = before.state().role().receives();
+    if (wasStandby && before.state().lastRound().isPresent()) {
+      confirm(
+          "promote " + site + " without the source's changes of the last "
+              + Quantities.duration(before.lagMillis() * 1_000_000));
+    }
+    Optional<Round> round =
+        perform(MirrorOptions.DEFAULT, mirror -> mirror.promote(site, force)).lastRound().filter(_ -> wasStandby);
+    if (wasStandby && before.state().leaseNanos() == 0) {
+      note("leasefs: warning: there was no site lease, so the old source may still accept writes");
+    }
+    Optional<String> asOf = round.map(last -> Quantities.instant(last.takenMillis()));
+    out()
+        .answer(
+            Json.object("source", site.label(), "round", round.map(Round::number).orElse(null), "asOf", asOf.orElse(null)),
+            Printable.of(site + " is the source" + asOf.map(time -> ", as of " + time).orElse("")));
+    return ExitCode.DONE;
+  }
+}

@@ -1,0 +1,108 @@
+package io.leasefs.cli.mirror;
+
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.Settings;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.mirror.Mirror;
+import io.leasefs.mirror.MirrorEvent;
+import io.leasefs.mirror.MirrorOptions;
+import io.leasefs.mirror.Site;
+import io.leasefs.mirror.tree.ClientFiles;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** A command whose directories may be in different clusters. Each gets a client of its own. */
+abstract class SitesCommand extends BaseCommand {
+  /** Further events are dropped while the output is blocked, so that the mirror continues. */
+  private static final int MAX_UNPRINTED = 1024;
+
+  private static final long STOP_SECONDS = 3;
+
+  private final List<LeaseFs> clients = new ArrayList<>();
+  private final BlockingQueue<MirrorEvent> events = new LinkedBlockingQueue<>(MAX_UNPRINTED);
+
+  /** Does the work and returns the exit code. */
+  abstract int runOnSites() throws Exception;
+
+  @Override
+  protected final int run() throws Exception {
+    try {
+      return runOnSites();
+    } finally {
+      clients.forEach(SitesCommand::abandon);
+    }
+  }
+
+  /** Does not wait for a cluster that is down. A mirror has closed the files that it finished. */
+  private static void abandon(LeaseFs client) {
+    Thread.currentThread().interrupt();
+    try {
+      client.close();
+    } catch (LeaseFsException unfinished) {
+      // The next round repeats these writes.
+    } finally {
+      boolean _ = Thread.interrupted();
+    }
+  }
+
+  @Override
+  protected boolean handlesSignals() {
+    return true;
+  }
+
+  /** Parses {@code /PATH} or {@code CONTEXT:/PATH}, and creates a client of that cluster. */
+  final Site site(String typed) {
+    int colon = typed.startsWith("/") ? -1 : typed.indexOf(":/");
+    if ((colon <= 0 && !typed.startsWith("/")) || typed.startsWith("leasefs://")) {
+      throw invalid(
+          "'" + typed + "' is neither /PATH nor CONTEXT:/PATH",
+          "save the other cluster with 'leasefs context add dr HOST:PORT', and write dr:/data");
+    }
+    FilePath directory = FilePath.parse(typed.substring(colon + 1));
+    Settings cluster = colon < 0 ? settings() : settings().ofContext(typed.substring(0, colon));
+    LeaseFs client =
+        LeaseFs.connect(cluster.commandConfig().withShortLived(false), cluster.masterWait(this::note));
+    clients.add(client);
+    return new Site(typed, ClientFiles.of(client), directory);
+  }
+
+  /** Runs a procedure without a time limit, and prints its events on this thread. */
+  final <T> T perform(MirrorOptions options, Function<Mirror, CompletableFuture<T>> procedure)
+      throws InterruptedException {
+    Mirror mirror = new Mirror(options, this::enqueue);
+    CompletableFuture<T> result = procedure.apply(mirror);
+    try {
+      while (!result.isDone() || !events.isEmpty()) {
+        MirrorEvent event = events.poll(100, TimeUnit.MILLISECONDS);
+        if (event != null) {
+          print(event);
+        }
+      }
+      return result.join();
+    } finally {
+      mirror.stop();
+      boolean _ =
+          result.handle((_, _) -> true).completeOnTimeout(false, STOP_SECONDS, TimeUnit.SECONDS).join();
+    }
+  }
+
+  private void enqueue(MirrorEvent event) {
+    boolean _ = events.offer(event);
+  }
+
+  /** Shows an event as progress, on standard error. */
+  void print(MirrorEvent event) {
+    if (EventLines.isNotable(event) || verbose()) {
+      note(EventLines.text(event));
+    }
+  }
+}

@@ -1,0 +1,80 @@
+package io.leasefs.mirror;
+
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.FilePath;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+
+/**
+ * The snapshots that a mirror takes of one directory. Taking a snapshot is not fenced, so no name
+ * is used twice: a delayed request could otherwise give it other content.
+ */
+final class MirrorSnapshots {
+  private static final Pattern NAME = Pattern.compile("mirror-[0-9]+-[0-9a-f]{12}");
+
+  private final Site site;
+  private final FilePath directory;
+
+  MirrorSnapshots(Site site) {
+    this.site = site;
+    this.directory = site.directory();
+  }
+
+  /** The lock whose holder is reading a snapshot, which the mirror then does not delete. */
+  static String readerLock(String name) {
+    return "leasefs/" + name;
+  }
+
+  String newName(long round) {
+    return "mirror-" + round + "-" + HexFormat.of().toHexDigits(site.edges().random().nextLong(), 12);
+  }
+
+  CompletableFuture<Void> create(String name) {
+    return site.router()
+        .change(site.label(), (master, id) -> master.createSnapshot(id, directory, name))
+        .thenAccept(_ -> {});
+  }
+
+  /** Gives a snapshot a name under which no mirror deletes it, and returns its path. */
+  CompletableFuture<FilePath> keep(String name) {
+    String kept = "last-" + name;
+    return site.router()
+        .change(site.label(), (master, id) -> master.renameSnapshot(id, directory, name, kept))
+        .thenApply(_ -> SnapshotApi.path(directory, kept));
+  }
+
+  CompletableFuture<Void> deleteExcept(List<String> used) {
+    return site.router()
+        .ask(
+            site.label(),
+            master -> master.listSnapshots(directory, false, "", SnapshotApi.MAX_PER_DIRECTORY))
+        .thenCompose(
+            all -> {
+              CompletableFuture<Void> deleted = Async.done();
+              for (SnapshotStatus one : all) {
+                if (NAME.matcher(one.name()).matches() && !used.contains(one.name())) {
+                  deleted = deleted.thenCompose(_ -> deleteUnlessRead(one.name()));
+                }
+              }
+              return deleted;
+            });
+  }
+
+  private CompletableFuture<Void> deleteUnlessRead(String name) {
+    return site.router()
+        .ask(site.label(), master -> master.getLock(readerLock(name), 0, 0))
+        .thenCompose(reader -> reader.isPresent() ? Async.done() : delete(name));
+  }
+
+  /** A snapshot that someone has locked stays until a later round. */
+  private CompletableFuture<Void> delete(String name) {
+    return Async.tolerate(
+        site.router().change(site.label(), (master, id) -> master.deleteSnapshot(id, directory, name)),
+        ErrorCode.NOT_FOUND,
+        ErrorCode.PERMISSION);
+  }
+}

@@ -1,0 +1,73 @@
+package io.leasefs.mirror;
+
+import io.leasefs.common.api.MirrorApi.Progress;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.mirror.tree.TreeTransfer;
+import io.leasefs.mirror.tree.TreeTransfer.Phase;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Returns a standby's directory to its last complete round, without using the source. */
+final class Rollback {
+  private final Attempt attempt;
+  private final Side standby;
+  private final Site site;
+
+  Rollback(Attempt attempt, Side standby) {
+    this.attempt = attempt;
+    this.standby = standby;
+    this.site = standby.site;
+  }
+
+  CompletableFuture<Void> run() {
+    StandbyProgress progress = StandbyProgress.of(standby.state());
+    return standby
+        .awaitDrained(attempt)
+        .thenCompose(
+            _ ->
+                switch (progress.stage()) {
+                  case IDLE -> Async.done();
+                  case DIVERGED -> keepChangesOfUsers().thenCompose(_ -> begin(progress));
+                  case COPYING -> begin(progress);
+                  case ROLLING_BACK -> finish(progress);
+                });
+  }
+
+  /** Nothing writes to a diverged standby, so the snapshot of an earlier attempt is as good. */
+  private CompletableFuture<Void> keepChangesOfUsers() {
+    String name = "before-mirror-" + standby.state().epoch() + "-" + standby.state().pair();
+    return site.isEmpty()
+        .thenCompose(
+            empty ->
+                empty
+                    ? Async.done()
+                    : Async.tolerate(site.snapshots().create(name), ErrorCode.ALREADY_EXISTS)
+                        .thenRun(() -> attempt.tell(new MirrorEvent.Kept(site, name))));
+  }
+
+  private CompletableFuture<Void> begin(StandbyProgress before) {
+    if (standby.rounds() == 0) {
+      return Async.done(); // The first copy accepts any content, and reuses what it can.
+    }
+    String present = site.snapshots().newName(standby.rounds());
+    var progress = new StandbyProgress(StandbyProgress.Stage.ROLLING_BACK, Phase.DETACH, present, 0);
+    return standby
+        .snapshot(present, before.pinning(present))
+        .thenCompose(_ -> standby.save(progress.pinning(present)))
+        .thenCompose(_ -> finish(progress));
+  }
+
+  private CompletableFuture<Void> finish(StandbyProgress progress) {
+    String present = progress.snapshot();
+    var job =
+        new TreeTransfer.Job(
+            site.directory(), Optional.of(present), standby.lastRound().snapshot(), site.directory());
+    TreeTransfer transfer = TreeTransfer.within(site.files(), job);
+    return attempt
+        .await(
+            transfer.run(progress.phase(), next -> standby.save(progress.at(next).pinning(present))),
+            transfer::cancel)
+        .thenCompose(_ -> standby.save(Progress.NONE))
+        .thenCompose(_ -> standby.deleteUnusedSnapshots());
+  }
+}

@@ -1,0 +1,104 @@
+package io.leasefs.mirror;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.meta.RoutedMirrors;
+import io.leasefs.common.api.MirrorApi.Peer;
+import io.leasefs.common.api.MirrorApi.State;
+import io.leasefs.common.api.MirrorApi.Status;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.mirror.tree.ClusterFiles;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One side of a mirror: a directory in a cluster.
+ *
+ * @param label what messages call it, such as {@code dr:/data}
+ */
+public record Site(String label, ClusterFiles files, FilePath directory) {
+  /** How often a command without the lock starts over after a running service has fenced it. */
+  static final int MAX_ADMISSIONS = 5;
+
+  /** Returns the directory's status, if it is mirrored. */
+  public CompletableFuture<Optional<Status>> status() {
+    return mirrors().find(directory);
+  }
+
+  /**
+   * Makes the directory an ordinary one, and deletes the mirror's snapshots. If a standby holds part
+   * of a round, the snapshot of its last complete round is kept, and its path returned.
+   */
+  public CompletableFuture<Optional<FilePath>> end() {
+    return logEnd(MAX_ADMISSIONS)
+        .thenCompose(this::keepIfNeeded)
+        .thenCompose(kept -> snapshots().deleteExcept(List.of()).thenApply(_ -> kept));
+  }
+
+  private CompletableFuture<Side> logEnd(int admissionsLeft) {
+    return state()
+        .thenCompose(state -> Side.admit(this, state, state.settings()))
+        .thenCompose(side -> mirrors().end(side.state()).thenApply(_ -> side))
+        .exceptionallyCompose(
+            failure ->
+                admissionsLeft > 1 && Futures.failureOf(failure).code() == ErrorCode.FENCED
+                    ? logEnd(admissionsLeft - 1)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private CompletableFuture<Optional<FilePath>> keepIfNeeded(Side side) {
+    State state = side.state();
+    return state.role().receives()
+            && state.lastRound().isPresent()
+            && StandbyProgress.of(state).stage() != StandbyProgress.Stage.IDLE
+        ? snapshots().keep(side.lastRound().snapshot()).thenApply(Optional::of)
+        : completedFuture(Optional.empty());
+  }
+
+  @Override
+  public String toString() {
+    return label;
+  }
+
+  CompletableFuture<State> state() {
+    return status().thenApply(found -> found.orElseThrow(this::notMirrored).state());
+  }
+
+  /** Returns the failure of a command that needs this directory to be mirrored. */
+  public LeaseFsException notMirrored() {
+    return new LeaseFsException(
+        ErrorCode.NOT_FOUND,
+        label + ": is not mirrored",
+        "'leasefs mirror status' lists the mirrored directories of a cluster");
+  }
+
+  CompletableFuture<Peer> identity() {
+    return router().greeting().thenApply(greeting -> new Peer(greeting.clusterId(), directory));
+  }
+
+  CompletableFuture<Boolean> isEmpty() {
+    return router().ask(label, master -> master.list(directory, "", 1)).thenApply(List::isEmpty);
+  }
+
+  MasterRouter router() {
+    return files.router();
+  }
+
+  ClientEdges edges() {
+    return files.edges();
+  }
+
+  RoutedMirrors mirrors() {
+    return new RoutedMirrors(router());
+  }
+
+  MirrorSnapshots snapshots() {
+    return new MirrorSnapshots(this);
+  }
+}

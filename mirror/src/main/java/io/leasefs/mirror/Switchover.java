@@ -1,0 +1,49 @@
+package io.leasefs.mirror;
+
+import io.leasefs.common.api.MirrorApi.Progress;
+import io.leasefs.common.api.MirrorApi.State;
+import io.leasefs.common.api.MirrorStep;
+import java.util.concurrent.CompletableFuture;
+
+/** Reverses the roles of two reachable sides without losing a write. */
+final class Switchover {
+  private final Attempt attempt;
+  private final Direction direction;
+  private final Side source;
+  private final Rounds rounds;
+
+  Switchover(Attempt attempt, Direction direction, Rounds rounds) {
+    this.attempt = attempt;
+    this.direction = direction;
+    this.source = direction.source();
+    this.rounds = rounds;
+  }
+
+  /** Sends most changes first, so that the time in which neither side is writable is short. */
+  CompletableFuture<Direction> run() {
+    return rounds.catchUp().thenCompose(_ -> handOver()).thenCompose(_ -> direction.takeOver());
+  }
+
+  private CompletableFuture<Void> handOver() {
+    attempt.notice("making " + source.site + " read-only, and sending its last changes");
+    CompletableFuture<Void> demoted =
+        source
+            .step(new MirrorStep.Freeze())
+            .thenCompose(_ -> source.awaitDrained(attempt))
+            .thenCompose(_ -> rounds.next())
+            .thenCompose(_ -> demote());
+    return demoted.exceptionallyCompose(_ -> Async.andFinally(demoted, this::thaw));
+  }
+
+  private CompletableFuture<Void> demote() {
+    State frozen = source.state();
+    return source.step(new MirrorStep.Demote(frozen.epoch() + 1, frozen.lastRound(), Progress.NONE));
+  }
+
+  /** Takes a new token first, so that a delayed demotion cannot follow new writes. */
+  private CompletableFuture<Void> thaw() {
+    return Side.admit(source.site, source.state(), source.state().settings())
+        .thenCompose(side -> side.step(new MirrorStep.Thaw()))
+        .thenRun(() -> attempt.notice(source.site + " stays the source"));
+  }
+}
