@@ -62,6 +62,10 @@ final class NodeListCommand extends BaseCommand {
       note(summary(all));
       shown = NodeSearch.problemsFirst(shown);
     }
+    if (table && shown.isEmpty() && !all.isEmpty()) {
+      note(noMatch());
+      return ExitCode.DONE;
+    }
     Listing listing =
         out()
             .listing(
@@ -100,6 +104,12 @@ final class NodeListCommand extends BaseCommand {
     return (!problems || !NodeSearch.conditions(node).isEmpty())
         && (rack == null || rack.equals(node.rack()))
         && NodeSearch.matches(node, filter);
+  }
+
+  private String noMatch() {
+    return rack == null && filter.isEmpty()
+        ? "no node has a problem"
+        : "no node matches; 'leasefs node ls' lists them all";
   }
 
   static String summary(List<NodeStatus> nodes) {

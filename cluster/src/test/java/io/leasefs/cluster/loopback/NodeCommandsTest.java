@@ -24,6 +24,9 @@ class NodeCommandsTest {
       shell.run("node", "maintenance", "--rack", "r1", "--for", "1h").mustBe(0);
       shell.run("node", "maintenance", "cs2", "--end").mustBe(0);
       assertThat(shell.run("node", "ls").mustBe(0).out()).containsOnlyOnce("(maintenance, ");
+      var unmatched = shell.run("node", "ls", "--rack", "r9").mustBe(0);
+      assertThat(unmatched.out()).isEmpty();
+      assertThat(unmatched.err()).contains("no node matches");
       assertThat(shell.run("status").mustBe(0).out())
           .contains("1 in maintenance", "can lose 1 disk, 1 node or 0 racks, and 0 masters");
 
