@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,7 @@ public final class ReplicaMap {
   private final ArrayDeque<Inventory> toSweep = new ArrayDeque<>();
   private final Executor background;
   private BiConsumer<ServerId, ChunkHandle> listener = (server, chunk) -> {};
+  private Consumer<ChunkHandle> lastReplicaListener = _ -> {};
 
   /** The replicas of a forgotten server are removed in small tasks on {@code background}. */
   public ReplicaMap(Executor background) {
@@ -61,6 +63,11 @@ public final class ReplicaMap {
   /** Adds a listener that is called after each change to a replica. It must not modify the map. */
   public void listen(BiConsumer<ServerId, ChunkHandle> added) {
     listener = listener.andThen(added);
+  }
+
+  /** Adds a listener for the chunks that a forgotten server leaves with exactly one replica. */
+  public void onLastReplica(Consumer<ChunkHandle> added) {
+    lastReplicaListener = lastReplicaListener.andThen(added);
   }
 
   /**
@@ -161,10 +168,21 @@ public final class ReplicaMap {
       } else {
         byChunk.put(chunk, PackedReplica.join(replicas));
       }
+      if (inventory.forgotten && countVisible(replicas) == 1) {
+        lastReplicaListener.accept(new ChunkHandle(chunk));
+      }
     }
     if (started || reported) {
       listener.accept(inventory.server, new ChunkHandle(chunk));
     }
+  }
+
+  private int countVisible(List<PackedReplica> replicas) {
+    int count = 0;
+    for (PackedReplica replica : replicas) {
+      count += locations.get(replica.location).inventory.forgotten ? 0 : 1;
+    }
+    return count;
   }
 
   /** Hides all replicas of a server at once. Listeners are called later, in the background. */

@@ -33,6 +33,9 @@ final class CheckQueue {
   private static final int MIN_PRUNE_VISITS = 32;
   private static final int MAX_PRUNE_VISITS = 10_000;
 
+  /** More waiting checks than this take longer than about a second. */
+  private static final int LARGE_BACKLOG = 30_000;
+
   /** A larger set would take too long to build in one task. */
   private static final int MAX_SUSPECTS = 100_000;
 
@@ -51,11 +54,13 @@ final class CheckQueue {
     DEGRADED
   }
 
-  // These three take turns, so that the replicas of a dead server cannot delay a finished copy.
+  // These take turns, so that the many replicas of a dead server delay neither a finished copy nor
+  // a chunk that has only one replica left.
   private final ChunkSet prompt = new ChunkSet();
+  private final ChunkSet endangered = new ChunkSet();
   private final ChunkSet ordinary = new ChunkSet();
   private final ChunkSet scanned = new ChunkSet();
-  private final List<ChunkSet> due = List.of(prompt, ordinary, scanned);
+  private final List<ChunkSet> due = List.of(prompt, endangered, ordinary, scanned);
   private int turn;
 
   private final Map<Watch, ChunkRotation> watched = new EnumMap<>(Watch.class);
@@ -101,6 +106,7 @@ final class CheckQueue {
     }
     fullSearch = searches.of(this::loggedAfter);
     fullSearch.start();
+    replicas.onLastReplica(endangered::add);
   }
 
   void add(ChunkHandle chunk) {
@@ -239,6 +245,11 @@ final class CheckQueue {
   /** Whether the tick queued this active chunk; true once per tick. */
   boolean takePeriodic(ChunkHandle chunk) {
     return periodic.remove(chunk);
+  }
+
+  /** Whether very many changed replicas wait for their check, as after a large server's death. */
+  boolean isFarBehind() {
+    return ordinary.size() > LARGE_BACKLOG;
   }
 
   /** Whether no check is due. Held chunks are not due. */

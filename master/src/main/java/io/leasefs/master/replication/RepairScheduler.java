@@ -165,15 +165,23 @@ final class RepairScheduler {
     }
   }
 
-  /** Starts queued copies; returns whether more could start at once. */
-  boolean dispatch(long now) {
+  /**
+   * Starts queued copies; returns whether more could start at once.
+   *
+   * @param maxOrdinary limits the copies of chunks that neither are endangered nor block writes
+   */
+  boolean dispatch(long now, int maxOrdinary) {
     unpark();
+    int ordinary = 0;
     for (Slice slice = new Slice(clock, DISPATCH_SLICE); slice.take(); ) {
       if (ready.isEmpty()) {
         unpark();
       }
       if (ready.isEmpty() || allTargetsAreBusy(ready.hasUrgent())) {
         return false;
+      }
+      if (!ready.hasUrgent() && ++ordinary > maxOrdinary) {
+        break;
       }
       ChunkEntry entry = metadata.chunk(ready.removeFirst());
       if (entry != null && mayStart(entry)) {

@@ -351,7 +351,9 @@ public final class ReplicationMonitor {
     checkSlice(now);
     deleter.refill();
     verifier.refill();
-    return scheduler.dispatch(now) || !queue.isEmpty();
+    // A copy costs as much as dozens of checks, and an unchecked chunk may need one more urgently.
+    int maxOrdinary = queue.isFarBehind() ? 1 : Integer.MAX_VALUE;
+    return scheduler.dispatch(now, maxOrdinary) || !queue.isEmpty();
   }
 
   private void resumeWaiting() {

@@ -26,7 +26,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-class ReplicaMapTest {
+public class ReplicaMapTest {
   private static final ServerId A = new ServerId("a");
   private static final ServerId B = new ServerId("b");
   private static final DiskId DISK = new DiskId("d");
@@ -35,7 +35,7 @@ class ReplicaMapTest {
   private final ArrayDeque<Runnable> background = new ArrayDeque<>();
   private final ReplicaMap map = new ReplicaMap(background::add);
 
-  static ReplicaReport sealed(long handle) {
+  public static ReplicaReport sealed(long handle) {
     return new ReplicaReport(
         new ChunkSpec(
             new ChunkHandle(handle), new FileId(handle - 1), 64 << 20, Durability.REPLICATED),
