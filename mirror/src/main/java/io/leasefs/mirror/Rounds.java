@@ -133,7 +133,7 @@ final class Rounds {
         .whenComplete(
             (_, failure) -> {
               if (failure != null && !attempt.isAborted()) {
-                stalls.failed(progress.snapshot(), transfer.totals().bytesLeft(), begun, attempt.now());
+                stalls.failed(progress.snapshot(), transfer.totals(), begun, attempt.now());
               }
             })
         .thenApply(_ -> transfer.totals());
