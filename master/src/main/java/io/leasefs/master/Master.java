@@ -97,6 +97,7 @@ public final class Master {
                 heapNearlyFull),
             threads);
     state.observeServers(loop.outages()::update);
+    state.observeMirrors(loop.mirrorTimers()::update);
   }
 
   /**

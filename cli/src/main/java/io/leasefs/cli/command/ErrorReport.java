@@ -94,6 +94,7 @@ public final class ErrorReport {
               + usualHint(error.code());
       case SNAPSHOT_LOCKED -> "nobody can remove or shorten a lock; try again when it has ended";
       case IS_A_SYMLINK -> "commands do not follow links; 'leasefs ls' shows this one's target";
+      case READ_ONLY_MIRROR -> "'leasefs mirror status' shows which site is writable";
       case READ_ONLY_SNAPSHOT ->
           "make a writable copy with 'leasefs cp -r --reflink', or delete a whole snapshot with 'leasefs snapshot rm'";
       default -> usual;

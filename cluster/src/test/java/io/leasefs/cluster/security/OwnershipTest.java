@@ -77,6 +77,7 @@ class OwnershipTest {
   /** Greet ignores its client id, and each call in a batch is checked by itself. */
   private static final String NAME_NO_OWNED_OBJECT =
       """
+      ListMirrors
       Greet Stat List Usage Trash ListTrash IsFileClosed CheckAccess GetQuota OpenLockSession
       GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Probe Calls ListSnapshots
       DiffSnapshots CompareDirectories ListSnapshotSchedules
@@ -85,6 +86,7 @@ class OwnershipTest {
   /** {@link RpcAccessTest} refuses these to users, and to servers that give another's name. */
   private static final String NOT_FOR_USERS =
       """
+      ChangeMirror ReportMirror TakeTicket
       SetQuota Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
       AcceptMixedFiles ClientLeases SetErasurePolicy ErasurePolicies Reconstruction FindReservation
       DeleteQuarantined CacheHolders Rebalance MoveLease AddMaster RemoveMaster TransferLeader

@@ -70,6 +70,8 @@ class RpcAccessTest {
       ua-m SnapshotService ListSnapshots DiffSnapshots SetSnapshotSchedule ListSnapshotSchedules
       ua-m SnapshotService CompareDirectories
       ua-m SnapshotService LockSnapshot LockSnapshotSchedule
+      ua-m MirrorService ListMirrors
+      -a-m MirrorService ChangeMirror ReportMirror TakeTicket
       ua-m AdminService Status Nodes Space
       -a-m AdminService Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
       -a-m AdminService DeleteQuarantined AcceptMixedFiles CacheHolders Rebalance MoveLease

@@ -30,7 +30,7 @@ public interface MirrorApi {
   /** The longest site lease: 30 days. */
   long MAX_LEASE_NANOS = 30 * 86_400_000_000_000L;
 
-  /** What a mirrored directory is used for. The order is part of the log's format. */
+  /** What a mirrored directory is used for. */
   enum Role {
     /** Clients may write, unless the directory has a site lease that has run out. */
     SOURCE,
@@ -117,7 +117,7 @@ public interface MirrorApi {
    * A mirrored directory as the leader sees it.
    *
    * @param writable whether ordinary clients may write now
-   * @param draining whether former writers may still hold chunk leases or delegations. Meanwhile
+   * @param draining whether a standby's former writers may still have open chunks. Meanwhile
    *     the mirror's own writes, and steps that depend on this, are told to retry.
    * @param remainingNanos on a source with a site lease, the time until it turns read-only; on a
    *     standby, the time until it can be promoted; otherwise 0

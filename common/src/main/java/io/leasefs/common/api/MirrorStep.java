@@ -24,15 +24,15 @@ import java.util.Optional;
  */
 public sealed interface MirrorStep {
   /**
-   * Makes an existing directory a SOURCE, or an empty one a STANDBY, at epoch 1, and admits the
-   * caller. Fails with ALREADY_EXISTS if the directory is, contains or is inside a mirrored one,
-   * with NOT_EMPTY, or with INVALID_ARGUMENT if a file in it also has a name outside.
+   * Makes an existing directory a SOURCE or a STANDBY, at epoch 1, and admits the caller. A standby
+   * drains. Fails with ALREADY_EXISTS if the directory is, contains or is inside a mirrored one.
    */
   record Pair(String pair, Role role, Peer peer, Settings settings) implements MirrorStep {}
 
   /**
    * Admits the calling client under a new token, in any role, and also after a restore. The former
-   * mirror can take no more steps. A side that receives drains, so that it cannot write either.
+   * mirror can take no more steps. A side that receives drains, so that it cannot write either, not
+   * even after a promotion.
    *
    * <p>A source stops admitting writes one {@code lease.ttl} before its site lease ends, so it
    * refuses a maximum lag of less than three times that, here and in {@link Pair}.
@@ -70,7 +70,8 @@ public sealed interface MirrorStep {
    * sends the next {@link Restrict}. That gives a restarted master the rest of the lease, and needs
    * neither a new round nor the standby.
    *
-   * @param leaseNanos as in the round's {@link Complete}; 0 turns the lease off
+   * @param leaseNanos as in the round's {@link Complete}; 0 turns the lease off, provided that
+   *     the settings ask for none
    * @param lateNanos 0 for tickets from before the round's snapshot. For later ones, the time on
    *     the mirror's clock from before that snapshot until after the tickets have arrived.
    */
@@ -83,7 +84,7 @@ public sealed interface MirrorStep {
   }
 
   /**
-   * Turns SOURCE or FROZEN into FROZEN, after recalling the delegations, and drains. A snapshot
+   * Turns SOURCE or FROZEN into FROZEN, after recalling the delegations. A snapshot
    * that is taken afterwards has every acknowledged write.
    */
   record Freeze() implements MirrorStep {}
@@ -92,8 +93,7 @@ public sealed interface MirrorStep {
   record Thaw() implements MirrorStep {}
 
   /**
-   * Turns SOURCE or FROZEN into a STANDBY without a lease, at a higher epoch. A SOURCE drains
-   * afterwards. A FROZEN directory must have drained.
+   * Turns any role but PROMOTING into a STANDBY without a lease, at a higher epoch, which drains.
    *
    * @param epoch for a switch, the next one; otherwise that of the promoted side
    * @param round replaces the last round; its snapshot must exist

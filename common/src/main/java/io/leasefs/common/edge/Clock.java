@@ -14,6 +14,11 @@ public interface Clock {
    */
   long nanos();
 
+  /** A holder's clock, for a grantor that also holds a lease. It may have another origin. */
+  default long holderNanos() {
+    return nanos();
+  }
+
   /** Milliseconds since 1970, for display, file times and retention periods only. */
   long wallMillis();
 }

@@ -67,12 +67,6 @@ public enum ErrorReason {
   /** The path is in a mirror's standby, or in a source that is frozen or has no site lease. */
   READ_ONLY_MIRROR(ErrorCode.PERMISSION, ": is read-only, because ", String::contains),
 
-  /** A rename or hard link would give a file names both inside and outside a mirrored directory. */
-  CROSSES_MIRROR(
-      ErrorCode.INVALID_ARGUMENT,
-      ": hard links cannot cross the boundary of a mirrored directory",
-      String::endsWith),
-
   /** A restore from a backup has stopped the directory's mirror. */
   MIRROR_RESTORED(
       ErrorCode.INVALID_ARGUMENT,

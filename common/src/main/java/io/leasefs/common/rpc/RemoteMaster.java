@@ -12,6 +12,7 @@ import io.leasefs.common.rpc.table.AdminRpcs;
 import io.leasefs.common.rpc.table.ClusterRpcs;
 import io.leasefs.common.rpc.table.LockRpcs;
 import io.leasefs.common.rpc.table.MasterRpcs;
+import io.leasefs.common.rpc.table.MirrorRpcs;
 import io.leasefs.common.rpc.table.SnapshotRpcs;
 import io.leasefs.common.rpc.tls.ExpectedPeer;
 import io.leasefs.common.security.Identity;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * threads.
  */
 public final class RemoteMaster
-    implements MasterRpcs, LockRpcs, SnapshotRpcs, AdminRpcs, ClusterRpcs {
+    implements MasterRpcs, LockRpcs, MirrorRpcs, SnapshotRpcs, AdminRpcs, ClusterRpcs {
   private static final int MAX_MESSAGE_BYTES = 16 << 20;
   private static final int READY_BYTES = 64 << 10;
 

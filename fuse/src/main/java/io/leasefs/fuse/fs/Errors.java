@@ -26,7 +26,7 @@ final class Errors {
         switch (cause.reason()) {
           case NO_SUCH_XATTR -> Errno.ENODATA;
           case LINK_LIMIT -> Errno.EMLINK;
-          case READ_ONLY_SNAPSHOT -> Errno.EROFS;
+          case READ_ONLY_SNAPSHOT, READ_ONLY_MIRROR -> Errno.EROFS;
           case XATTRS_TOO_LARGE -> Errno.ENOSPC;
           default -> errnoOf(cause.code());
         };

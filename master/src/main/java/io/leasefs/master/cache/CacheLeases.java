@@ -31,6 +31,7 @@ import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.PauseDetector;
 import io.leasefs.master.term.Proposer;
+import io.leasefs.master.term.SiteLeases;
 import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
@@ -69,6 +70,7 @@ public final class CacheLeases {
   private final TermTasks tasks;
   private final FeatureGate features;
   private final PauseDetector pauses;
+  private final SiteLeases sites;
   private final CacheLeaseTable table;
   private final CacheGate gate;
   private final HeapGuard heap;
@@ -101,7 +103,8 @@ public final class CacheLeases {
       EventSink events,
       FeatureGate features,
       HeapGuard heap,
-      PauseDetector pauses) {
+      PauseDetector pauses,
+      SiteLeases sites) {
     this.settings = settings;
     this.clock = clock;
     this.term = term;
@@ -111,6 +114,7 @@ public final class CacheLeases {
     this.tasks = tasks;
     this.features = features;
     this.pauses = pauses;
+    this.sites = sites;
     this.cacheEvents = new CacheEvents(clock, term, events);
     this.heap = heap;
     this.renewals = new PendingRenewals(clock, tasks, this::slice);
@@ -142,6 +146,7 @@ public final class CacheLeases {
             metadata,
             tasks,
             heap,
+            sites,
             this,
             table.delegations(),
             List.of(gate.pending, gate.recalling));
@@ -150,7 +155,8 @@ public final class CacheLeases {
 
   /** Must run before the first proposal of the term. */
   public void start() {
-    log.setGate(gate);
+    // A site lease may end while an operation waits for a recall, so it is checked afterwards.
+    log.setGate((operation, append) -> gate.pass(operation, next -> sites.pass(next, append)));
     for (CacheSessionEntry session : metadata.read(StateView::cacheSessions)) {
       table.holders().inherit(session, term.startNanos());
     }
@@ -173,6 +179,21 @@ public final class CacheLeases {
   /** Whether others may be waiting for this client to send its delayed changes. */
   public boolean isRecalling(ClientId client) {
     return table.holders().isRecalling(client);
+  }
+
+  /** Recalls the delegations in a tree, ahead of any renewal. Returns whether none is left. */
+  public boolean recallAll(FilePath tree) {
+    var blocker =
+        table
+            .delegations()
+            .recall(
+                List.of(new Scope(tree, true)),
+                _ -> false,
+                _ -> Delegating.Demand.RETURN,
+                () -> true,
+                clock.nanos());
+    publish();
+    return blocker == null;
   }
 
   public DelegationGrants grants() {

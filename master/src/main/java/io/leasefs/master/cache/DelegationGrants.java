@@ -11,6 +11,7 @@ import io.leasefs.master.lease.CacheHolder;
 import io.leasefs.master.lease.DelegationTable;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.HeapGuard;
+import io.leasefs.master.term.SiteLeases;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermTasks;
 import java.util.List;
@@ -23,6 +24,7 @@ public final class DelegationGrants {
   private final StateReads metadata;
   private final TermTasks tasks;
   private final HeapGuard heap;
+  private final SiteLeases sites;
   private final CacheLeases caches;
   private final DelegationTable table;
   private final List<PendingWrites> pending;
@@ -32,6 +34,7 @@ public final class DelegationGrants {
       StateReads metadata,
       TermTasks tasks,
       HeapGuard heap,
+      SiteLeases sites,
       CacheLeases caches,
       DelegationTable table,
       List<PendingWrites> pending) {
@@ -39,6 +42,7 @@ public final class DelegationGrants {
     this.metadata = metadata;
     this.tasks = tasks;
     this.heap = heap;
+    this.sites = sites;
     this.caches = caches;
     this.table = table;
     this.pending = pending;
@@ -93,6 +97,7 @@ public final class DelegationGrants {
         holder != null
             && holder.session().delegates()
             && !heap.isNearlyFull()
+            && sites.mayDelegate(path)
             && view.mayDelegate(path, caller)
             && (session.cooperative() || view.conditions(path).isEmpty())
             && table.mayDelegate(holder, path, clock.nanos());

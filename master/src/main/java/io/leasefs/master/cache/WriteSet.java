@@ -1,5 +1,6 @@
 package io.leasefs.master.cache;
 
+import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Touch;
@@ -82,6 +83,8 @@ final class WriteSet {
       case Operation.LockSchedule o -> reaches(view, o.directory(), false);
       case Operation.LockSnapshot o -> reaches(view, o.snapshot(), false);
       case Operation.RenameSnapshot o -> replaces(view, o.snapshot().parent());
+      case Operation.ChangeMirror o when endsDelegations(o.transition().step()) ->
+          reaches(view, o.transition().directory(), true);
       case Operation.AdoptReplicas o -> mayReopen(view, o.chunk());
       case Operation.AdoptReplacement o -> modifies(view, o.file());
       case Operation.DisownReplicas o -> mayReopen(view, o.chunk());
@@ -133,9 +136,16 @@ final class WriteSet {
           Operation.OpenLockSession _,
           Operation.UpdateLocks _,
           Operation.SetRevoked _,
+          Operation.MirrorOperation _,
           Operation.RefuseRequest _,
           Operation.Barrier _ -> {}
     }
+  }
+
+  private static boolean endsDelegations(MirrorStep step) {
+    return step instanceof MirrorStep.Pair
+        || step instanceof MirrorStep.Freeze
+        || step instanceof MirrorStep.Demote;
   }
 
   private void add(StateView view, Operation.ClientCall call, Touch touch) {

@@ -27,6 +27,7 @@ import io.leasefs.master.heartbeat.HeartbeatStreams.Stream;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.lease.LeaseTable.Answer;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.mirror.ChunkLeaseFence;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
@@ -82,6 +83,7 @@ public final class HeartbeatService {
   private final HeartbeatStreams connections;
   private final Map<ServerId, Stream> streams;
   private final Reconfigurator reconfigurator;
+  private final ChunkLeaseFence fence;
   private final Runnable onRollback;
   private final ReportProcessor reports;
   private final ProbeRing probes;
@@ -120,6 +122,7 @@ public final class HeartbeatService {
       ReplicaVerifier verifier,
       HeartbeatStreams connections,
       Reconfigurator reconfigurator,
+      ChunkLeaseFence fence,
       Runnable onRollback) {
     this.settings = settings;
     this.clock = clock;
@@ -139,6 +142,7 @@ public final class HeartbeatService {
     this.connections = connections;
     this.streams = connections.byServer;
     this.reconfigurator = reconfigurator;
+    this.fence = fence;
     this.onRollback = onRollback;
     this.probes = new ProbeRing(settings.terms().ttlNanos());
     this.replies = new Backlog<>(clock, tasks::urgent, this::answer);
@@ -462,6 +466,9 @@ public final class HeartbeatService {
     SessionId session = request.session();
     Server server = servers.find(request.server());
     if (server == null || leaseTable.isEnding(session)) {
+      return;
+    }
+    if (!fence.mayAnswer(request.server(), session)) {
       return;
     }
     Answer answer = leaseTable.answer(session, request.heldDigest(), request.heldInFull());

@@ -25,6 +25,7 @@ import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.Leadership;
 import io.leasefs.master.term.LogRollback;
+import io.leasefs.master.term.MirrorTimers;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +54,7 @@ public final class ControlLoop {
   private final ControlQueue queue;
   private final HeartbeatStreams streams;
   private final LookupGate lookups;
+  private final MirrorTimers mirrorTimers;
   private volatile LeaderState leader;
   private long roleChanges;
   private Scheduler.@Nullable Cancellable timer;
@@ -67,6 +69,8 @@ public final class ControlLoop {
     this.queue = new ControlQueue(threads, clock, environment.settings().maxPending(), this::run);
     this.streams = new HeartbeatStreams(queue::urgent, this::heartbeats);
     this.lookups = new LookupGate(environment.log(), clock, leadership);
+    this.mirrorTimers =
+        new MirrorTimers(clock, environment.random(), environment.settings().terms());
     this.leader = newLeaderState();
     environment.log().onRole(role -> queue.urgent(() -> roleChanged(role)));
   }
@@ -148,6 +152,11 @@ public final class ControlLoop {
   /** The timers that have to be told of changes to the logged state, also on a follower. */
   public OutageTimers outages() {
     return leadership.outages();
+  }
+
+  /** Like {@link #outages}, for the site leases. */
+  public MirrorTimers mirrorTimers() {
+    return mirrorTimers;
   }
 
   public Role role() {
@@ -237,6 +246,9 @@ public final class ControlLoop {
     }
     flushed = false;
     try {
+      if (leadership.serving()) {
+        leader.mirrorMonitor().check();
+      }
       task.run();
     } catch (RuntimeException e) {
       // The log is unaffected and the leader's state is derived from it, so service can continue.
@@ -308,6 +320,7 @@ public final class ControlLoop {
         leadership,
         queue,
         streams,
+        mirrorTimers,
         (operation, result) -> leader.committedLate(operation, result),
         this::replaceLeaderState);
   }

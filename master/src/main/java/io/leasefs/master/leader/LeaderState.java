@@ -22,6 +22,9 @@ import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.lock.LockManager;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.mirror.ChunkLeaseFence;
+import io.leasefs.master.mirror.MirrorMonitor;
+import io.leasefs.master.mirror.MirrorStatuses;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.ChunkOpener;
 import io.leasefs.master.reconfig.Reconfigurator;
@@ -44,12 +47,14 @@ import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.Leadership;
+import io.leasefs.master.term.MirrorTimers;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.PauseDetector;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ReplicaVerifier;
 import io.leasefs.master.term.ServerView;
+import io.leasefs.master.term.SiteLeases;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermTasks;
@@ -111,6 +116,9 @@ public final class LeaderState {
   private final ServerRegistrar registrar;
   private final RollbackGuard rollbackGuard;
   private final LockManager locks;
+  private final SiteLeases sites;
+  private final MirrorMonitor mirrorMonitor;
+  private final MirrorStatuses mirrors;
   private final TreeCopies copies;
   private final SnapshotScheduler schedules;
   private final SnapshotLockTimer snapshotLocks;
@@ -122,6 +130,7 @@ public final class LeaderState {
       Leadership leadership,
       ControlQueue queue,
       HeartbeatStreams streams,
+      MirrorTimers mirrorTimers,
       BiConsumer<Operation, OperationResult> onLateCommit,
       Runnable onServingChanged) {
     // What the components share.
@@ -150,6 +159,7 @@ public final class LeaderState {
     ChunkUpdates chunkUpdates = new ChunkUpdates();
     WriteStreams writeStreams = new WriteStreams();
     writePauses = new WritePauses(clock, metadata, tasks);
+    sites = new SiteLeases(settings.terms(), clock, term, metadata, mirrorTimers);
     copyPolicy = new CopyPolicy(registry, settings.copyRate());
     ReplicaVerifier verifier = new ReplicaVerifier(clock, outbox, chunkUpdates);
     corruptionReports = new CorruptionReports();
@@ -169,7 +179,8 @@ public final class LeaderState {
             events,
             features,
             heap,
-            pauses);
+            pauses,
+            sites);
     reconfigurator =
         new Reconfigurator(
             settings,
@@ -277,6 +288,7 @@ public final class LeaderState {
             verifier,
             streams,
             reconfigurator,
+            new ChunkLeaseFence(clock, metadata, tasks, leaseTable, sites, reconfigurator),
             rollbackGuard::detect);
 
     ReplicaDeleter deleter =
@@ -315,6 +327,8 @@ public final class LeaderState {
             closer,
             orphans,
             deleter);
+    mirrorMonitor = new MirrorMonitor(clock, term, metadata, log, tasks, sites, caches, closer);
+    mirrors = new MirrorStatuses(clock, term, sites);
     endedClients = new ClientCollector(clock, term, metadata, log, heap);
     decommissioner = new Decommissioner(metadata, servers, reconfigurator);
     replication =
@@ -389,6 +403,7 @@ public final class LeaderState {
     caches.start();
     for (SessionEntry session : metadata.read(StateView::sessions)) {
       leaseTable.adopt(session.session(), session.ttlNanos(), term.startNanos());
+      sites.adopt(session);
     }
     servers.sync();
     heartbeats.start();
@@ -566,6 +581,14 @@ public final class LeaderState {
     return copies;
   }
 
+  public SiteLeases sites() {
+    return sites;
+  }
+
+  public MirrorStatuses mirrors() {
+    return mirrors;
+  }
+
   public ExpiryClock expiry() {
     return expiry;
   }
@@ -608,6 +631,10 @@ public final class LeaderState {
 
   public Decommissioner decommissioner() {
     return decommissioner;
+  }
+
+  MirrorMonitor mirrorMonitor() {
+    return mirrorMonitor;
   }
 
   SessionMonitor sessions() {

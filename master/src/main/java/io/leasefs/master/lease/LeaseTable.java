@@ -397,6 +397,11 @@ public final class LeaseTable {
     return session == null ? List.of() : List.copyOf(session.leases.values());
   }
 
+  /** Those of them that the holder is not yet known to have. */
+  public List<Lease> unconfirmedLeasesOf(SessionId id) {
+    return known(id).unconfirmed.values().stream().map(Grant::lease).toList();
+  }
+
   /** The sessions that gained a grant or revocation since the last call. */
   public List<SessionId> drainUpdates() {
     List<SessionId> drained = List.copyOf(news);

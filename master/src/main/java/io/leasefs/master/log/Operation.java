@@ -3,6 +3,7 @@ package io.leasefs.master.log;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.api.SmallFiles;
@@ -252,6 +253,19 @@ public sealed interface Operation {
   /** Records the rebalance that a new leader should continue, or that there is none. */
   record RecordRebalance(long term, Optional<Rebalance.Settings> running) implements Operation {}
 
+  /** Changes the record of a mirrored directory. */
+  sealed interface MirrorOperation extends Operation {}
+
+  /** A step of a mirror. Result: {@link OperationResult.Counted}, with the directory's token. */
+  record ChangeMirror(ClientCall call, MirrorApi.Transition transition, long wallMillis)
+      implements MirrorOperation {}
+
+  /** Makes a source read-only, unless its site lease no longer has this ordinal. */
+  record ExpireSiteLease(long term, FilePath directory, long lease) implements MirrorOperation {}
+
+  /** Ends the openings in a draining standby, provided that none of its chunks is writable. */
+  record DrainMirror(FilePath directory) implements MirrorOperation {}
+
   /** Puts servers into maintenance. A duration of zero ends it. */
   record SetMaintenance(List<ServerId> servers, long wallMillis, long durationMillis)
       implements Operation {
@@ -361,7 +375,11 @@ public sealed interface Operation {
       ChunkSeal predecessorSeal,
       boolean usable,
       long wallMillis)
-      implements FileOperation {}
+      implements FileOperation {
+    public AttachSpare asUnusable() {
+      return new AttachSpare(call, file, spare, predecessorSeal, false, wallMillis);
+    }
+  }
 
   /**
    * Ends an opening. A committed seal of the last chunk is logged with it, idempotently. A seal of

@@ -2,6 +2,7 @@ package io.leasefs.master.log;
 
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.rpc.codec.IdentityCodec;
 import io.leasefs.proto.v1.OperationProto;
 
@@ -65,6 +66,7 @@ final class OperationTagCodec {
       case Operation.SetRevoked o -> to.setSetRevoked(ClusterOperationCodec.toProto(o)).build();
       case Operation.SnapshotOperation o -> SnapshotOperationCodec.toProto(o);
       case Operation.StripeOperation o -> StripeOperationCodec.toProto(o);
+      case Operation.MirrorOperation o -> MirrorOperationCodec.toProto(o);
       case Operation.RefuseRequest o -> RefusalCodec.toProto(o);
       case Operation.Barrier o ->
           to.setBarrier(OperationProto.Barrier.getDefaultInstance()).build();
@@ -179,6 +181,9 @@ final class OperationTagCodec {
               from.getOpenLockSession(), IdentityCodec.toModel(from.getSessionCreator()));
       case CHANGE_LOCKS -> LockOperationCodec.toModel(from.getChangeLocks());
       case SET_REVOKED -> ClusterOperationCodec.toModel(from.getSetRevoked());
+      case CHANGE_MIRROR -> MirrorOperationCodec.toModel(from.getChangeMirror());
+      case EXPIRE_SITE_LEASE -> MirrorOperationCodec.toModel(from.getExpireSiteLease());
+      case DRAIN_MIRROR -> new Operation.DrainMirror(new FilePath(from.getDrainMirror()));
       case REFUSE_REQUEST -> RefusalCodec.toModel(from.getRefuseRequest());
       case BARRIER -> new Operation.Barrier();
       case OPERATION_NOT_SET ->

@@ -63,6 +63,9 @@ public final class ChunkLeases {
   /** The known leases that are on spare chunks. They cause no events and no failover. */
   private final SequencedSet<ChunkHandle> spares = new LinkedHashSet<>();
 
+  /** Leases whose revocation {@link #revokeAndSeal} is logging. */
+  private final Set<ChunkHandle> revoking = new HashSet<>();
+
   /** Released leases whose log entry was lost. */
   private final SequencedSet<ChunkHandle> unlogged = new LinkedHashSet<>();
 
@@ -140,6 +143,20 @@ public final class ChunkLeases {
                       chunk,
                       new RevokeLease(new LeaseId(chunk, lease.version(), lease.session())),
                       () -> {}));
+    }
+  }
+
+  /** Revokes the lease without waiting for a reconfiguration, and then has the chunk sealed. */
+  public void revokeAndSeal(ChunkHandle chunk) {
+    Lease lease = known.get(chunk);
+    if (lease != null && revoking.add(chunk)) {
+      log.propose(
+          new RevokeLease(new LeaseId(chunk, lease.version(), lease.session())),
+          (_, _) -> {
+            revoking.remove(chunk);
+            sync.accept(chunk);
+            requests.want(chunk, ReconfigurationReason.CLOSE, true, true, Set.of());
+          });
     }
   }
 

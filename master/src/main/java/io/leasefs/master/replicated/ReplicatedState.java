@@ -29,6 +29,7 @@ public class ReplicatedState {
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
   private final List<ApplyListener> listeners = new CopyOnWriteArrayList<>();
   private Consumer<StateView> serverObserver = _ -> {};
+  private Consumer<StateView> mirrorObserver = _ -> {};
   private MetadataState state = new MetadataState();
 
   /** Called after each entry is applied, on the apply thread and without the lock. */
@@ -52,6 +53,17 @@ public class ReplicatedState {
     lock.writeLock().lock();
     try {
       serverObserver = observer;
+      observer.accept(state);
+    } finally {
+      lock.writeLock().unlock();
+    }
+  }
+
+  /** Like {@link #observeServers}, for changes to the records of mirrored directories. */
+  public void observeMirrors(Consumer<StateView> observer) {
+    lock.writeLock().lock();
+    try {
+      mirrorObserver = observer;
       observer.accept(state);
     } finally {
       lock.writeLock().unlock();
@@ -90,6 +102,10 @@ public class ReplicatedState {
       toSeal = state.chunksToSeal();
       if (affectsServers(operation)) {
         serverObserver.accept(state);
+      }
+      if (operation instanceof Operation.MirrorOperation
+          || operation instanceof Operation.RaiseGeneration) {
+        mirrorObserver.accept(state);
       }
     } finally {
       lock.writeLock().unlock();
@@ -186,6 +202,7 @@ public class ReplicatedState {
       state = new MetadataState();
       state = first != null ? first : Checkpoint.read(in);
       serverObserver.accept(state);
+      mirrorObserver.accept(state);
     } finally {
       lock.writeLock().unlock();
     }

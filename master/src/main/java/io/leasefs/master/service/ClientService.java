@@ -5,6 +5,7 @@ import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -72,6 +73,7 @@ public final class ClientService implements MasterApi {
   private final LongSupplier wallMillis;
   private final Requests requests;
   private final SnapshotService snapshots;
+  private final MirrorService mirrors;
 
   /**
    * Creates the service of one listener.
@@ -101,6 +103,7 @@ public final class ClientService implements MasterApi {
     this.smallFiles = new SmallFileService(loop, settings, layouts, changes);
     this.requests = new Requests(loop, state, staleOk);
     this.snapshots = new SnapshotService(loop, requests);
+    this.mirrors = new MirrorService(loop);
     this.openFiles =
         new OpenFileService(loop, settings, state, wallMillis, layouts, edits, ownership, requests);
     this.spares = new SpareService(loop, wallMillis, layouts);
@@ -667,6 +670,27 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<FileStatus> cloneTree(
       RequestId id, FilePath source, FilePath target, CloneMode mode) {
     return snapshots.cloneTree(id, source, target, mode);
+  }
+
+  @Override
+  public CompletableFuture<Long> changeMirror(RequestId id, MirrorApi.Transition transition) {
+    return mirrors.changeMirror(id, transition);
+  }
+
+  @Override
+  public CompletableFuture<List<MirrorApi.Status>> listMirrors() {
+    return mirrors.listMirrors();
+  }
+
+  @Override
+  public CompletableFuture<Void> reportMirror(
+      FilePath directory, long token, MirrorApi.Report report) {
+    return mirrors.reportMirror(directory, token, report);
+  }
+
+  @Override
+  public CompletableFuture<MirrorApi.Ticket> takeTicket() {
+    return mirrors.takeTicket();
   }
 
   @Override

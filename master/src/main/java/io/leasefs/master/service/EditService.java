@@ -97,6 +97,10 @@ final class EditService {
           ErrorCode.FENCED,
           "token " + token + " is below the file's fencing token " + file.fenceFloor());
     }
+    Optional<LeaseFsException> readOnly = view.mirrorErrorOnWrite(id);
+    if (readOnly.isPresent()) {
+      throw readOnly.get();
+    }
     Optional<ChunkEntry> chunk = view.chunkAt(id, offset);
     int index = chunk.map(ChunkEntry::index).orElse(0);
     return layouts.file(view, id, index, 1, loop.unreachable());
@@ -260,6 +264,9 @@ final class EditService {
 
   /** Checked first, so that a request that will be refused does not disturb other writers. */
   private static boolean mayWrite(LeaderState leader, FileId id, Predicate<FileEntry.Opening> own) {
+    if (leader.sites().stops(id)) {
+      return false;
+    }
     return leader
         .metadata()
         .read(view -> view.file(id))

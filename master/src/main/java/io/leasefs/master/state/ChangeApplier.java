@@ -3,10 +3,12 @@ package io.leasefs.master.state;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Touch;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.FileOperation;
 import io.leasefs.master.log.Operation.WriteFiles;
 import io.leasefs.master.log.OperationResult;
@@ -15,6 +17,7 @@ import io.leasefs.master.log.OperationResult.FilesWritten;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.ChangeRules.Rule;
 import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.mirror.MirrorGuard;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
@@ -34,6 +37,7 @@ final class ChangeApplier {
 
   private final Namespace namespace;
   private final SnapshotGuard guard;
+  private final MirrorGuard mirrors;
   private final DelegationApplier delegated;
   private final LongSupplier newOrdinal;
 
@@ -44,11 +48,13 @@ final class ChangeApplier {
       SmallFileApplier smallFiles,
       SpareApplier spares,
       CacheSessionTable cacheSessions,
+      MirrorGuard mirrors,
       LongSupplier newOrdinal) {
     this.namespace = namespace;
     this.files = files;
     this.smallFiles = smallFiles;
     this.spares = spares;
+    this.mirrors = mirrors;
     this.newOrdinal = newOrdinal;
     this.paths = new PathChangeApplier(namespace, chunks);
     this.delegated = new DelegationApplier(namespace, cacheSessions);
@@ -57,7 +63,17 @@ final class ChangeApplier {
 
   Value apply(FileOperation single, FileAccess access, SessionId session, long ordinal, long term) {
     Rule<Value> rule = ChangeRules.of(single);
-    check(rule, ChangeRules.touches(single), access);
+    List<Touch> touches = ChangeRules.touches(single);
+    check(rule, touches, access);
+    if (single instanceof Operation.AttachSpare attach
+        && mirrors.refusal(touches, single.call()).isPresent()) {
+      // An error would leave the writes in the spare in doubt. The writer's AddChunk reports it.
+      return spares.attach(attach.asUnusable(), session);
+    }
+    mirrors.checkWritable(touches, single.call());
+    if (single instanceof Operation.ChangePath one) {
+      mirrors.checkStays(one.path(), one.change());
+    }
     var in =
         new ChangeContext(
             single.call(), session, ordinal, term, single.wallMillis(), () -> ordinal, "");
@@ -65,7 +81,9 @@ final class ChangeApplier {
   }
 
   Value apply(WriteFiles write, FileAccess access, SessionId session, long ordinal, long term) {
-    guard.checkNotFrozen(ChangeRules.touches(write));
+    List<Touch> touches = ChangeRules.touches(write);
+    guard.checkNotFrozen(touches);
+    mirrors.checkDrained(touches, write.call());
     SessionApplier.checkTerm(write.term(), term);
     var in =
         new ChangeContext(
@@ -89,7 +107,7 @@ final class ChangeApplier {
       CacheSessionEntry session = delegated.requireSession(changes.session(), in);
       for (Delegating.Step step : changes.steps()) {
         Rule<Inode> rule = ChangeRules.of(step.change());
-        check(rule, Touch.of(step.change()), access);
+        checkMember(rule, step.change(), access, in);
         Inode inode = rule.effect().apply(this, delegated.admit(session, step, access, in));
         step.created().ifPresent(shown -> delegated.finish(shown, inode, in));
         results.add(new Applied(files.touched(inode)));
@@ -110,7 +128,7 @@ final class ChangeApplier {
     try {
       for (SmallFiles.Change member : members) {
         Rule<Inode> rule = ChangeRules.of(member);
-        check(rule, Touch.of(member), access);
+        checkMember(rule, member, access, in);
         List<Runnable> steps =
             results.size() + 1 < members.size() ? undoSteps(rule, member) : List.of();
         results.add(new Applied(files.touched(rule.effect().apply(this, in))));
@@ -130,6 +148,16 @@ final class ChangeApplier {
     return Touch.of(member).stream()
         .map(touch -> namespace.undoAt(((Touch.OfPath) touch).path()))
         .toList();
+  }
+
+  private void checkMember(
+      Rule<?> rule, SmallFiles.Change member, FileAccess access, ChangeContext in) {
+    List<Touch> touches = Touch.of(member);
+    check(rule, touches, access);
+    mirrors.checkWritable(touches, in.call());
+    if (member instanceof PathChange.At at) {
+      mirrors.checkStays(at.path(), at.change());
+    }
   }
 
   private void check(Rule<?> rule, List<Touch> touches, FileAccess access) {

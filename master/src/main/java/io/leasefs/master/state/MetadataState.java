@@ -47,6 +47,7 @@ import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.mirror.MirrorApplier;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.RequestHistory;
 import io.leasefs.master.state.session.ServerEntry;
@@ -79,6 +80,7 @@ public final class MetadataState extends StateView {
   private final SnapshotLockApplier lockApplier;
   private final CopyOnWriteApplier copyOnWrite;
   private final StripeApplier stripeApplier;
+  private final MirrorApplier mirrorApplier;
   private final SnapshotGuard guard;
 
   /** The state before the first entry. */
@@ -102,6 +104,7 @@ public final class MetadataState extends StateView {
     lockApplier = new SnapshotLockApplier(namespace, snapshotApplier);
     copyOnWrite = new CopyOnWriteApplier(namespace, chunks, sessions, chunkApplier);
     stripeApplier = new StripeApplier(namespace, chunks, sessions, stripes());
+    mirrorApplier = new MirrorApplier(namespace, chunks, mirrors());
     guard = new SnapshotGuard(namespace, chunks);
     smallFiles =
         new SmallFileApplier(
@@ -120,6 +123,7 @@ public final class MetadataState extends StateView {
             smallFiles,
             new SpareApplier(namespace, chunks, sessions, chunkApplier, fileApplier),
             cacheSessions,
+            mirrorGuard,
             () -> reserveOrdinals(1));
   }
 
@@ -223,6 +227,7 @@ public final class MetadataState extends StateView {
       case Operation.UpdateLocks o -> applied(locks.apply(o, at, term));
       case Operation.SetRevoked o -> applied(identities.apply(o, at));
       case SnapshotOperation o -> route(at, term, o);
+      case Operation.MirrorOperation o -> route(at, term, o);
       case Operation.StripeOperation o -> applied(stripeApplier.apply(o, term));
       case Operation.RefuseRequest o ->
           once(
@@ -245,6 +250,7 @@ public final class MetadataState extends StateView {
               term,
               _ -> {
                 guard.checkNotFrozen(o);
+                mirrorGuard.checkCopy(o);
                 return fileApplier.touched(snapshotApplier.copy(o, access(o.call().caller()), at));
               });
       case StageCopy(CopyTree o) ->
@@ -252,21 +258,33 @@ public final class MetadataState extends StateView {
               new OperationResult.Counted(snapshotApplier.stage(o, access(o.call().caller()), at)));
       case DropStagedCopy _ -> applied(snapshotApplier.dropStaged());
       case DeleteSnapshot o ->
-          once(o.call(), at, term, _ -> snapshotApplier.delete(o, access(o.call().caller())));
+          once(
+              o.call(),
+              at,
+              term,
+              _ -> {
+                mirrorGuard.checkNotPinned(o.snapshot());
+                return snapshotApplier.delete(o, access(o.call().caller()));
+              });
       case RenameSnapshot o ->
           once(
               o.call(),
               at,
               term,
-              _ -> fileApplier.touched(snapshotApplier.rename(o, access(o.call().caller()))));
+              _ -> {
+                mirrorGuard.checkRename(o);
+                return fileApplier.touched(snapshotApplier.rename(o, access(o.call().caller())));
+              });
       case Operation.SetSnapshotSchedule o ->
           once(
               o.call(),
               at,
               term,
               _ -> fileApplier.touched(snapshotApplier.schedule(o, access(o.call().caller()))));
-      case Operation.ExpireSnapshot o ->
-          applied(snapshotApplier.expire(o, access(Optional.empty())));
+      case Operation.ExpireSnapshot o -> {
+        mirrorGuard.checkNotPinned(o.snapshot());
+        yield applied(snapshotApplier.expire(o, access(Optional.empty())));
+      }
       case Operation.LockSnapshot o ->
           once(
               o.call(),
@@ -286,6 +304,18 @@ public final class MetadataState extends StateView {
       case ReserveCopy o -> applied(copyOnWrite.reserve(o, at));
       case AbandonCopy o -> applied(copyOnWrite.abandon(o));
       case ReplaceChunk o -> applied(copyOnWrite.replace(o, at));
+    };
+  }
+
+  private OperationResult route(long at, long term, Operation.MirrorOperation operation) {
+    return switch (operation) {
+      case Operation.ChangeMirror o ->
+          once(o.call(), at, term, _ -> mirrorApplier.change(o, access(o.call().caller()), at));
+      case Operation.ExpireSiteLease o -> {
+        SessionApplier.checkTerm(o.term(), term);
+        yield applied(mirrorApplier.expire(o, at));
+      }
+      case Operation.DrainMirror o -> applied(mirrorApplier.drain(o));
     };
   }
 
@@ -351,6 +381,7 @@ public final class MetadataState extends StateView {
     sessions.reservations().clear();
     locks.clear();
     rebalance = Optional.empty();
+    mirrorApplier.restored(ordinal);
     chunkApplier.raise(generation);
     if (operation.wallMillis() > 0) {
       resume(ordinal, operation.wallMillis());
@@ -405,6 +436,9 @@ public final class MetadataState extends StateView {
     if (namespace.has(Feature.DELETION_IN_STEPS)) {
       chunks.captureDetached(snapshot);
       namespace.removals().capturePartlyPurged(snapshot);
+    }
+    if (namespace.has(Feature.MIRRORS)) {
+      mirrors().capture(snapshot);
     }
     return snapshot;
   }
@@ -466,6 +500,7 @@ public final class MetadataState extends StateView {
     if (source.format() >= 12) {
       chunks.readDetached(source);
       namespace.removals().readPartlyPurged(source);
+      state.mirrors().read(source);
     }
     return state;
   }
@@ -477,6 +512,7 @@ public final class MetadataState extends StateView {
     chunks.invariant();
     locks.invariant();
     identities.invariant(this);
+    mirrors().invariant();
     long[] held = new long[1];
     namespace.invariant(
         file -> {

@@ -24,6 +24,8 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.RestoreTable;
+import io.leasefs.master.state.mirror.MirrorGuard;
+import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.ChunkReferences;
 import io.leasefs.master.state.namespace.ErasurePolicies;
 import io.leasefs.master.state.namespace.Evictions;
@@ -65,6 +67,8 @@ public abstract sealed class StateView permits MetadataState {
   final RequestHistory history;
   private final FileReads files;
   final ChunkApplier chunkApplier;
+  private final MirrorTable mirrors;
+  final MirrorGuard mirrorGuard;
   final IdentityTable identities = new IdentityTable();
   final LockTable locks = new LockTable(identities);
   final CacheSessionTable cacheSessions = new CacheSessionTable();
@@ -82,6 +86,8 @@ public abstract sealed class StateView permits MetadataState {
     namespace.writers().setFirstLockToken(locks::firstToken);
     files = new FileReads(namespace, chunks);
     chunkApplier = new ChunkApplier(namespace, chunks, sessions);
+    mirrors = new MirrorTable(namespace, chunks);
+    mirrorGuard = new MirrorGuard(namespace, mirrors);
   }
 
   /** Ordinal of the last applied entry; 0 = none. */
@@ -550,6 +556,16 @@ public abstract sealed class StateView permits MetadataState {
   /** Snapshots and copies. The result must not be kept beyond the read. */
   public SnapshotReads snapshots() {
     return new SnapshotReads(namespace, chunks);
+  }
+
+  /** The mirrored directories. The table itself must not be kept beyond the read. */
+  public MirrorTable mirrors() {
+    return mirrors;
+  }
+
+  /** Present if a mirror keeps the file's writers from using their openings. */
+  public Optional<LeaseFsException> mirrorErrorOnWrite(FileId file) {
+    return mirrorGuard.refusalOfWriters(file);
   }
 
   /** Stripes and their members. The result must not be kept beyond the read. */

@@ -38,6 +38,11 @@ public final class MasterClock implements Clock {
     return host.nanos();
   }
 
+  @Override
+  public long holderNanos() {
+    return host.holderNanos();
+  }
+
   /**
    * The host's time, or that of most servers if the host is behind them. A jump backwards counts
    * only once the clocks have been compared again. If this master failed before that, no other

@@ -389,6 +389,7 @@ final class World {
           () -> {
             long ordinal = state.nextOrdinal(++index);
             OperationResult result = state.apply(ordinal, term, operation);
+            loop.mirrorTimers().update(state);
             done.complete(
                 new Committed(ordinal, term, result, state.freedChunks(), state.chunksToSeal()));
           };

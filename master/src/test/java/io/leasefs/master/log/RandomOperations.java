@@ -84,6 +84,7 @@ public final class RandomOperations {
   private final Random random;
   private final StateView state;
   private final RandomStripes stripes;
+  private final RandomMirrors mirrors;
   private final TreeMap<ClientId, Long> sequences = new TreeMap<>();
   private final TreeMap<ClientId, Long> floors = new TreeMap<>();
   private long serial;
@@ -97,6 +98,7 @@ public final class RandomOperations {
     this.random = random;
     this.state = state;
     this.stripes = new RandomStripes(random, state);
+    this.mirrors = new RandomMirrors(random, state);
   }
 
   /** The next operation; the term of an entry is 3, of a stale clock decision 2. */
@@ -104,6 +106,12 @@ public final class RandomOperations {
     wall += random.nextInt(50);
     if (stripes.isEncoding() || random.nextInt(30) == 0) {
       return stripes.next(path().parent());
+    }
+    if (wall % 2 == 0 && hasAwaitedSpare()) {
+      return spareOperation();
+    }
+    if (mirrors.isDue()) {
+      return mirrors.next(call(), someSnapshot(), wall);
     }
     if (random.nextInt(12) == 0) {
       return lockOperation();
@@ -129,7 +137,7 @@ public final class RandomOperations {
               random.nextInt(20) == 0 ? 1 : 0,
               wall,
               wall % 8 == 0 ? Optional.of(new FileId(wall)) : Optional.empty());
-      case 9, 10 -> wall % 4 == 0 ? spareOperation() : addChunk();
+      case 9, 10 -> wall % 2 == 0 ? spareOperation() : addChunk();
       case 11, 12 -> close();
       case 13, 14 ->
           new Operation.ChangePath(
@@ -719,6 +727,12 @@ public final class RandomOperations {
               close.writtenMillis());
       default -> new SmallFiles.Put(create, content, random.nextBoolean(), Optional.of(wall - 5));
     };
+  }
+
+  private boolean hasAwaitedSpare() {
+    return state.spares().stream()
+        .flatMap(handle -> state.spare(handle).stream())
+        .anyMatch(spare -> !spare.lease().revoked() && state.isAwaited(spare));
   }
 
   private Operation spareOperation() {

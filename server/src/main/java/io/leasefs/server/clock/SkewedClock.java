@@ -29,7 +29,16 @@ public final class SkewedClock implements Clock {
 
   @Override
   public long nanos() {
-    long elapsed = real.nanos() - origin;
+    return skewed(real.nanos());
+  }
+
+  @Override
+  public long holderNanos() {
+    return skewed(real.holderNanos());
+  }
+
+  private long skewed(long nanos) {
+    long elapsed = nanos - origin;
     // Split the multiplication so that years of uptime do not overflow.
     return origin + elapsed + elapsed / MILLION * driftPpm + elapsed % MILLION * driftPpm / MILLION;
   }

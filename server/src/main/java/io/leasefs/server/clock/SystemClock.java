@@ -60,17 +60,25 @@ public final class SystemClock {
   }
 
   static Clock holder(Reading monotonic, Reading boot) {
-    return new LeaseClock(LeaseClocks.holder(monotonic::nanos, boot::nanos));
+    LongSupplier elapsed = LeaseClocks.holder(monotonic::nanos, boot::nanos);
+    return new LeaseClock(elapsed, elapsed);
   }
 
   static Clock grantor(Reading monotonic, Reading boot) {
-    return new LeaseClock(LeaseClocks.grantor(monotonic::nanos, boot::nanos));
+    return new LeaseClock(
+        LeaseClocks.grantor(monotonic::nanos, boot::nanos),
+        LeaseClocks.holder(monotonic::nanos, boot::nanos));
   }
 
-  private record LeaseClock(LongSupplier elapsed) implements Clock {
+  private record LeaseClock(LongSupplier elapsed, LongSupplier held) implements Clock {
     @Override
     public long nanos() {
       return elapsed.getAsLong();
+    }
+
+    @Override
+    public long holderNanos() {
+      return held.getAsLong();
     }
 
     @Override

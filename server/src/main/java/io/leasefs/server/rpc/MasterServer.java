@@ -9,6 +9,7 @@ import io.leasefs.common.rpc.table.AdminRpcs;
 import io.leasefs.common.rpc.table.ClusterRpcs;
 import io.leasefs.common.rpc.table.LockRpcs;
 import io.leasefs.common.rpc.table.MasterRpcs;
+import io.leasefs.common.rpc.table.MirrorRpcs;
 import io.leasefs.common.rpc.table.SnapshotRpcs;
 import io.leasefs.common.security.Caller;
 import io.leasefs.proto.v1.ClusterServiceGrpc;
@@ -53,6 +54,7 @@ public final class MasterServer extends RpcService {
     return List.of(
         MasterRpcs.TABLE.bind(master).build(),
         LockRpcs.TABLE.bind(master).build(),
+        MirrorRpcs.TABLE.bind(master).build(),
         SnapshotRpcs.TABLE.bind(master).build(),
         AdminRpcs.TABLE.bind(admin).build(),
         clusterService);

@@ -8,6 +8,7 @@ import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.DiagnosticsApi;
 import io.leasefs.common.api.LockApi;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.fixture.RandomValues;
 import io.leasefs.common.model.Locality;
@@ -92,6 +93,7 @@ class EveryMethodTest {
     return Stream.of(
             MasterApi.class,
             LockApi.class,
+            MirrorApi.class,
             SnapshotApi.class,
             AdminApi.class,
             DiagnosticsApi.class,

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /** The files that are open for writing, their fencing tokens, and the owners of unfinished puts. */
 public final class WriterTable {
@@ -82,6 +83,10 @@ public final class WriterTable {
 
   public NavigableSet<FileId> openFiles(SessionId session) {
     return openFiles.getOrDefault(session, Collections.emptyNavigableSet());
+  }
+
+  public Stream<FileId> allOpenFiles() {
+    return openings.keySet().stream().map(FileId::new);
   }
 
   public long fenceFloor(FileId file) {

@@ -15,6 +15,7 @@ import io.leasefs.common.rpc.table.IdentityRpcs;
 import io.leasefs.common.rpc.table.LockRpcs;
 import io.leasefs.common.rpc.table.MasterRpcs;
 import io.leasefs.common.rpc.table.MastersRpcs;
+import io.leasefs.common.rpc.table.MirrorRpcs;
 import io.leasefs.common.rpc.table.SnapshotRpcs;
 import io.leasefs.common.rpc.table.StatisticsRpcs;
 import io.leasefs.common.security.Identity;
@@ -36,6 +37,7 @@ public final class AccessPolicy {
     Stream.of(
             MasterRpcs.TABLE,
             LockRpcs.TABLE,
+            MirrorRpcs.TABLE,
             SnapshotRpcs.TABLE,
             AdminRpcs.TABLE,
             MastersRpcs.TABLE,

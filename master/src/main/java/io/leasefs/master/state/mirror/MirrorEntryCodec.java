@@ -1,0 +1,115 @@
+package io.leasefs.master.state.mirror;
+
+import io.leasefs.common.api.MirrorApi.Peer;
+import io.leasefs.common.api.MirrorApi.Progress;
+import io.leasefs.common.api.MirrorApi.Role;
+import io.leasefs.common.api.MirrorApi.Round;
+import io.leasefs.common.api.MirrorApi.Settings;
+import io.leasefs.common.api.MirrorApi.Ticket;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.state.chunk.ChunkEntryCodec;
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSource;
+import java.util.Optional;
+
+/** The form of a {@link MirrorEntry} in a checkpoint. */
+final class MirrorEntryCodec {
+  private MirrorEntryCodec() {}
+
+  static void write(StateSink sink, MirrorEntry mirror) {
+    writePairing(sink, mirror.pairing());
+    sink.text(mirror.role().name());
+    sink.number(mirror.epoch());
+    writeAdmission(sink, mirror.admission());
+    sink.flag(mirror.lastRound().isPresent());
+    mirror.lastRound().ifPresent(round -> writeRound(sink, round));
+    sink.text(mirror.progress().value());
+    sink.number(mirror.progress().pinned().size());
+    mirror.progress().pinned().forEach(sink::text);
+    writeLease(sink, mirror.lease());
+    sink.number(mirror.stoppedAt());
+    sink.flag(mirror.restored());
+  }
+
+  static MirrorEntry read(StateSource source) {
+    return new MirrorEntry(
+        readPairing(source),
+        Role.valueOf(source.text()),
+        source.number(),
+        readAdmission(source),
+        source.flag() ? Optional.of(readRound(source)) : Optional.empty(),
+        new Progress(source.text(), ChunkEntryCodec.readList(source, StateSource::text)),
+        readLease(source),
+        source.number(),
+        source.flag());
+  }
+
+  private static void writePairing(StateSink sink, MirrorEntry.Pairing pairing) {
+    sink.text(pairing.directory().text());
+    sink.number(pairing.inode().value());
+    sink.text(pairing.pair());
+    sink.text(pairing.peer().clusterId());
+    sink.text(pairing.peer().directory().text());
+    sink.number(pairing.wallMillis());
+  }
+
+  private static MirrorEntry.Pairing readPairing(StateSource source) {
+    return new MirrorEntry.Pairing(
+        new FilePath(source.text()),
+        new FileId(source.number()),
+        source.text(),
+        new Peer(source.text(), new FilePath(source.text())),
+        source.number());
+  }
+
+  private static void writeAdmission(StateSink sink, Admission admission) {
+    sink.number(admission.token());
+    sink.number(admission.client());
+    sink.text(admission.user());
+    sink.number(admission.settings().intervalNanos());
+    sink.number(admission.settings().maxLagNanos());
+    sink.number(admission.former().size());
+    admission.former().forEach(sink::number);
+  }
+
+  private static Admission readAdmission(StateSource source) {
+    return new Admission(
+        source.number(),
+        source.number(),
+        source.text(),
+        new Settings(source.number(), source.number()),
+        ChunkEntryCodec.readList(source, StateSource::number));
+  }
+
+  private static void writeRound(StateSink sink, Round round) {
+    sink.number(round.number());
+    sink.text(round.snapshot());
+    sink.number(round.takenMillis());
+  }
+
+  private static Round readRound(StateSource source) {
+    return new Round(source.number(), source.text(), source.number());
+  }
+
+  private static void writeLease(StateSink sink, SiteLease lease) {
+    sink.number(lease.lengthNanos());
+    sink.number(lease.ordinal());
+    sink.number(lease.starts().size());
+    for (SiteLease.Start start : lease.starts()) {
+      sink.number(start.ticket().process());
+      sink.number(start.ticket().nanos());
+      sink.number(start.lateNanos());
+    }
+    sink.flag(lease.expired());
+  }
+
+  private static SiteLease readLease(StateSource source) {
+    return new SiteLease(
+        source.number(),
+        source.number(),
+        ChunkEntryCodec.readList(
+            source, in -> new SiteLease.Start(new Ticket(in.number(), in.number()), in.number())),
+        source.flag());
+  }
+}

@@ -1,0 +1,183 @@
+package io.leasefs.master.state.mirror;
+
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.Touch;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.state.namespace.Namespace;
+import java.util.List;
+import java.util.Optional;
+
+/** Refuses the changes that the roles of mirrored directories do not allow. */
+public final class MirrorGuard {
+  private final Namespace namespace;
+  private final MirrorTable mirrors;
+
+  public MirrorGuard(Namespace namespace, MirrorTable mirrors) {
+    this.namespace = namespace;
+    this.mirrors = mirrors;
+  }
+
+  /** What a clone or restore changes. A snapshot changes nothing that a mirror copies. */
+  public static List<Touch> touches(Operation.CopyTree copy) {
+    return switch (copy.kind()) {
+      case SNAPSHOT, SCHEDULED_SNAPSHOT -> List.of();
+      case CLONE_INTO_EMPTY -> List.of(new Touch.Modifies(copy.target()));
+      case RESTORE, CLONE, CLONE_REPLACING, CLONE_PRESERVING ->
+          List.of(new Touch.Replaces(copy.target()));
+    };
+  }
+
+  public void checkWritable(List<Touch> touches, ClientCall call) {
+    Optional<LeaseFsException> refusal = refusal(touches, call);
+    if (refusal.isPresent()) {
+      throw refusal.get();
+    }
+  }
+
+  /** Why this client may not make the change, if it may not. */
+  public Optional<LeaseFsException> refusal(List<Touch> touches, ClientCall call) {
+    for (MirrorEntry mirror : mirrors.all()) {
+      if (!mayWrite(mirror, call)) {
+        for (Touch touch : touches) {
+          if (mirrors.isChanged(mirror, touch)) {
+            return Optional.of(refusalOf(mirror, touch, call));
+          }
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Why no opening of the file may be used. Only the mirror has openings in a drained standby. */
+  public Optional<LeaseFsException> refusalOfWriters(FileId file) {
+    return mirrors.all().stream()
+        .filter(mirror -> mirror.isStopped() && mirrors.contains(mirror, file))
+        .findFirst()
+        .map(mirror -> readOnly(mirror, new Touch.Writes(file)));
+  }
+
+  /** Has the mirror repeat a whole batch, because a failure of one member would be final. */
+  public void checkDrained(List<Touch> touches, ClientCall call) {
+    for (MirrorEntry mirror : mirrors.all()) {
+      if (mirror.isDraining()
+          && isAdmitted(mirror, call)
+          && touches.stream().anyMatch(touch -> mirrors.isChanged(mirror, touch))) {
+        throw MirrorRules.draining(mirror);
+      }
+    }
+  }
+
+  /** Throws if the change would move, replace or delete a mirrored directory. */
+  public void checkStays(FilePath path, PathChange change) {
+    if (change instanceof PathChange.Delete) {
+      checkNoneWithin(path);
+    } else if (change instanceof PathChange.Exchange exchange) {
+      checkNoneWithin(path);
+      checkNoneWithin(exchange.other());
+    } else if (change instanceof PathChange.Rename rename) {
+      checkNoneWithin(path);
+      if (rename.mode() == PathChange.Rename.Mode.OVERWRITE) {
+        checkNoneWithin(rename.target());
+      }
+    }
+  }
+
+  public void checkCopy(Operation.CopyTree copy) {
+    checkWritable(touches(copy), copy.call());
+    if (copy.kind().isSnapshot()) {
+      checkNewSnapshot(copy.target(), copy.call());
+    } else if (copy.kind() == Operation.CopyTree.Kind.RESTORE
+        && mirrors.find(namespace.canonical(copy.target())).isEmpty()) {
+      checkNoneWithin(copy.target());
+    }
+  }
+
+  public void checkRename(Operation.RenameSnapshot rename) {
+    checkNotPinned(rename.snapshot());
+    checkNewSnapshot(rename.snapshot().parent().child(rename.name()), rename.call());
+  }
+
+  public void checkNotPinned(FilePath snapshot) {
+    if (pinning(snapshot).isPresent()) {
+      throw LeaseFsException.at(
+          snapshot.text(), ErrorCode.FILE_IN_USE, "is needed by the directory's mirror");
+    }
+  }
+
+  /** The mirror would take another client's snapshot of that name for its own. */
+  private void checkNewSnapshot(FilePath snapshot, ClientCall call) {
+    if (pinning(snapshot).filter(mirror -> !isAdmitted(mirror, call)).isPresent()) {
+      throw LeaseFsException.at(
+          snapshot.text(), ErrorCode.FENCED, "the directory's mirror has reserved this name");
+    }
+  }
+
+  private Optional<MirrorEntry> pinning(FilePath snapshot) {
+    FilePath path = namespace.canonical(snapshot);
+    return mirrors.find(path.parent().parent()).filter(mirror -> mirror.pins(path.name()));
+  }
+
+  private void checkNoneWithin(FilePath path) {
+    for (MirrorEntry mirror : mirrors.all()) {
+      if (mirror.directory().isWithin(namespace.canonical(path))) {
+        throw LeaseFsException.at(
+            path.text(),
+            ErrorCode.FILE_IN_USE,
+            "is or contains a mirrored directory; end its mirror first");
+      }
+    }
+  }
+
+  private static boolean mayWrite(MirrorEntry mirror, ClientCall call) {
+    return !mirror.isStopped()
+        && switch (mirror.role()) {
+          case SOURCE -> !mirror.admission().hasFenced(call.id().client());
+          case FROZEN -> false;
+          case STANDBY -> isAdmitted(mirror, call) && !mirror.restored();
+          case PROMOTING -> isAdmitted(mirror, call);
+        };
+  }
+
+  private static boolean isAdmitted(MirrorEntry mirror, ClientCall call) {
+    return mirror.admission().admits(call.id().client(), call.user());
+  }
+
+  private static LeaseFsException refusalOf(MirrorEntry mirror, Touch touch, ClientCall call) {
+    if (mirror.admission().hasFenced(call.id().client())) {
+      return MirrorRules.takenOver(mirror.directory());
+    }
+    if (mirror.role().receives() && isAdmitted(mirror, call)) {
+      return mirror.isDraining()
+          ? MirrorRules.draining(mirror)
+          : ErrorReason.MIRROR_RESTORED.at(mirror.directory().text());
+    }
+    return readOnly(mirror, touch);
+  }
+
+  private static LeaseFsException readOnly(MirrorEntry mirror, Touch touch) {
+    ErrorReason reason = ErrorReason.READ_ONLY_MIRROR;
+    String why =
+        switch (mirror.role()) {
+          case SOURCE ->
+              mirror.restored()
+                  ? "a restore from a backup has ended the site lease of its mirror"
+                  : "the site lease of its mirror has run out";
+          case FROZEN -> "its mirror is switching to the other site";
+          case STANDBY, PROMOTING -> "it is in the standby of a mirror";
+        };
+    return switch (touch) {
+      case Touch.OfPath named ->
+          LeaseFsException.at(
+              named.path().text(), ErrorCode.PERMISSION, reason, "is read-only, because " + why);
+      case Touch.OfFile named ->
+          new LeaseFsException(
+              ErrorCode.PERMISSION, reason, "file " + named.file() + reason.text() + why);
+    };
+  }
+}

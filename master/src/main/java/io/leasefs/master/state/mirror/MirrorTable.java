@@ -1,0 +1,132 @@
+package io.leasefs.master.state.mirror;
+
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.Touch;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntryCodec;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.format.StateSnapshot;
+import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.namespace.FileReads;
+import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.Namespace;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The mirrored directories, none of which contains another, and what lies within each. */
+public final class MirrorTable {
+  private final Namespace namespace;
+  private final ChunkTable chunks;
+  private final FileReads files;
+  private List<MirrorEntry> entries = List.of();
+
+  public MirrorTable(Namespace namespace, ChunkTable chunks) {
+    this.namespace = namespace;
+    this.chunks = chunks;
+    this.files = new FileReads(namespace, chunks);
+  }
+
+  /** An immutable list, by path. */
+  public List<MirrorEntry> all() {
+    return entries;
+  }
+
+  public Optional<MirrorEntry> find(FilePath directory) {
+    return entries.stream().filter(one -> one.directory().equals(directory)).findAny();
+  }
+
+  /** The mirrors whose directories the caller may list. */
+  public List<MirrorEntry> visibleTo(FileAccess access) {
+    return entries.stream()
+        .filter(one -> access.mayAccess(namespace.find(one.pairing().inode()), FileAccess.LIST))
+        .toList();
+  }
+
+  /** Whether the file has a name in the mirrored directory. */
+  public boolean contains(MirrorEntry mirror, FileId file) {
+    return contains(mirror, namespace.find(file));
+  }
+
+  private boolean contains(MirrorEntry mirror, @Nullable Inode inode) {
+    Inode top = namespace.find(mirror.pairing().inode());
+    return inode != null && top != null && namespace.tree.links.isWithin(inode, top);
+  }
+
+  /** Whether a change affects what the mirror copies, perhaps through a hard link outside. */
+  public boolean isChanged(MirrorEntry mirror, Touch touch) {
+    return switch (touch) {
+      case Touch.Limits _ -> false;
+      case Touch.OfFile it -> contains(mirror, it.file());
+      case Touch.Creates it -> isWithin(it.path(), mirror) && files.find(it.path()) == null;
+      case Touch.Removes it -> isWithin(it.path(), mirror);
+      case Touch.Replaces it -> isWithin(it.path(), mirror);
+      case Touch.Modifies it -> contains(mirror, files.find(it.path()));
+      case Touch.ChangesAccess it -> contains(mirror, files.find(it.path()));
+    };
+  }
+
+  private boolean isWithin(FilePath path, MirrorEntry mirror) {
+    FilePath canonical = namespace.canonical(path);
+    return canonical.anchor().isEmpty() && canonical.isWithin(mirror.directory());
+  }
+
+  /** The chunks in the directory that a writer can change, or may soon be able to. */
+  public List<ChunkEntry> writableChunks(MirrorEntry mirror) {
+    return Stream.concat(chunks.unsealed().stream(), chunks.changing().stream())
+        .distinct()
+        .map(chunks::get)
+        .filter(chunk -> !onlyAwaitsSeal(chunk) && contains(mirror, chunk.spec().file()))
+        .toList();
+  }
+
+  /** If its replicas are lost, such a chunk is never sealed, and the mirror must delete its file. */
+  private static boolean onlyAwaitsSeal(ChunkEntry chunk) {
+    return chunk.lease().isEmpty() && chunk.pending().filter(ChunkEntry.Pending::seal).isPresent();
+  }
+
+  void put(MirrorEntry mirror) {
+    remove(mirror);
+    entries =
+        Stream.concat(entries.stream(), Stream.of(mirror))
+            .sorted(Comparator.comparing(one -> one.directory().text()))
+            .toList();
+  }
+
+  void remove(MirrorEntry mirror) {
+    entries = entries.stream().filter(one -> !one.directory().equals(mirror.directory())).toList();
+  }
+
+  public void capture(StateSnapshot snapshot) {
+    snapshot.addList(entries, MirrorEntryCodec::write);
+  }
+
+  public void read(StateSource source) {
+    entries = List.copyOf(ChunkEntryCodec.readList(source, MirrorEntryCodec::read));
+  }
+
+  /** Throws if a mirrored directory has moved, or has lost the snapshot of its last round. */
+  public void invariant() {
+    for (MirrorEntry mirror : entries) {
+      Inode directory = files.find(mirror.directory());
+      if (directory == null
+          || directory.id != mirror.pairing().inode().value()
+          || lacksSnapshot(mirror)) {
+        throw new IllegalStateException("the namespace disagrees with " + mirror);
+      }
+    }
+  }
+
+  boolean lacksSnapshot(MirrorEntry mirror) {
+    return mirror
+        .lastRound()
+        .map(round -> SnapshotApi.path(mirror.directory(), round.snapshot()))
+        .filter(path -> !(files.find(path) instanceof Inode.Directory root && namespace.snapshots().isReadOnly(root)))
+        .isPresent();
+  }
+}

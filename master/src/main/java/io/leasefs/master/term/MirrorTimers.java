@@ -1,0 +1,72 @@
+package io.leasefs.master.term;
+
+import io.leasefs.common.api.MirrorApi.Ticket;
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.edge.RandomSource;
+import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.mirror.MirrorEntry;
+import io.leasefs.master.state.mirror.SiteLease;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Times the site leases on this master's own clock. Followers do so too, and it outlasts terms, so
+ * a change of leader neither ends a lease nor restarts the wait for one. Thread-safe.
+ */
+public final class MirrorTimers {
+  private final Clock clock;
+  private final RandomSource random;
+  private final LeaseTerms terms;
+  private volatile List<MirrorEntry> mirrors = List.of();
+
+  /** Identifies this process, and so its clock. 0 until the first ticket. */
+  private volatile long process;
+
+  /** When this master applied or loaded each lease, by the lease's ordinal. */
+  private Map<Long, Long> learnedNanos = Map.of();
+
+  public MirrorTimers(Clock clock, RandomSource random, LeaseTerms terms) {
+    this.clock = clock;
+    this.random = random;
+    this.terms = terms;
+  }
+
+  /** Must be called whenever the logged mirrors change, before any reader sees that. */
+  public synchronized void update(StateView view) {
+    Map<Long, Long> learned = new HashMap<>();
+    for (MirrorEntry mirror : view.mirrors().all()) {
+      learned.put(mirror.lease().ordinal(), learnedAt(mirror.lease()));
+    }
+    learnedNanos = learned;
+    mirrors = view.mirrors().all();
+  }
+
+  /** The logged mirrors, without the cost of the state's lock. */
+  public List<MirrorEntry> mirrors() {
+    return mirrors;
+  }
+
+  public synchronized Ticket takeTicket() {
+    if (process == 0) {
+      process = random.nextLong() | 1;
+    }
+    return new Ticket(process, clock.holderNanos());
+  }
+
+  /** The time until a source's lease ends, which may be negative. Empty without a ticket. */
+  Optional<Long> heldNanos(SiteLease lease) {
+    return lease.holderEnd(process, terms).map(end -> end - clock.holderNanos());
+  }
+
+  /** The time until a standby can be sure that the source's lease has ended. */
+  synchronized long promisedNanos(SiteLease lease) {
+    return Math.max(0, learnedAt(lease) + lease.grantorValidityNanos(terms) - clock.nanos());
+  }
+
+  private long learnedAt(SiteLease lease) {
+    return learnedNanos.getOrDefault(lease.ordinal(), clock.nanos());
+  }
+}

@@ -1,0 +1,153 @@
+package io.leasefs.master.term;
+
+import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.Touch;
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationLog.Committed;
+import io.leasefs.master.state.ChangeRules;
+import io.leasefs.master.state.mirror.MirrorEntry;
+import io.leasefs.master.state.mirror.MirrorGuard;
+import io.leasefs.master.state.mirror.SiteLease;
+import io.leasefs.master.state.session.SessionEntry;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Says what the site leases allow this leader to do now. Each answer comes from the clock, so it is
+ * right after a pause, before the expiry has been logged. Control loop only.
+ */
+public final class SiteLeases implements ProposalGate {
+  /** How long writers wait for the mirror to bring a new leader a ticket. */
+  private static final long TICKET_WAIT_NANOS = 10_000_000_000L;
+
+  /** The state of the lease of a source that is writable according to the log. */
+  public enum Phase {
+    /** It lasts long enough for chunk leases and delegations to be renewed, or there is none. */
+    VALID,
+    /** Only the holders of delegations may still send what they have delayed. */
+    ENDING,
+    /** This leader is new, and has no ticket that is still valid. Changes wait for one. */
+    UNKNOWN,
+    ENDED
+  }
+
+  private final Clock clock;
+  private final Term term;
+  private final StateReads metadata;
+  private final MirrorTimers timers;
+
+  /** The longest time for which this leader renews a chunk lease or a delegation. */
+  private long renewalNanos;
+
+  public SiteLeases(
+      LeaseTerms terms, Clock clock, Term term, StateReads metadata, MirrorTimers timers) {
+    this.clock = clock;
+    this.term = term;
+    this.metadata = metadata;
+    this.timers = timers;
+    this.renewalNanos = terms.ttlNanos();
+  }
+
+  /** A chunkserver's session keeps the TTL with which an earlier leader has opened it. */
+  public void adopt(SessionEntry session) {
+    if (session.server().isPresent()) {
+      renewalNanos = Math.max(renewalNanos, session.ttlNanos());
+    }
+  }
+
+  public List<MirrorEntry> mirrors() {
+    return timers.mirrors();
+  }
+
+  public Phase phase(MirrorEntry mirror) {
+    if (!mirror.isWritable() || !mirror.lease().isInForce()) {
+      return Phase.VALID;
+    }
+    long left = timers.heldNanos(mirror.lease()).orElse(0L);
+    if (left > 0) {
+      return left > renewalNanos ? Phase.VALID : Phase.ENDING;
+    }
+    return clock.nanos() - term.startNanos() < TICKET_WAIT_NANOS ? Phase.UNKNOWN : Phase.ENDED;
+  }
+
+  public boolean isWritable(MirrorEntry mirror) {
+    return mirror.isWritable() && phase(mirror) == Phase.VALID;
+  }
+
+  /** The directories in which nobody may write, not even the mirror. */
+  public List<MirrorEntry> stopped() {
+    List<MirrorEntry> all = mirrors();
+    return all.isEmpty()
+        ? all
+        : all.stream().filter(one -> one.isStopped() || phase(one) != Phase.VALID).toList();
+  }
+
+  public boolean stops(FileId file) {
+    return stopped().stream()
+        .anyMatch(mirror -> metadata.read(view -> view.mirrors().contains(mirror, file)));
+  }
+
+  /** The time until a source turns read-only, or until a standby can be promoted. */
+  public long remainingNanos(MirrorEntry mirror) {
+    SiteLease lease = mirror.lease();
+    if (mirror.role().receives()) {
+      return timers.promisedNanos(lease);
+    }
+    return lease.expired() ? 0 : Math.max(0, timers.heldNanos(lease).orElse(0L) - renewalNanos);
+  }
+
+  /** A holder knows nothing of mirrors, so it gets no directory in which one refuses a change. */
+  public boolean mayDelegate(FilePath directory) {
+    for (MirrorEntry mirror : mirrors()) {
+      if (directory.isWithin(mirror.directory())) {
+        return isWritable(mirror);
+      }
+      if (mirror.directory().isWithin(directory)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Has clients repeat their changes until the lease is renewed, or the log refuses them. */
+  @Override
+  public CompletableFuture<Committed> pass(
+      Operation operation, Function<Operation, CompletableFuture<Committed>> append) {
+    for (MirrorEntry mirror : mirrors()) {
+      if (!allows(phase(mirror), operation) && changes(operation, mirror)) {
+        return CompletableFuture.failedFuture(
+            LeaseFsException.at(
+                mirror.directory().text(),
+                ErrorCode.TIMED_OUT,
+                "waits for its mirror to renew the site lease"));
+      }
+    }
+    return append.apply(operation);
+  }
+
+  private static boolean allows(Phase phase, Operation operation) {
+    return phase == Phase.VALID || (phase == Phase.ENDING && isDelegated(operation));
+  }
+
+  private static boolean isDelegated(Operation operation) {
+    return operation instanceof Operation.WriteFiles write
+        && write.batch().changes().stream().allMatch(Delegating.Changes.class::isInstance);
+  }
+
+  private boolean changes(Operation operation, MirrorEntry mirror) {
+    List<Touch> touches =
+        operation instanceof Operation.CopyTree copy
+            ? MirrorGuard.touches(copy)
+            : ChangeRules.touches(operation);
+    return !touches.isEmpty()
+        && metadata.read(
+            view -> touches.stream().anyMatch(touch -> view.mirrors().isChanged(mirror, touch)));
+  }
+}

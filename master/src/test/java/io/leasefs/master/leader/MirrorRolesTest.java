@@ -1,0 +1,202 @@
+package io.leasefs.master.leader;
+
+import static io.leasefs.master.leader.ScriptedMirror.DATA;
+import static io.leasefs.master.leader.ScriptedMirror.LEASED;
+import static io.leasefs.master.leader.ScriptedMirror.MAX_LAG;
+import static io.leasefs.master.leader.ScriptedMirror.ROUND;
+import static io.leasefs.master.leader.ScriptedMirror.UNLEASED;
+import static io.leasefs.master.leader.World.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.MirrorApi.Progress;
+import io.leasefs.common.api.MirrorApi.Role;
+import io.leasefs.common.api.MirrorStep;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.log.Operation;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** What each role of a mirrored directory allows. */
+class MirrorRolesTest {
+  private static final MirrorStep DEMOTE = new MirrorStep.Demote(2, Optional.of(ROUND), Progress.NONE);
+
+  private final World world = World.with("a", "b", "c");
+  private final ScriptedMirror mirror = new ScriptedMirror(world, 1);
+  private final ScriptedMirror other = new ScriptedMirror(world, 2);
+
+  @Test
+  void aStandbyRefusesEveryChangeButTheMirrors() {
+    FilePath file = new FilePath("/data/f");
+    world.writeSmallFiles(List.of("/data/f", "/data/gone", "/outside"));
+    world.get(other.change("/link", new PathChange.CreateLink(file)));
+    world.get(world.client.delete(other.request(), new FilePath("/data/gone"), false, false));
+    mirror.pair(Role.STANDBY, UNLEASED);
+    FilePath byId = FilePath.ofId(world.state.lookUp(DATA));
+
+    assertReadOnly(other.mkdir("/data/d/e"));
+    assertReadOnly(other.mkdir(byId.child("d").text()));
+    assertReadOnly(other.change("/data/f", new PathChange.Delete(false, false, false)));
+    assertReadOnly(other.change("/data/gone", new PathChange.Restore()));
+    assertReadOnly(other.change("/data/f", new PathChange.Rename(new FilePath("/g"), false)));
+    assertReadOnly(other.change("/outside", new PathChange.Rename(DATA, PathChange.Rename.Mode.INTO_DIRECTORY)));
+    assertReadOnly(other.change("/outside", new PathChange.Exchange(file)));
+    assertReadOnly(other.change("/link2", new PathChange.CreateLink(file)));
+    assertReadOnly(world.client.openForWrite(other.request(), new FilePath("/link"), 0));
+    assertReadOnly(world.client.restoreSnapshot(other.request(), DATA, "round"));
+    assertReadOnly(world.client.cloneTree(other.request(), file, DATA.child("g"), SnapshotApi.CloneMode.CREATE));
+
+    world.get(mirror.mkdir("/data/d"));
+    world.get(other.mkdir("/data/d"));
+    world.get(world.client.delete(other.request(), new FilePath("/link"), false, false));
+    world.get(world.client.createSnapshot(other.request(), DATA, "own"));
+    world.get(world.client.deleteSnapshot(other.request(), DATA, "own"));
+  }
+
+  @Test
+  void aMirroredDirectoryStaysInPlaceAndOverlapsNoOther() {
+    world.get(other.mkdir("/a/b/c"));
+    world.get(other.mkdir("/x"));
+    FilePath parent = new FilePath("/a");
+    world.get(world.client.createSnapshot(other.request(), parent, "s"));
+    world.get(mirror.tryPair(parent.child("b"), Role.SOURCE, UNLEASED));
+
+    assertInUse(other.change("/a", new PathChange.Rename(new FilePath("/z"), false)));
+    assertInUse(other.change("/a/b", new PathChange.Delete(true, true, false)));
+    assertInUse(other.change("/x", new PathChange.Exchange(parent)));
+    assertInUse(world.client.restoreSnapshot(other.request(), parent, "s"));
+    for (String path : List.of("/a", "/a/b", "/a/b/c")) {
+      assertThat(world.refusal(mirror.tryPair(new FilePath(path), Role.SOURCE, UNLEASED)))
+          .isEqualTo(ErrorCode.ALREADY_EXISTS);
+    }
+    world.get(other.change("/x", new PathChange.Rename(parent, PathChange.Rename.Mode.INTO_DIRECTORY)));
+  }
+
+  @Test
+  void theMirrorsSnapshotsAreProtectedUntilItEnds() {
+    mirror.pair(Role.STANDBY, UNLEASED);
+    mirror.complete(0);
+    mirror.take(new MirrorStep.Save(new Progress("", List.of("next"))));
+
+    assertInUse(world.client.deleteSnapshot(other.request(), DATA, "round"));
+    assertInUse(world.client.renameSnapshot(other.request(), DATA, "round", "mine"));
+    assertFenced(world.client.createSnapshot(other.request(), DATA, "next"));
+
+    mirror.take(new MirrorStep.End());
+    world.get(world.client.deleteSnapshot(other.request(), DATA, "round"));
+    world.get(other.mkdir("/data/d"));
+  }
+
+  @Test
+  void aReplacedMirrorWritesNothingEvenAfterAPromotion() {
+    mirror.pair(Role.STANDBY, UNLEASED);
+    mirror.complete(0);
+    other.admit(UNLEASED);
+    assertFenced(mirror.mkdir("/data/d"));
+    assertFenced(mirror.attempt(new MirrorStep.Complete(ROUND, Progress.NONE, 0)));
+
+    other.take(new MirrorStep.BeginPromotion(false));
+    other.take(new MirrorStep.Promote(ROUND, Progress.NONE));
+
+    assertFenced(mirror.mkdir("/data/d"));
+    world.create("/data/f", 3);
+    assertThat(other.status().state().epoch()).isEqualTo(2);
+  }
+
+  @Test
+  void aNewStandbyIsWrittenOnlyAfterItsFormerWritersAreFenced() {
+    mirror.pair(Role.SOURCE, UNLEASED);
+    MasterApi.OpenFile open = world.create("/data/f", 3);
+    ChunkHandle chunk = open.last().orElseThrow().handle();
+    world.pass(SECOND);
+    world.server(world.chunk(chunk).lease().orElseThrow().server().name()).freeze();
+
+    mirror.take(DEMOTE);
+    assertThat(world.refusal(mirror.mkdir("/data/d"))).isEqualTo(ErrorCode.TIMED_OUT);
+    world.pass(4 * SECOND);
+
+    world.get(mirror.mkdir("/data/d"));
+    assertThat(world.state.references().isImmutable(world.chunk(chunk))).isTrue();
+    assertThat(world.state.file(open.status().id()).orElseThrow().openings()).isEmpty();
+  }
+
+  @Test
+  void writersContinueAfterAnAbandonedSwitch() {
+    mirror.pair(Role.SOURCE, UNLEASED);
+    MasterApi.OpenFile open = world.create("/data/f", 3);
+    mirror.take(new MirrorStep.Freeze());
+    assertReadOnly(mirror.mkdir("/data/d"));
+    assertReadOnly(world.client.locateWrite(open.status().id(), open.openNumber(), 0));
+    world.get(world.client.createSnapshot(mirror.request(), DATA, "last"));
+
+    mirror.take(new MirrorStep.Thaw());
+    world.get(world.client.locateWrite(open.status().id(), open.openNumber(), 0));
+
+    mirror.take(DEMOTE);
+    assertFenced(mirror.attempt(new MirrorStep.Thaw()));
+  }
+
+  @Test
+  void aRestoredSourceHasNoLeaseUntilItsMirrorEnds() {
+    mirror.pair(Role.SOURCE, LEASED);
+    restore();
+
+    assertReadOnly(other.mkdir("/data/d"));
+    assertRestored(mirror.attempt(new MirrorStep.Grant(ROUND, Progress.NONE, MAX_LAG, mirror.tickets(), 0)));
+    mirror.take(new MirrorStep.End());
+    world.get(other.mkdir("/data/d"));
+  }
+
+  @Test
+  void aRestoredStandbyIsPromotedOnlyByForce() {
+    mirror.pair(Role.STANDBY, UNLEASED);
+    mirror.complete(0);
+    restore();
+
+    assertRestored(mirror.mkdir("/data/d"));
+    assertRestored(mirror.attempt(new MirrorStep.BeginPromotion(false)));
+    mirror.take(new MirrorStep.BeginPromotion(true));
+    mirror.take(new MirrorStep.Promote(ROUND, Progress.NONE));
+    assertThat(mirror.status().writable()).isTrue();
+  }
+
+  @Test
+  void mirrorsNeedTheirFeatureLevel() {
+    World older = World.at(new FeatureLevel(2));
+    ScriptedMirror early = new ScriptedMirror(older, 1);
+
+    assertThat(early.reasonOf(early.tryPair(FilePath.ROOT, Role.SOURCE, UNLEASED)))
+        .isEqualTo(ErrorReason.UNSUPPORTED);
+    assertThat(older.log.appended).noneMatch(Operation.MirrorOperation.class::isInstance);
+  }
+
+  private void restore() {
+    var _ = world.log.append(new Operation.RaiseGeneration(1, 0));
+    world.log.lead();
+    world.pass(2 * SECOND);
+  }
+
+  private void assertReadOnly(CompletableFuture<?> change) {
+    assertThat(mirror.reasonOf(change)).isEqualTo(ErrorReason.READ_ONLY_MIRROR);
+  }
+
+  private void assertRestored(CompletableFuture<?> change) {
+    assertThat(mirror.reasonOf(change)).isEqualTo(ErrorReason.MIRROR_RESTORED);
+  }
+
+  private void assertInUse(CompletableFuture<?> change) {
+    assertThat(world.refusal(change)).isEqualTo(ErrorCode.FILE_IN_USE);
+  }
+
+  private void assertFenced(CompletableFuture<?> change) {
+    assertThat(world.refusal(change)).isEqualTo(ErrorCode.FENCED);
+  }
+}
