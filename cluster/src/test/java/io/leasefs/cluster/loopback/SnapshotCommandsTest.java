@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import java.util.List;
@@ -68,6 +69,23 @@ class SnapshotCommandsTest {
                     + " "
                     + row.get("fileOffset"))
         .containsExactly("/repeated/b 0 0", "/repeated/b 1 2");
+  }
+
+  @Test
+  void aLongLockNeedsConfirmationAndThenRefusesDeletion() {
+    put("/locked/a", "a");
+    ok("snapshot create /locked s");
+    assertThat(run("snapshot lock /locked s --for 30d").mustBe(2).err()).contains("--yes");
+    assertThat(run("snapshot lock /locked s --for 300d --yes").mustBe(2).err())
+        .contains("at most 90d", "snapshot.max-lock");
+    assertThat(object("snapshot ls /locked").get("lockedMillis").getAsLong()).isZero();
+
+    ok("snapshot lock /locked s --for 30d --yes");
+    assertThat(ok("snapshot ls /locked").out()).contains("LOCKED", "30d");
+    assertThat(run("snapshot rm /locked s").mustBe(ErrorCode.PERMISSION.exitCode()).err())
+        .contains("is locked for another 30d", "hint: nobody can");
+    assertThat(run("rm -r /locked --yes").mustBe(ErrorCode.NOT_EMPTY.exitCode()).err())
+        .contains("the snapshot /locked/.snapshot/s is locked for another 30d");
   }
 
   @Test

@@ -20,7 +20,8 @@ export const date = (millis) =>
 export function duration(millis, digits = 1) {
   if (millis < 120_000) return `${(Math.max(0, millis) / 1000).toFixed(digits)} s`;
   if (millis < 7_200_000) return `${Math.round(millis / 60_000)} min`;
-  return `${Math.round(millis / 3_600_000)} h`;
+  if (millis < 172_800_000) return `${Math.round(millis / 3_600_000)} h`;
+  return `${Math.round(millis / 86_400_000)} d`;
 }
 
 /** @param {number} value */

@@ -2,7 +2,7 @@
 /** @import { Difference, Snapshot } from "./types.js" */
 import { h } from "./preact.js";
 import { ask, confirm } from "./dialog.js";
-import { bytes, child, count, date, printable } from "./format.js";
+import { bytes, child, count, date, duration, printable } from "./format.js";
 import { breadcrumbs, messages, nameCell, pager, refreshButton, relink } from "./listing.js";
 import { change, link, mayChange, route, state } from "./store.js";
 import { badge, button, card, div, span, table } from "./widgets.js";
@@ -52,7 +52,7 @@ async function remove({ directory: path, name }) {
 
 /** @param {Snapshot} snapshot */
 function snapshotCells(snapshot) {
-  const { directory, name } = snapshot;
+  const { directory, name, lockedMillis } = snapshot;
   /** @param {string} verb */
   const labelled = (verb) => ({
     "aria-label": `${verb} ${printable(name)}`,
@@ -77,8 +77,9 @@ function snapshotCells(snapshot) {
       ),
       mayChange() && [
         button("Restore", () => restore(snapshot), labelled("Restore")),
-        button("Delete", () => remove(snapshot), labelled("Delete")),
+        lockedMillis === 0 && button("Delete", () => remove(snapshot), labelled("Delete")),
       ],
+      lockedMillis > 0 && badge("info", `locked for ${duration(lockedMillis, 0)}`),
     ),
   ];
 }

@@ -55,6 +55,7 @@ export interface Snapshot {
   files: number;
   lengthBytes: number;
   storedBytes: number;
+  lockedMillis: number;
 }
 
 export interface Difference {

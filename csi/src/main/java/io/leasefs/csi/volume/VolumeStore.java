@@ -117,7 +117,10 @@ public final class VolumeStore {
     }
   }
 
-  /** Moves a volume to the trash. Fails with NOT_EMPTY if an operator has snapshots in it. */
+  /**
+   * Moves a volume to the trash. Fails with NOT_EMPTY if an operator has snapshots or a locked
+   * schedule in it. The message then says how long any lock lasts.
+   */
   public void deleteVolume(String id) {
     if (VolumeLayout.isId(id)) {
       FilePath path = layout.volume(id);

@@ -3,6 +3,7 @@ package io.leasefs.simulator.workload;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SnapshotSchedule;
@@ -11,9 +12,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** One client's requests for snapshots and clones, each reported to the {@link SnapshotRules}. */
 final class Copies {
+  private static final long LOCK_POLL_NANOS = 500_000_000;
+
   private final ClientStack client;
   private final SnapshotRules rules;
   private int clones;
@@ -38,6 +42,55 @@ final class Copies {
         client.router.change(
             "schedule", (master, id) -> master.setSnapshotSchedule(id, FilePath.ROOT, schedule)),
         Set.of(ErrorCode.INVALID_ARGUMENT));
+  }
+
+  /** Removes the schedule of the root, after any lock on it has ended. */
+  static CompletableFuture<?> unschedule(ClientStack client) {
+    return whenUnlocked(client, () -> schedule(client, Optional.empty()));
+  }
+
+  /** Locks a snapshot of the root. The master refuses until the upgrade is finalized. */
+  CompletableFuture<?> lock(SnapshotRules.Copy snapshot, long millis) {
+    String name = snapshot.target.name();
+    return ClientStack.tolerate(
+        client.router.change(
+            "lock " + name, (master, id) -> master.lockSnapshot(id, FilePath.ROOT, name, millis)),
+        Set.of(ErrorCode.INVALID_ARGUMENT));
+  }
+
+  /** Like {@link #schedule}, with a lock. */
+  CompletableFuture<?> lock(SnapshotSchedule schedule, long millis) {
+    return ClientStack.tolerate(
+        client.router.change(
+            "lock the schedule",
+            (master, id) -> master.lockSnapshotSchedule(id, FilePath.ROOT, schedule, millis)),
+        Set.of(ErrorCode.INVALID_ARGUMENT));
+  }
+
+  /** Completes with false if a lock refuses the request. */
+  static CompletableFuture<Boolean> unlessLocked(CompletableFuture<?> request) {
+    return request
+        .thenApply(_ -> true)
+        .exceptionallyCompose(
+            failure ->
+                Futures.failureOf(failure).reason() == ErrorReason.SNAPSHOT_LOCKED
+                    ? CompletableFuture.completedFuture(false)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  /** Repeats a request while a lock refuses it. */
+  static CompletableFuture<Boolean> whenUnlocked(
+      ClientStack client, Supplier<CompletableFuture<?>> request) {
+    return unlessLocked(request.get())
+        .thenCompose(
+            done -> {
+              if (done) {
+                return CompletableFuture.completedFuture(true);
+              }
+              CompletableFuture<Boolean> pause = new CompletableFuture<>();
+              var _ = client.process.after(LOCK_POLL_NANOS, () -> pause.complete(true));
+              return pause.thenCompose(_ -> whenUnlocked(client, request));
+            });
   }
 
   static boolean hasSchedule(StateView view) {

@@ -232,7 +232,7 @@ public final class RestoreWorkload {
   /** A restored schedule runs on, so its snapshots may expire while they are read. */
   private void deleteScheduledSnapshots(ClientStack client) {
     if (world.state().read(Copies::hasSchedule)) {
-      await("removing the schedule", Copies.schedule(client, Optional.empty()));
+      await("removing the schedule", Copies.unschedule(client));
     }
     world.state().read(Trees::everything).stream()
         .map(FileStatus::path)
@@ -416,7 +416,9 @@ public final class RestoreWorkload {
   private void delete(ClientStack client, FilePath path) {
     Optional<FilePath> snapshot = Trees.snapshotOf(path);
     if (snapshot.isEmpty() || world.state().read(view -> view.exists(snapshot.get()))) {
-      await("deleting " + path, client.deleteTree(snapshot.orElse(path)));
+      await(
+          "deleting " + path,
+          Copies.whenUnlocked(client, () -> client.deleteTree(snapshot.orElse(path))));
     }
   }
 

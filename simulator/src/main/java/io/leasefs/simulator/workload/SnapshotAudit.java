@@ -34,7 +34,7 @@ public final class SnapshotAudit {
   public void read(Runnable done) {
     List<CompletableFuture<?>> reads = new ArrayList<>();
     if (world.state().read(Copies::hasSchedule)) {
-      reads.add(Copies.schedule(client, Optional.empty()));
+      reads.add(Copies.unschedule(client));
     }
     // Concurrently, because there may be hundreds of files and a round trip may take 0.1 s.
     rules

@@ -11,10 +11,11 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** One client that takes, reads and deletes snapshots and clones of all other workloads' files. */
+/** One client that takes, locks, reads and deletes snapshots and clones of the others' files. */
 public final class SnapshotWorkload extends SteppedWorkload {
   private static final int STEPS = 9;
   private static final int FILES_READ = 4;
+  private static final long MAX_LOCK_MILLIS = 4_000;
   private static final FilePath CLONES = new FilePath("/clones");
 
   /** Most of these exist only in some runs. */
@@ -54,18 +55,32 @@ public final class SnapshotWorkload extends SteppedWorkload {
 
   @Override
   protected CompletableFuture<?> end() {
-    return scheduled ? Copies.schedule(client, Optional.empty()) : super.end();
+    return scheduled ? Copies.unlessLocked(Copies.schedule(client, Optional.empty())) : super.end();
   }
 
   private CompletableFuture<?> schedule() {
     scheduled = true;
     long interval = Math.max(1_000, client.swarm.loadNanos() / 1_000_000 / STEPS);
-    return Copies.schedule(
-        client, Optional.of(new SnapshotSchedule(interval, interval * random.nextInt(1, 3))));
+    var schedule = new SnapshotSchedule(interval, interval * random.nextInt(1, 3));
+    return Copies.unlessLocked(
+        random.nextBoolean()
+            ? requests.lock(schedule, lockMillis())
+            : Copies.schedule(client, Optional.of(schedule)));
   }
 
   private CompletableFuture<?> snapshotRoot() {
-    return requests.snapshot(FilePath.ROOT, newName()).thenAccept(own::add);
+    return requests.snapshot(FilePath.ROOT, newName()).thenCompose(this::keep);
+  }
+
+  private CompletableFuture<?> keep(SnapshotRules.Copy snapshot) {
+    own.add(snapshot);
+    return random.nextInt(3) == 0
+        ? requests.lock(snapshot, lockMillis())
+        : CompletableFuture.completedFuture(true);
+  }
+
+  private long lockMillis() {
+    return random.nextLong(1_000, MAX_LOCK_MILLIS);
   }
 
   private CompletableFuture<?> cloneIfExists(FilePath source) {
@@ -93,6 +108,6 @@ public final class SnapshotWorkload extends SteppedWorkload {
   }
 
   private CompletableFuture<?> readAndDelete(SnapshotRules.Copy copy) {
-    return readSome(copy).thenCompose(_ -> requests.delete(copy));
+    return readSome(copy).thenCompose(_ -> Copies.unlessLocked(requests.delete(copy)));
   }
 }

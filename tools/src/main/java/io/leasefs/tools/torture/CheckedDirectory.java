@@ -7,6 +7,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsChannel;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.PublishOptions;
@@ -367,9 +368,24 @@ final class CheckedDirectory {
 
   static void deleteSnapshots(LeaseFs client, String directory) throws InterruptedException {
     for (SnapshotStatus snapshot : Waiting.retry(() -> client.snapshots().list(directory))) {
-      Waiting.retryRun(
-          () -> client.snapshots().delete(directory, snapshot.name()), ErrorCode.NOT_FOUND);
+      deleteSnapshot(client, directory, snapshot.name());
     }
+  }
+
+  /** Deletes a snapshot if it exists. A lock counts as a temporary error, so it has to end. */
+  static void deleteSnapshot(LeaseFs client, String directory, String name)
+      throws InterruptedException {
+    Waiting.retryRun(
+        () -> {
+          try {
+            client.snapshots().delete(directory, name);
+          } catch (LeaseFsException e) {
+            throw e.reason() == ErrorReason.SNAPSHOT_LOCKED
+                ? new LeaseFsException(ErrorCode.BUSY, String.valueOf(e.getMessage()), null, e)
+                : e;
+          }
+        },
+        ErrorCode.NOT_FOUND);
   }
 
   /** An earlier attempt with an unknown outcome may have deleted it. */

@@ -15,14 +15,17 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.tools.torture.Workload.Step;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Takes, restores and deletes snapshots, and changes files that share chunks. */
+/** Takes, locks, restores and deletes snapshots, and changes files that share chunks. */
 final class SnapshotWorkload implements Workload {
   static final String NAME = "snapshots";
   private static final int FILE_BYTES = 2 * MIB;
   private static final int SMALL_FILE_BYTES = 16 << 10;
+  private static final Duration LOCK = Duration.ofSeconds(2);
 
   private final LeaseFs admin;
   private final Upgrade upgrade;
@@ -38,6 +41,7 @@ final class SnapshotWorkload implements Workload {
         new Step("snapshot-append", this::whileAppending),
         new Step("snapshot-overwrite", this::overwriteAndDiff),
         new Step("snapshot-restore", this::deleteAndRestore),
+        new Step("snapshot-lock", this::lockAndDelete),
         new Step("clone", this::cloneAndChange),
         new Step("clone-preserving", this::cloneAsAdministrator));
   }
@@ -100,6 +104,20 @@ final class SnapshotWorkload implements Workload {
     directory.verify();
     directory.change(
         new Operation.RestoreSnapshot(renamed), () -> snapshots.restore(directory.root(), renamed));
+  }
+
+  /** An administrator keeps trying to delete a locked snapshot, which must work only afterwards. */
+  private void lockAndDelete(CheckedDirectory directory) throws InterruptedException {
+    upgrade.finish();
+    var _ = directory.newFile(SMALL_FILE_BYTES);
+    String snapshot = directory.snapshot();
+    long began = System.nanoTime();
+    directory.client().snapshots().lock(directory.root(), snapshot, LOCK);
+    CheckedDirectory.deleteSnapshot(admin, directory.root(), snapshot);
+    Duration lasted = Duration.ofNanos(System.nanoTime() - began);
+    Violation.unless(lasted.compareTo(LOCK) >= 0, "a lock of " + LOCK + " ended after " + lasted);
+    directory.record(
+        List.of(new Reply(new Operation.DeleteSnapshot(snapshot), Optional.empty())));
   }
 
   private void cloneAndChange(CheckedDirectory directory) throws IOException, InterruptedException {
