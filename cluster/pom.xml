@@ -185,6 +185,10 @@
                       <dst>/usr/lib/systemd/system/leasefs@.service</dst>
                     </data>
                     <data>
+                      <type>file</type><src>${project.basedir}/../conf/leasefs-mirror@.service</src>
+                      <dst>/usr/lib/systemd/system/leasefs-mirror@.service</dst>
+                    </data>
+                    <data>
                       <type>file</type><src>${project.basedir}/../bin/completions/leasefs.bash</src>
                       <dst>/usr/share/bash-completion/completions/leasefs</dst>
                     </data>

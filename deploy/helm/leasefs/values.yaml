@@ -27,7 +27,7 @@ tls:
   # NAME.crt and NAME.key for each name below. Running pods load renewed ones.
   #   master: SECRET        master1 to master3, for the host *.leasefs-master.NAMESPACE.svc.cluster.local
   #   chunkserver: SECRET   cs1, cs2, ..., for the host *.leasefs-chunkserver.NAMESPACE.svc.cluster.local
-  #   client: SECRET        admin, csi and s3, with the role admin
+  #   client: SECRET        admin, csi, mirror and s3, with the role admin
   secrets: {}
   renewer:
     resources:
@@ -73,6 +73,20 @@ s3:
   httpsSecret: ""
   serviceType: ClusterIP
   settings: {}
+  resources:
+    requests: {cpu: 100m}
+    limits: {memory: 1Gi}
+
+# Mirrors directories between this cluster and another. See docs/operating/mirror.md.
+mirror:
+  # One pod for each entry. A path begins with the cluster, "here" or "peer". For example:
+  #   data: {source: "peer:/data", standby: "here:/data", every: 1m, maxLag: 10m, bwlimit: 50MiB}
+  directories: {}
+  peer:
+    # The other cluster's masters, as HOST:PORT. The pods must also reach its chunkservers.
+    masters: []
+    # A Secret with the other cluster's ca.crt, and an administrator's tls.crt and tls.key from that CA.
+    secret: ""
   resources:
     requests: {cpu: 100m}
     limits: {memory: 1Gi}

@@ -26,6 +26,11 @@
 {{- if and .Values.s3.enabled (not .Values.s3.keysSecret) }}
 {{- fail "s3.keysSecret is not set: the gateway has no default key, so create the Secret that values.yaml describes" }}
 {{- end }}
+{{- with .Values.mirror }}
+{{- if and .directories (not (and (.peer).masters (.peer).secret)) }}
+{{- fail "mirror.peer.masters or mirror.peer.secret is not set: name the other cluster's masters, and create the Secret that values.yaml describes" }}
+{{- end }}
+{{- end }}
 {{- if and .Values.csi.enabled .Values.csi.controller.enabled }}
 {{- if not .Values.csi.sidecars.registry }}
 {{- fail "csi.sidecars.registry is not set: give the registry of the Kubernetes CSI sidecars as HOST/sig-storage, or set csi.controller.enabled=false for static volumes only" }}
