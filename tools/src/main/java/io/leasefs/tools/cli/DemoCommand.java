@@ -14,6 +14,7 @@ import io.leasefs.tools.demo.Demos;
 import io.leasefs.tools.demo.ErasureDemo;
 import io.leasefs.tools.demo.LockDemo;
 import io.leasefs.tools.demo.MasterDemo;
+import io.leasefs.tools.demo.SiteDemo;
 import io.leasefs.tools.demo.SnapshotDemo;
 import io.leasefs.tools.demo.Verdict;
 import java.io.IOException;
@@ -41,6 +42,7 @@ import picocli.CommandLine.Parameters;
       DemoCommand.Delegation.class,
       DemoCommand.Erasure.class,
       DemoCommand.Snapshot.class,
+      DemoCommand.Site.class,
       DemoCommand.Verify.class
     },
     footer =
@@ -340,6 +342,33 @@ public final class DemoCommand extends CommandGroup {
     @Override
     DemoResult run(DemoStage stage) throws Exception {
       return new SnapshotDemo(stage).run();
+    }
+  }
+
+  @Command(
+      name = "site",
+      description = "Cut a mirrored site off, see its lease run out and promote the standby.",
+      footer =
+          """
+
+          It starts two clusters. Passes if the old source acknowledges no write after the promotion,
+          the standby lacks at most the maximum lag of work, and the old source keeps that work.
+
+          Examples:
+            leasefs demo site
+            leasefs demo site --secure --ttl 3s --json
+          """)
+  static final class Site extends ScenarioCommand {
+    @Override
+    int chunkServers() {
+      return SiteDemo.CHUNK_SERVERS;
+    }
+
+    @Override
+    DemoResult run(DemoStage stage) throws Exception {
+      try (DemoStage standby = startStage()) {
+        return new SiteDemo(stage, standby).run();
+      }
     }
   }
 

@@ -70,7 +70,7 @@ final class PairWriter implements AutoCloseable {
     return writer;
   }
 
-  private static String line(long number) {
+  static String line(long number) {
     return String.format(Locale.ROOT, "%09d\n", number);
   }
 
