@@ -203,6 +203,7 @@ class SnapshotLocksTest {
 
   private void assertLocked(ErrorCode code, CompletableFuture<?> request) {
     assertThatThrownBy(() -> world.get(request))
+        .rootCause()
         .isInstanceOfSatisfying(
             LeaseFsException.class,
             refusal -> {
