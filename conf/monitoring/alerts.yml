@@ -266,3 +266,30 @@ groups:
           summary: "Scheduled snapshots or backups fail."
           description: "See 'leasefs status'."
           runbook: "docs/operating/runbooks.md#a-schedule-fails"
+
+      - alert: LeaseFsMirrorReadOnly
+        expr: max by (job) (leasefs_cluster_problems{kind="mirror_read_only"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "A mirrored directory that should be writable is read-only."
+          description: "See 'leasefs mirror status'."
+          runbook: "docs/operating/runbooks.md#a-mirrored-directory-is-read-only"
+
+      - alert: LeaseFsMirrorFailing
+        expr: max by (job) (leasefs_cluster_problems{kind="mirror_failing"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "A mirror does not run, or its rounds fail."
+          description: "See 'leasefs mirror status'."
+          runbook: "docs/operating/runbooks.md#a-mirror-fails"
+
+      - alert: LeaseFsMirrorBehind
+        expr: max by (job) (leasefs_cluster_problems{kind="mirror_behind"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "A standby is far behind its source."
+          description: "See 'leasefs mirror status'."
+          runbook: "docs/operating/runbooks.md#a-mirror-is-behind"

@@ -392,3 +392,51 @@ tests:
               description: "Renew it, and let the client connect with the new one. If the user has left, revoke the name."
               runbook: "docs/operating/runbooks.md#certificates-expire"
       - { alertname: LeaseFsClientCertificateExpiring, eval_time: 50m, exp_alerts: [] }
+
+  # The problem in the fifth minute passes by itself.
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_problems{job="leasefs",kind="mirror_read_only"}
+        values: 0+0x4 1 0+0x4 1+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsMirrorReadOnly, eval_time: 5m, exp_alerts: [] }
+      - alertname: LeaseFsMirrorReadOnly
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: critical }
+            exp_annotations:
+              summary: "A mirrored directory that should be writable is read-only."
+              description: "See 'leasefs mirror status'."
+              runbook: "docs/operating/runbooks.md#a-mirrored-directory-is-read-only"
+
+  # The problem in the fifth minute passes by itself.
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_problems{job="leasefs",kind="mirror_failing"}
+        values: 0+0x4 1 0+0x4 1+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsMirrorFailing, eval_time: 5m, exp_alerts: [] }
+      - alertname: LeaseFsMirrorFailing
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning }
+            exp_annotations:
+              summary: "A mirror does not run, or its rounds fail."
+              description: "See 'leasefs mirror status'."
+              runbook: "docs/operating/runbooks.md#a-mirror-fails"
+
+  # The problem in the fifth minute passes by itself.
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_problems{job="leasefs",kind="mirror_behind"}
+        values: 0+0x4 1 0+0x4 1+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsMirrorBehind, eval_time: 5m, exp_alerts: [] }
+      - alertname: LeaseFsMirrorBehind
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning }
+            exp_annotations:
+              summary: "A standby is far behind its source."
+              description: "See 'leasefs mirror status'."
+              runbook: "docs/operating/runbooks.md#a-mirror-is-behind"

@@ -10,8 +10,10 @@ import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClusterHealth;
 import io.leasefs.common.api.LockApi;
 import io.leasefs.common.api.MastersApi;
+import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.NodeSearch;
 import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.server.admin.AdminRequest;
@@ -55,6 +57,7 @@ final class Overview {
       Optional<SampleWriter.Progress> writer,
       List<LockApi.LockStatus> locks,
       Rebalance.Report rebalance,
+      List<MirrorApi.Status> mirrors,
       Optional<Samples.Space> space) {}
 
   /** {@code next} is the {@code cursor} parameter of the following page, if there may be one. */
@@ -121,6 +124,7 @@ final class Overview {
         actions.progress(),
         await(leader.files().listLocks("", MAX_ROWS)),
         await(admin.rebalance(Rebalance.Request.STATUS)),
+        Tolerated.ifSupported(() -> await(leader.files().listMirrors())).orElse(List.of()),
         history.space());
   }
 

@@ -68,7 +68,9 @@ final class StatusCommand extends BaseCommand {
           "backupAgeMillis",
           BackupSummary.of(masters).flatMap(BackupSummary::ageMillis).orElse(null));
       json.put("canLose", new ToleranceSummary(status.tolerance(), masters).json());
-      out().answer(json, text(status, masters, health));
+      MirrorSummary mirrors = MirrorSummary.of(this);
+      json.put("mirrors", mirrors.json());
+      out().answer(json, text(status, masters, health, mirrors));
       out().flush();
       if (!watch) {
         return check && health.state() != ClusterHealth.State.HEALTHY
@@ -237,7 +239,8 @@ final class StatusCommand extends BaseCommand {
             Quantities.human(coded.waitingBytes())));
   }
 
-  private String text(ClusterStatus s, List<MasterStatus> masters, ClusterHealth health) {
+  private String text(
+      ClusterStatus s, List<MasterStatus> masters, ClusterHealth health, MirrorSummary mirrors) {
     List<String> lines = new ArrayList<>();
     lines.add(
         String.format("cluster  %s  %s%s", s.clusterId(), health.state().text(), causes(health)));
@@ -319,6 +322,7 @@ final class StatusCommand extends BaseCommand {
             + s.leasesHeld()
             + " held"
             + s.lastReassignment().map(StatusCommand::reassignment).orElse(""));
+    lines.addAll(mirrors.lines());
     if (verbose() || out().format() == OutputFormat.WIDE) {
       lines.add("raft     term " + s.term() + ", log index " + s.logIndex());
     }

@@ -5,7 +5,8 @@ import java.util.Locale;
 /**
  * Something that is wrong with a cluster.
  *
- * @param subject the name of the server or the id of the directory; empty for the whole cluster
+ * @param subject the name of the server, or the id of the directory or mirror; empty for the whole
+ *     cluster
  * @param cause what is wrong, in words that include the subject
  * @param command resolves the problem or, if no command can, shows its details; may be empty
  */
@@ -31,6 +32,10 @@ public record Problem(Kind kind, String subject, String cause, String command) {
     EVENTS_FAILING(ClusterHealth.State.DEGRADED, "events are not saved"),
     /** A kind that only a newer release knows. */
     OTHER(ClusterHealth.State.DEGRADED, "other problems"),
+    /** The problems of mirrors are warnings, because their cause is usually outside this cluster. */
+    MIRROR_READ_ONLY(ClusterHealth.State.HEALTHY, "mirrored directories are read-only"),
+    MIRROR_FAILING(ClusterHealth.State.HEALTHY, "mirrors fail"),
+    MIRROR_BEHIND(ClusterHealth.State.HEALTHY, "mirrors are behind"),
     CLOCK_WRONG(ClusterHealth.State.HEALTHY, "wrong clocks"),
     DISKS_FAILED(ClusterHealth.State.HEALTHY, "failed disks"),
     DISK_FORGOTTEN(ClusterHealth.State.HEALTHY, "forgotten disks"),

@@ -7,6 +7,7 @@ import { filesPage } from "./files.js";
 import { printable } from "./format.js";
 import { historyPage } from "./history.js";
 import { isTyping } from "./listing.js";
+import { mirrorsCard } from "./mirrors.js";
 import { eventsCard, healthCard, serversCard, tiles } from "./panels.js";
 import { loadPreview } from "./preview.js";
 import { problemsCard } from "./problems.js";
@@ -72,6 +73,7 @@ function overviewPage(overview) {
     tiles(overview),
     timelineCard(overview, overview.now + ahead),
     healthCard(overview.health),
+    mirrorsCard(overview.mirrors),
     div(
       "columns",
       serversCard(overview),

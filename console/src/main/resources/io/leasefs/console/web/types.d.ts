@@ -20,6 +20,7 @@ export interface Overview {
   writer?: Writer;
   locks: Lock[];
   rebalance: Rebalance;
+  mirrors: Mirror[];
   space?: Space;
 }
 
@@ -46,6 +47,22 @@ export interface Paged<T> {
   entries: T[];
   next?: string;
   partial: boolean;
+}
+
+export interface Mirror {
+  state: {
+    directory: string;
+    peer: { clusterId: string; directory: string };
+    role: "SOURCE" | "FROZEN" | "STANDBY" | "PROMOTING";
+    lastRound?: { number: number };
+    leaseNanos: number;
+    restored: boolean;
+  };
+  writable: boolean;
+  remainingNanos: number;
+  lagMillis: number;
+  report?: { bytesLeft: number; error: string };
+  silentNanos: number;
 }
 
 export interface Snapshot {

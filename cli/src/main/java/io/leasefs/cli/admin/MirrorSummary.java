@@ -1,0 +1,58 @@
+package io.leasefs.cli.admin;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Printable;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.InternalAccess;
+import io.leasefs.client.meta.RoutedMirrors;
+import io.leasefs.common.api.MirrorApi;
+import io.leasefs.common.error.Tolerated;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** What {@code leasefs status} says about mirrored directories. */
+record MirrorSummary(List<MirrorApi.Status> mirrors) {
+  /** Empty if the master is too old to have mirrors. */
+  static MirrorSummary of(BaseCommand command) {
+    var masters = new RoutedMirrors(InternalAccess.files(command.client()).router());
+    return new MirrorSummary(
+        Tolerated.ifSupported(() -> command.await(masters.list())).orElse(List.of()));
+  }
+
+  List<String> lines() {
+    return mirrors.stream().map(MirrorSummary::line).toList();
+  }
+
+  List<Map<String, Object>> json() {
+    return mirrors.stream().map(MirrorSummary::object).toList();
+  }
+
+  private static String line(MirrorApi.Status mirror) {
+    MirrorApi.State state = mirror.state();
+    return Printable.of(
+        "mirror   %s: %s%s, %s, id %s"
+            .formatted(
+                state.directory(),
+                role(mirror),
+                mirror.writable() ? "" : ", read-only",
+                state.lastRound().isPresent()
+                    ? "lag " + Quantities.duration(mirror.lagMillis() * 1_000_000)
+                    : "first copy",
+                state.pair()));
+  }
+
+  private static Map<String, Object> object(MirrorApi.Status mirror) {
+    return Json.object(
+        "directory", mirror.state().directory().text(),
+        "pair", mirror.state().pair(),
+        "role", role(mirror),
+        "writable", mirror.writable(),
+        "lagMillis", mirror.lagMillis());
+  }
+
+  private static String role(MirrorApi.Status mirror) {
+    return mirror.state().role().name().toLowerCase(Locale.ROOT);
+  }
+}
