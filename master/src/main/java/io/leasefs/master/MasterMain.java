@@ -165,7 +165,8 @@ public final class MasterMain {
         new ClusterMetrics(
                 process.metrics(),
                 master.operators(Endpoints::internal),
-                group.api(Endpoints::internal))
+                group.api(Endpoints::internal),
+                master.clients(Endpoints::internal))
             ::refresh);
     admin.beforeScrape(
         new ClientCertificateMetrics(process.metrics(), process.access().clientCertificates())

@@ -32,7 +32,7 @@ public record Problem(Kind kind, String subject, String cause, String command) {
     EVENTS_FAILING(ClusterHealth.State.DEGRADED, "events are not saved"),
     /** A kind that only a newer release knows. */
     OTHER(ClusterHealth.State.DEGRADED, "other problems"),
-    /** The problems of mirrors are warnings, because their cause is usually outside this cluster. */
+    /** These three are only warnings, because their cause is usually outside this cluster. */
     MIRROR_READ_ONLY(ClusterHealth.State.HEALTHY, "mirrored directories are read-only"),
     MIRROR_FAILING(ClusterHealth.State.HEALTHY, "mirrors fail"),
     MIRROR_BEHIND(ClusterHealth.State.HEALTHY, "mirrors are behind"),

@@ -123,6 +123,7 @@ final class ClusterSummary {
     }
     problems.addAll(leader.expiry().problems());
     problems.addAll(leader.schedules().problems());
+    leader.mirrors().statuses().forEach(mirror -> problems.addAll(MirrorProblems.of(mirror)));
     return problems;
   }
 

@@ -8,6 +8,7 @@ import io.leasefs.common.api.ClusterHealth;
 import io.leasefs.common.api.DiskTotals;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.MastersApi.MasterStatus;
+import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.Problem;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.api.Tolerance;
@@ -40,19 +41,24 @@ public final class ClusterMetrics {
       ClusterStatus status,
       List<NodeStatus> nodes,
       Rebalance.Report rebalance,
-      List<MasterStatus> masters) {}
+      List<MasterStatus> masters,
+      List<MirrorApi.Status> mirrors) {}
 
   private record Family(MultiGauge gauge, Function<Snapshot, Stream<MultiGauge.Row<?>>> rows) {}
 
   private final MeterRegistry registry;
   private final AdminApi admin;
   private final MastersApi group;
+  private final MirrorApi mirrors;
   private final List<Family> families = new ArrayList<>();
 
-  public ClusterMetrics(MeterRegistry registry, AdminApi admin, MastersApi group) {
+  public ClusterMetrics(
+      MeterRegistry registry, AdminApi admin, MastersApi group, MirrorApi mirrors) {
     this.registry = registry;
     this.admin = admin;
     this.group = group;
+    this.mirrors = mirrors;
+    addMirrorGauges();
     total("files", "files", ClusterStatus::files);
     total("directories", "directories", ClusterStatus::folders);
     total("chunks", "chunks", ClusterStatus::chunks);
@@ -192,11 +198,13 @@ public final class ClusterMetrics {
       var nodes = admin.nodes();
       var rebalance = admin.rebalance(Rebalance.Request.STATUS);
       var masters = group.list();
-      CompletableFuture.allOf(status, nodes, rebalance, masters)
+      var mirrored = mirrors.listMirrors();
+      CompletableFuture.allOf(status, nodes, rebalance, masters, mirrored)
           .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
           .join();
       return Optional.of(
-          new Snapshot(status.join(), nodes.join(), rebalance.join(), masters.join()));
+          new Snapshot(
+              status.join(), nodes.join(), rebalance.join(), masters.join(), mirrored.join()));
     } catch (CompletionException e) {
       logger.debug("no cluster metrics: this master is not serving", e);
       return Optional.empty();
@@ -248,6 +256,37 @@ public final class ClusterMetrics {
                     node ->
                         MultiGauge.Row.of(
                             Tags.of("server", node.server().name()), value.apply(node))));
+  }
+
+  private void addMirrorGauges() {
+    perMirror("lag.seconds", "age of the last complete round", one -> one.lagMillis() / 1e3);
+    perMirror(
+        "round",
+        "number of the last complete round",
+        one -> one.state().lastRound().map(MirrorApi.Round::number).orElse(0L));
+    perMirror(
+        "remaining.bytes",
+        "bytes that the present round is known to have left",
+        one -> one.report().map(MirrorApi.Report::bytesLeft).orElse(0L));
+    perMirror("report.age.seconds", "time since the mirror reported", one -> one.silentNanos() / 1e9);
+    perMirror("writable", "1 if clients may write", one -> one.writable() ? 1 : 0);
+    perMirror("lease.seconds", "length of the site lease", one -> one.state().leaseNanos() / 1e9);
+    perMirror(
+        "lease.remaining.seconds", "time left of the site lease", one -> one.remainingNanos() / 1e9);
+  }
+
+  private void perMirror(
+      String name, String description, Function<MirrorApi.Status, Number> value) {
+    family(
+        "mirror." + name,
+        description,
+        now -> now.mirrors.stream().map(one -> MultiGauge.Row.of(tags(one), value.apply(one))));
+  }
+
+  /** Every user may read the metrics, so the directory is not a tag. */
+  private static Tags tags(MirrorApi.Status mirror) {
+    MirrorApi.State state = mirror.state();
+    return Tags.of("pair", state.pair(), "role", state.role().name().toLowerCase(Locale.ROOT));
   }
 
   private void family(
