@@ -5,7 +5,10 @@ import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.delegation.DelegationClient;
+import io.leasefs.client.meta.RoutedMirrors;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -54,6 +57,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   private final ExtendedAttributes xattrs;
   private final FileLocks locks;
   private final FileClones clones;
+  private final ReadOnlyMirrors mirrors;
   private final Map<Long, DirectoryHandle> directories = new ConcurrentHashMap<>();
   private final AtomicLong directoryNumbers = new AtomicLong();
   private final DirectoryOffsets directoryOffsets = new DirectoryOffsets(LISTED_NAMES_BYTES);
@@ -91,6 +95,9 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     this.locks = new FileLocks(fs, delegations);
     this.pageWaits = new OpenFileWaits(inodes, openFiles, pages);
     this.clones = new FileClones(fs, delegations, lookups);
+    this.mirrors =
+        new ReadOnlyMirrors(
+            new RoutedMirrors(InternalAccess.files(fs).router())::list, System::nanoTime);
     this.evictor = new InodeEvictor(inodes, openFiles::isOpen, kernel);
     evictor.start(heapBytes);
   }
@@ -212,7 +219,11 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     Inode inode = inodes.get(number);
     FileStatus status = lookups.status(inode);
     if (flags.write() && !inode.isUnlinked()) {
-      Waits.join(delegations.willWrite(status));
+      boolean delegated = Waits.join(delegations.willWrite(status));
+      if (!delegated && mirrors.mayContain(status.path())) {
+        // Writes are buffered, and a shell would ignore the master's refusal if close reported it.
+        Tolerated.run(() -> fs.recordAppender(inode.address()).close(), ErrorCode.FILE_IN_USE);
+      }
     }
     Opened opened = openFiles.open(inode, fs.handles().open(status), flags);
     if (inode.beingRemoved || inode.isUnlinked()) {
