@@ -53,7 +53,6 @@ final class Authors {
   static boolean isFromClient(Operation operation) {
     return operation instanceof Operation.NamespaceOperation
         || operation instanceof Operation.WriteFiles
-        || operation instanceof Operation.ChangeMirror
         || (operation instanceof Operation.EmptyTrash empty && empty.call().isPresent());
   }
 

@@ -258,7 +258,7 @@ public sealed interface Operation {
 
   /** A step of a mirror. Result: {@link OperationResult.Counted}, with the directory's token. */
   record ChangeMirror(ClientCall call, MirrorApi.Transition transition, long wallMillis)
-      implements MirrorOperation {}
+      implements MirrorOperation, NamespaceOperation {}
 
   /** Makes a source read-only, unless its site lease no longer has this ordinal. */
   record ExpireSiteLease(long term, FilePath directory, long lease) implements MirrorOperation {}
