@@ -139,7 +139,7 @@ public final class TrashCollector {
     }
     List<FileId> batch =
         metadata.read(view -> view.purgeable(BATCH, file -> retention.keeps(view, file)));
-    if (batch.isEmpty() && !metadata.read(StateView::hasDetachedChunks)) {
+    if (batch.isEmpty() && !metadata.read(StateView::hasLeftovers)) {
       return;
     }
     Set<ChunkHandle> chunks = new LinkedHashSet<>();

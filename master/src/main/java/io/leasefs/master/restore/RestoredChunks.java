@@ -214,7 +214,7 @@ public final class RestoredChunks {
         && (metadata.read(
                 view ->
                     view.references().of(entry).stream()
-                        .allMatch(one -> view.restores().isUnwritten(one.file())))
+                        .allMatch(one -> view.references().isAsRestored(one.file())))
             || isMissing(entry));
   }
 

@@ -3,6 +3,7 @@ package io.leasefs.master.service;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MirrorApi;
@@ -641,6 +642,12 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<DiffPage> diffSnapshots(
       FilePath directory, String from, Optional<String> to, Optional<String> cursor) {
     return snapshots.diffSnapshots(directory, from, to, cursor);
+  }
+
+  @Override
+  public CompletableFuture<DirectoryComparison> compareDirectories(
+      FilePath directory, String from, Optional<String> to, String path, String after) {
+    return snapshots.compareDirectories(directory, from, to, path, after);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.leasefs.master.service;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.config.DurationText;
 import io.leasefs.common.model.Feature;
@@ -113,6 +114,16 @@ final class SnapshotService implements SnapshotApi {
     return requests.lookUp(
         new Scope(directory, true),
         view -> view.snapshots().diff(view.access(caller), directory, from, to, cursor));
+  }
+
+  @Override
+  public CompletableFuture<DirectoryComparison> compareDirectories(
+      FilePath directory, String from, Optional<String> to, String path, String after) {
+    Optional<Identity> caller = Caller.current();
+    // The changes that a delegation's holder has not sent cannot concern two snapshots.
+    return requests.lookUp(
+        new Scope(directory, to.isEmpty()),
+        view -> view.snapshots().compare(view.access(caller), directory, from, to, path, after));
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.leasefs.master.snapshot;
 
-import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -201,25 +200,23 @@ public final class TreeCopies {
   }
 
   private void step(Job job) {
-    record Source(FileId tree, Usage usage, List<ChunkEntry> unsettled) {}
+    record Source(FileId tree, boolean large, List<ChunkEntry> unsettled) {}
     Source source;
     try {
       source =
           metadata.read(
               view -> {
-                FileId tree =
-                    view.snapshots()
-                        .checkCopy(operation(job, call(job)), view.access(job.request.caller));
+                CopyTree copy = operation(job, call(job));
+                FileId tree = view.snapshots().checkCopy(copy, view.access(job.request.caller));
                 return new Source(
-                    tree, view.usage(job.request.source), view.snapshots().unsettledChunks(tree));
+                    tree, view.snapshots().isLarge(copy), view.snapshots().unsettledChunks(tree));
               });
     } catch (LeaseFsException refused) {
       // No writer is disturbed, and the log stores the refusal for retries.
       commit(job);
       return;
     }
-    Usage usage = source.usage();
-    boolean large = usage.files() + usage.folders() + usage.chunks() > settings.copySlice();
+    boolean large = source.large();
     if (large && staging != null && staging != job) {
       resume(job);
       retry(job, waitsFor(job, "another large snapshot or clone"));

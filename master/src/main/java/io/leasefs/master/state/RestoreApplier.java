@@ -181,6 +181,9 @@ final class RestoreApplier {
       throw stale(chunk, "cannot have " + length + " bytes");
     }
     Inode.File file = namespace.requireFile(chunk.spec().file());
+    if (namespace.shared.isStoredCopy(file)) {
+      throw stale(chunk, "its file is in a snapshot, which cannot have changed");
+    }
     boolean inner = chunk.index() < file.chunks.size() - 1;
     OptionalLong fixedLength = OptionalLong.empty();
     if (chunk.hasFixedLength() && length >= chunk.fixedLength().getAsLong()) {

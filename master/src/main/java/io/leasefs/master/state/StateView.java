@@ -553,6 +553,11 @@ public abstract sealed class StateView permits MetadataState {
     return chunks.hasDetached();
   }
 
+  /** Whether a purge has work besides its files: detached chunks, or deleted snapshots. */
+  public boolean hasLeftovers() {
+    return hasDetachedChunks() || namespace.shared.hasUnusedVersions();
+  }
+
   /** Snapshots and copies. The result must not be kept beyond the read. */
   public SnapshotReads snapshots() {
     return new SnapshotReads(namespace, chunks);

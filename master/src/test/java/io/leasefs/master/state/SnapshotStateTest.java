@@ -36,10 +36,10 @@ import org.junit.jupiter.api.Test;
 
 /** The logged rules for snapshots and clones. */
 class SnapshotStateTest {
-  private final StateClient admin = StateClient.admin();
-  private final StateClient alice = admin.user("alice");
-  private final StateClient bob = admin.user("bob");
-  private final MetadataState state = admin.state;
+  final StateClient admin = StateClient.admin();
+  final StateClient alice = admin.user("alice");
+  final StateClient bob = admin.user("bob");
+  final MetadataState state = admin.state;
 
   @BeforeEach
   void createTree() {
@@ -220,8 +220,9 @@ class SnapshotStateTest {
     ok(alice.put("/elsewhere", 0644, 1));
 
     MetadataState loaded = reloaded();
-    loaded.apply(loaded.nextOrdinal(1), 1, new StageCopy(copy)).valueOrThrow();
-    loaded.apply(loaded.nextOrdinal(1), 1, new StageCopy(copy)).valueOrThrow();
+    for (int i = 0; i < furtherSlices(); i++) {
+      loaded.apply(loaded.nextOrdinal(1), 1, new StageCopy(copy)).valueOrThrow();
+    }
     loaded.apply(loaded.nextOrdinal(1), 1, copy).valueOrThrow();
     loaded.invariant();
     assertThat(
@@ -237,6 +238,11 @@ class SnapshotStateTest {
         .isEmpty();
 
     ok(admin.run(_ -> new DropStagedCopy()), alice.delete("/a/sub/g"));
+  }
+
+  /** The slices that a snapshot of the tree needs between its first and its last. */
+  int furtherSlices() {
+    return 2;
   }
 
   @Test
@@ -392,11 +398,11 @@ class SnapshotStateTest {
     return client.run(call -> new CopyTree(call, kind, path(source), path(target), 100, 0));
   }
 
-  private static String delete(StateClient client, String snapshot) {
+  static String delete(StateClient client, String snapshot) {
     return client.run(call -> new DeleteSnapshot(call, path(snapshot), 0));
   }
 
-  private void purge() {
+  void purge() {
     ok(admin.run(_ -> new Operation.EmptyTrash(Optional.empty(), Long.MAX_VALUE)));
     while (!state.purgeable(100).isEmpty()) {
       ok(admin.run(_ -> new Operation.PurgeFiles(state.purgeable(100))));

@@ -91,8 +91,8 @@ public final class SnapshotAudit {
         }
         ChunkEntry chunk = view.chunk(handles.get(i)).orElse(null);
         String name = "chunk " + handles.get(i) + " of " + file.path();
-        if (chunk == null
-            || !view.references().of(chunk).contains(new ChunkReference(file.id(), i))) {
+        var position = new ChunkReference(view.references().storedId(file.id()), i);
+        if (chunk == null || !view.references().of(chunk).contains(position)) {
           return Optional.of(name + " lacks that reference: " + chunk);
         }
         if (chunk.isSealed()

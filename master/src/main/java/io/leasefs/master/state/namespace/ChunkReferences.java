@@ -60,6 +60,22 @@ public final class ChunkReferences {
     return all;
   }
 
+  /** The id by which chunks refer to a file. Snapshots that share a file have one such id. */
+  public FileId storedId(FileId id) {
+    return namespace.find(id) instanceof Inode.File file
+        ? new FileId(namespace.shared.stored(file).id)
+        : id;
+  }
+
+  /** Whether a file is from the backup, and neither a write nor a snapshot has taken it since. */
+  public boolean isAsRestored(FileId file) {
+    Inode inode = namespace.find(file);
+    InodeVersion version = inode == null ? null : namespace.shared.ofCopy(inode);
+    SnapshotView newest = version == null ? null : version.history.newestBefore(version.to);
+    return namespace.restores().isUnwritten(file)
+        && (newest == null || namespace.restores().isOld(newest.ordinal));
+  }
+
   /** The files whose permissions give access to the chunk. */
   public Stream<FileId> files(ChunkEntry entry) {
     return of(entry).stream()

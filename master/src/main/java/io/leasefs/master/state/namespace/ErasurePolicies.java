@@ -106,7 +106,14 @@ public final class ErasurePolicies {
   private Stream<Inode> names(ChunkEntry chunk) {
     return namespace.references().of(chunk).stream()
         .map(reference -> namespace.known(reference.file().value()))
-        .flatMap(file -> namespace.links().visibleEntries(file).stream());
+        .flatMap(this::names);
+  }
+
+  /** The snapshots that share a copy are all below the same policies, so one name is enough. */
+  private Stream<Inode> names(Inode file) {
+    return namespace.shared.isStoredCopy(file) && namespace.placeOf(file) == Place.VISIBLE
+        ? Stream.of(namespace.links().mainEntry(file))
+        : namespace.links().visibleEntries(file).stream();
   }
 
   private Optional<ErasurePolicy> above(Inode entry) {

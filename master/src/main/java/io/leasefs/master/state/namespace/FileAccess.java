@@ -287,7 +287,7 @@ public final class FileAccess {
     return is(inode.named().attributes.owner());
   }
 
-  private boolean permits(Inode inode, int bits) {
+  public boolean permits(Inode inode, int bits) {
     return permits(inode.attributes, bits);
   }
 

@@ -44,6 +44,9 @@ public final class HardLinks {
 
   /** The POSIX link count of a file. */
   int count(Inode file) {
+    if (namespace.shared.contains(file)) {
+      return table.entries(file).size();
+    }
     return table.isLinked(file) ? visibleEntries(file).size() : isVisible(file) ? 1 : 0;
   }
 

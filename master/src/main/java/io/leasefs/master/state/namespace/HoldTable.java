@@ -75,6 +75,11 @@ final class HoldTable {
     unlinked.remove(file);
   }
 
+  /** Forgets the files whose ids are at least {@code from}, and below {@code to}. */
+  void removeRange(long from, long to) {
+    List.copyOf(holders.keySet().subSet(from, to)).forEach(this::remove);
+  }
+
   void write(StateSink sink) {
     sink.number(holders.size());
     holders.forEach(
@@ -97,9 +102,9 @@ final class HoldTable {
     }
   }
 
-  void invariant(InodeTable inodes) {
+  void invariant(Namespace namespace) {
     if (!holders.keySet().containsAll(unlinked)
-        || !holders.keySet().stream().allMatch(file -> inodes.get(file) instanceof Inode.File)) {
+        || !holders.keySet().stream().allMatch(id -> namespace.known(id) instanceof Inode.File)) {
       throw new IllegalStateException(
           "holds " + holders + " do not match the files; unlinked: " + unlinked);
     }

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A file, directory or hard link in memory. There are millions, so an inode holds no path and no
  * map; what few files have is in {@link WriterTable}. Call {@link Namespace#edit} before changing
- * any field, and replace arrays instead of writing into them: a checkpoint may be in progress.
+ * any field, and replace arrays instead of writing into them: a checkpoint may be in progress, and
+ * the next snapshot copies only what was edited.
  */
 public abstract sealed class Inode {
   public final long id;
@@ -72,7 +73,7 @@ public abstract sealed class Inode {
     return copy(id, createdMillis);
   }
 
-  private Inode copy(long id, long createdMillis) {
+  Inode copy(long id, long createdMillis) {
     Inode copy =
         switch (this) {
           case Directory directory -> {
@@ -187,6 +188,11 @@ public abstract sealed class Inode {
       usage = from.usage;
       reservedBytes = from.reservedBytes;
       pathBytesBelow = from.pathBytesBelow;
+    }
+
+    void setEntries(Children all, @Nullable Children directories) {
+      children = all;
+      subdirectories = directories;
     }
 
     int subdirectoryCount() {

@@ -93,6 +93,9 @@ final class InodeCodec {
     for (long left = source.number(); left > 0; left--) {
       Inode inode = read(source, values, inodes);
       loader.add(inode);
+      if (parentId != NO_PARENT) {
+        tree.unlisted.linked(inode);
+      }
       if (inode instanceof Inode.Link link) {
         tree.links.add(link);
       }

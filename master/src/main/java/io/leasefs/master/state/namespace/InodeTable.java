@@ -27,6 +27,7 @@ public final class InodeTable {
   private final NavigableMap<Long, Slot> pages = new TreeMap<>();
   private final Map<InodeAttributes, InodeAttributes> sharedAttributes = new HashMap<>();
   private final List<Capture> captures = new ArrayList<>();
+  private final Consumer<Inode> onEdit;
   private long size;
 
   /** The slot of the last access, because ids come in runs. Readers may race to replace it. */
@@ -66,6 +67,10 @@ public final class InodeTable {
     final Map<Long, Inode> originals = new HashMap<>();
     long nextId;
     long lastPage;
+  }
+
+  InodeTable(Consumer<Inode> onEdit) {
+    this.onEdit = onEdit;
   }
 
   long size() {
@@ -151,8 +156,16 @@ public final class InodeTable {
     return sharedAttributes.computeIfAbsent(attributes, same -> same);
   }
 
-  /** Keeps the inode's current value for the open snapshots that still need it. */
   <T extends Inode> T edit(T inode) {
+    onEdit.accept(inode);
+    return editTotals(inode);
+  }
+
+  /**
+   * Keeps the inode's current value for the running checkpoints that still need it. That is enough
+   * for a field that follows from other inodes.
+   */
+  <T extends Inode> T editTotals(T inode) {
     for (Capture capture : captures) {
       if (inode.id >= capture.nextId && (inode.id >> PAGE_BITS) <= capture.lastPage) {
         capture.originals.computeIfAbsent(inode.id, id -> inode.copy());

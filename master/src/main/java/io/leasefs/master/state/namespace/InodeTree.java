@@ -14,17 +14,22 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Links inodes to directories and keeps each directory's subtree totals current. */
 public final class InodeTree {
 
   final RetainedTable retained = new RetainedTable();
-  public final LinkTable links = new LinkTable();
+  public final LinkTable links;
+  final UnlistedEntries unlisted = new UnlistedEntries();
   final FileIndexTable indexes;
   private final InodeTable inodes;
   private final ChunkTable chunks;
+  private final SharedSnapshots shared;
 
-  InodeTree(InodeTable inodes, ChunkTable chunks) {
+  InodeTree(InodeTable inodes, ChunkTable chunks, SharedSnapshots shared) {
+    this.shared = shared;
+    this.links = new LinkTable(shared);
     this.inodes = inodes;
     this.chunks = chunks;
     this.indexes = new FileIndexTable(chunks);
@@ -33,13 +38,11 @@ public final class InodeTree {
           indexes.usageChanged(chunk, position, change);
           fileChanged(position.file(), change);
         });
-    chunks.onReservationChange(
-        (file, change) ->
-            links.entries(fileOfChunk(file)).forEach(entry -> reserveInAncestors(entry, change)));
+    chunks.onReservationChange(this::reservationChanged);
   }
 
   public FileIndex index(Inode.File file) {
-    return indexes.of(file);
+    return indexes.of(shared.stored(file));
   }
 
   /** Replaces a file's list of chunks, after the chunk table has been changed to match. */
@@ -62,6 +65,8 @@ public final class InodeTree {
   public void link(Inode.Directory parent, Inode child) {
     parent.add(child);
     inodes.edit(child).parent = parent;
+    unlisted.linked(child);
+    shared.entered(parent, child);
     Usage usage = usage(child);
     addToAncestors(child, usage, 1);
     retained.resized(child, usage.lengthBytes(), 0);
@@ -73,7 +78,7 @@ public final class InodeTree {
       if (below <= at.parent.pathBytesBelow) {
         break;
       }
-      inodes.edit(at.parent).pathBytesBelow = below;
+      inodes.editTotals(at.parent).pathBytesBelow = below;
     }
   }
 
@@ -87,6 +92,8 @@ public final class InodeTree {
     retained.moved(child, -1);
     parent.remove(child);
     inodes.edit(child).parent = null;
+    unlisted.unlinked(child);
+    shared.left(parent, child);
     return parent;
   }
 
@@ -97,6 +104,8 @@ public final class InodeTree {
     inodes.edit(directory).exchangeEntries(inodes.edit(detached));
     directory.children.forEach(child -> inodes.edit(child).parent = directory);
     detached.children.forEach(child -> inodes.edit(child).parent = detached);
+    directory.children.forEach(child -> shared.entered(directory, child));
+    detached.children.forEach(child -> shared.left(directory, child));
     detached.subdirectories().forEach(child -> retained.moved(child, 1));
     if (parent != null) {
       link(parent, directory);
@@ -114,7 +123,7 @@ public final class InodeTree {
     }
   }
 
-  private static Usage withoutReplicas(Usage usage) {
+  static Usage withoutReplicas(Usage usage) {
     return new Usage(usage.files(), usage.folders(), usage.lengthBytes(), 0, usage.chunks());
   }
 
@@ -134,6 +143,10 @@ public final class InodeTree {
 
   /** The length of the chunks that a subtree owns. Skips the directories that own none. */
   long ownedBytes(Inode top) {
+    SnapshotView snapshot = shared.snapshotOf(top.id);
+    if (snapshot != null) {
+      return snapshot.ownedBytes;
+    }
     long total = 0;
     Deque<Inode> todo = new ArrayDeque<>(List.of(top));
     while (!todo.isEmpty()) {
@@ -173,6 +186,11 @@ public final class InodeTree {
 
   /** Whether all paths below the directory stay legal if its own path has this many bytes. */
   public static boolean pathsFit(Inode.Directory top, int pathBytes) {
+    return pathsFit(top, pathBytes, _ -> true);
+  }
+
+  /** As above, for only some entries. */
+  public static boolean pathsFit(Inode.Directory top, int pathBytes, Predicate<Inode> included) {
     record Below(Inode.Directory directory, int length) {}
     Deque<Below> todo = new ArrayDeque<>(List.of(new Below(top, pathBytes)));
     while (!todo.isEmpty()) {
@@ -181,6 +199,9 @@ public final class InodeTree {
         continue;
       }
       for (Inode child : below.directory.children) {
+        if (!included.test(child)) {
+          continue;
+        }
         int length = below.length + 1 + child.name.length;
         if (length > FilePath.MAX_PATH_BYTES) {
           return false;
@@ -193,17 +214,42 @@ public final class InodeTree {
     return true;
   }
 
-  private void fileChanged(FileId file, Usage change) {
-    for (Inode entry : links.entries(fileOfChunk(file))) {
+  /** More or fewer chunks count towards a snapshot whose entries are shared. */
+  void snapshotResized(Inode.Directory root, long ownedBytes, long storedBytes) {
+    Usage change = new Usage(0, 0, 0, storedBytes, 0);
+    inodes.editTotals(root).usage = ChunkTable.sum(root.usage, change, 1);
+    addToAncestors(root, change, 1);
+    retained.resized(root, ownedBytes, ownedBytes);
+  }
+
+  private void reservationChanged(FileId id, long change) {
+    Inode file = fileOfChunk(id);
+    if (!shared.isStoredCopy(file)) {
+      links.entries(file).forEach(entry -> reserveInAncestors(entry, change));
+    }
+  }
+
+  private void fileChanged(FileId id, Usage change) {
+    Inode file = fileOfChunk(id);
+    InodeVersion version = shared.ofCopy(file);
+    if (version != null) {
+      version.history.count(
+          version, new SnapshotHistory.Owned(ownedLength(change), change.storedBytes()));
+      return;
+    }
+    for (Inode entry : links.entries(file)) {
       entryChanged(entry, links.isFirst(entry) ? change : withoutReplicas(change));
     }
   }
 
   private void entryChanged(Inode inode, Usage change) {
     addToAncestors(inode, change, 1);
-    // Replicas count only towards the owner of a chunk.
-    retained.resized(
-        inode, change.lengthBytes(), change.storedBytes() == 0 ? 0 : change.lengthBytes());
+    retained.resized(inode, change.lengthBytes(), ownedLength(change));
+  }
+
+  /** Replicas count only towards the owner of a chunk. */
+  private static long ownedLength(Usage change) {
+    return change.storedBytes() == 0 ? 0 : change.lengthBytes();
   }
 
   private Inode fileOfChunk(FileId file) {
@@ -223,7 +269,7 @@ public final class InodeTree {
 
   private void addToAncestors(Inode inode, Usage change, int sign) {
     for (Inode at = inode; at.parent != null && !at.holdsSnapshots(); at = at.parent) {
-      inodes.edit(at.parent).usage = ChunkTable.sum(at.parent.usage, change, sign);
+      inodes.editTotals(at.parent).usage = ChunkTable.sum(at.parent.usage, change, sign);
     }
   }
 
@@ -234,7 +280,7 @@ public final class InodeTree {
     if (top.named() instanceof Inode.File file && links.isFirst(top)) {
       visitor.accept(file);
       check(indexes.isCorrect(file), "index of chunks", file);
-    } else if (top instanceof Inode.Directory directory) {
+    } else if (top instanceof Inode.Directory directory && !shared.contains(top)) {
       Usage total = Inode.Directory.EMPTY;
       long reserved = 0;
       byte[] previous = {};

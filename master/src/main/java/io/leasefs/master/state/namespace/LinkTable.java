@@ -5,24 +5,38 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
-/** The names of the files that have hard links, oldest first. A checkpoint has only the links. */
+/**
+ * The names of the files that have hard links, oldest first. A checkpoint has only the links. A
+ * copy that snapshots share counts as linked too: it has a name in each of them.
+ */
 public final class LinkTable {
   private final Map<Long, List<Inode>> byFile = new TreeMap<>();
+  private final SharedSnapshots shared;
+
+  LinkTable(SharedSnapshots shared) {
+    this.shared = shared;
+  }
 
   boolean isLinked(Inode inode) {
-    return inode.parent == null && byFile.containsKey(inode.id);
+    return inode.parent == null && links(inode) != null;
   }
 
   /** The links of a linked file, including deleted ones. Any other inode is its own entry. */
   List<Inode> entries(Inode inode) {
-    List<Inode> links = inode.parent == null ? byFile.get(inode.id) : null;
+    List<Inode> links = inode.parent == null ? links(inode) : null;
     return links == null ? List.of(inode) : links;
+  }
+
+  private @Nullable List<Inode> links(Inode inode) {
+    List<Inode> live = byFile.get(inode.id);
+    return live != null ? live : shared.names(inode);
   }
 
   /** Whether the entry is the one under which its file's replicas are counted. */
   boolean isFirst(Inode entry) {
-    return entries(entry.named()).getFirst() == entry;
+    return entries(entry.named()).getFirst().id == entry.id;
   }
 
   /** Whether the inode is the other one, or has a name below it. */

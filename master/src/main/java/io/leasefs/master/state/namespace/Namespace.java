@@ -48,7 +48,8 @@ public final class Namespace {
   private static final InodeAttributes LINK_ATTRIBUTES =
       InodeAttributes.ofFile(0777, 1, Durability.REPLICATED, ChunkSpec.MIN_CAPACITY);
 
-  public final InodeTable inodes = new InodeTable();
+  public final SharedSnapshots shared = new SharedSnapshots(this);
+  public final InodeTable inodes = new InodeTable(shared::changed);
   private final Trash trash = new Trash();
   private final WriterTable writers = new WriterTable();
   final HoldTable holds = new HoldTable();
@@ -70,8 +71,8 @@ public final class Namespace {
 
   /** An empty namespace. */
   public Namespace(ChunkTable chunks) {
-    tree = new InodeTree(inodes, chunks);
-    snapshots = new SnapshotTable(tree.links);
+    tree = new InodeTree(inodes, chunks, shared);
+    snapshots = new SnapshotTable(tree.links, shared);
     links = new HardLinks(this);
     removals = new Removals(this);
     quotas = new Quotas(this, chunks);
@@ -84,8 +85,8 @@ public final class Namespace {
 
   /** Reads what {@link #capture} wrote. Call {@link #readOrigins} once the chunks are read. */
   public Namespace(ChunkTable chunks, StateSource source) {
-    tree = new InodeTree(inodes, chunks);
-    snapshots = new SnapshotTable(tree.links);
+    tree = new InodeTree(inodes, chunks, shared);
+    snapshots = new SnapshotTable(tree.links, shared);
     links = new HardLinks(this);
     removals = new Removals(this);
     quotas = new Quotas(this, chunks);
@@ -102,6 +103,9 @@ public final class Namespace {
       holds.read(source);
       snapshots.read(source, inodes);
       references.read(source);
+    }
+    if (source.format() >= 12) {
+      HistoryCodec.readAll(this, source);
     }
     formerAncestors.read(source, inodes);
     erasurePolicies.read(source);
@@ -165,11 +169,16 @@ public final class Namespace {
 
   /** Like {@link #find}, but also finds a hard link by its own id. */
   public @Nullable Inode findEntry(FileId id) {
-    return inodes.get(id.value());
+    return byId(id.value());
+  }
+
+  private @Nullable Inode byId(long id) {
+    Inode inode = inodes.get(id);
+    return inode == null && SnapshotIds.includes(id) ? shared.find(id) : inode;
   }
 
   public Inode known(long id) {
-    Inode inode = inodes.get(id);
+    Inode inode = byId(id);
     if (inode == null) {
       throw new IllegalStateException("unknown inode " + id);
     }
@@ -274,6 +283,10 @@ public final class Namespace {
   }
 
   public Place placeOf(Inode inode) {
+    InodeVersion version = shared.ofCopy(inode);
+    if (version != null) {
+      return version.history.isInSnapshot(version) ? Place.VISIBLE : Place.TRASH;
+    }
     if (tree.links.isLinked(inode)) {
       Place place = placeOf(links.mainEntry(inode));
       return place == Place.DELETING && !removals.holders(inode).isEmpty() ? Place.TRASH : place;
@@ -753,6 +766,9 @@ public final class Namespace {
     snapshot.add(holds::write);
     snapshots.capture(snapshot);
     references.capture(snapshot);
+    if (has(Feature.SHARED_SNAPSHOTS)) {
+      HistoryCodec.captureAll(shared, snapshot);
+    }
     formerAncestors.capture(snapshot);
     erasurePolicies.capture(snapshot);
     schedules.capture(snapshot);
@@ -797,7 +813,8 @@ public final class Namespace {
     for (long id : holds.unlinked()) {
       found += check(known(id), Place.TRASH, eachFile);
     }
-    found += snapshots.inodeCount() + tree.links.fileCount();
+    found += snapshots.inodeCount() + tree.links.fileCount() + shared.uncountedInodes();
+    shared.histories.values().forEach(one -> new HistoryInvariants(this, one).check(eachFile));
     if (snapshots.staged != null) {
       found += check(snapshots.staged.root, Place.TRASH, eachFile);
     }
@@ -805,7 +822,7 @@ public final class Namespace {
       throw new IllegalStateException(inodes.size() + " inodes, of which " + found + " are linked");
     }
     writers.invariant(inodes);
-    holds.invariant(inodes);
+    holds.invariant(this);
     snapshotLocks.invariant();
     tree.links.invariant(inodes);
     tree.retained.invariant(

@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The directories that hold snapshots, and the one large copy that may be in progress.
  *
- * <p>A snapshot is an ordinary subtree of a {@code .snapshot} directory that is listed here. A
- * directory of that name that is not listed here has no special meaning.
+ * <p>A snapshot's root is an entry of a {@code .snapshot} directory that is listed here. A
+ * directory of that name that is not listed here has no special meaning. A snapshot from below
+ * feature level 3 is an ordinary subtree; for the others, see {@link SharedSnapshots}.
  */
 public final class SnapshotTable {
   public static final byte[] NAME = Namespace.bytes(SnapshotApi.DIRECTORY_NAME);
@@ -31,9 +32,11 @@ public final class SnapshotTable {
   public @Nullable TreeCopy staged;
 
   private final LinkTable links;
+  private final SharedSnapshots shared;
 
-  SnapshotTable(LinkTable links) {
+  SnapshotTable(LinkTable links, SharedSnapshots shared) {
     this.links = links;
+    this.shared = shared;
   }
 
   /** The directory that holds the snapshots of this one, if it has any. */
@@ -45,11 +48,14 @@ public final class SnapshotTable {
 
   /** Whether no operation can concern a snapshot or a staged copy. */
   public boolean isEmpty() {
-    return holders.isEmpty() && staged == null;
+    return holders.isEmpty() && staged == null && shared.histories.isEmpty();
   }
 
   /** Whether the inode is part of a snapshot or of the staged copy. */
   public boolean isReadOnly(Inode inode) {
+    if (shared.isStoredCopy(inode)) {
+      return true;
+    }
     // If one name of a file is in a snapshot, all are.
     for (Inode at = links.entries(inode).getFirst(); at != null; at = at.parent) {
       if (at.holdsSnapshots() || (staged != null && at == staged.root)) {

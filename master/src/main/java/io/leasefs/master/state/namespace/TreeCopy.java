@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A copy of a file or tree that has no parent yet, and the position up to which its source has been
- * copied. The source is visited depth first, in the order of names.
+ * copied. The source is visited depth first, in the order of names. A snapshot that shares its
+ * entries has only its root here.
  */
 public final class TreeCopy {
   final CopyTree.Kind kind;
@@ -57,7 +58,7 @@ public final class TreeCopy {
         inode instanceof Inode.Directory directory
             ? directory.children.nextListed(new byte[0])
             : null;
-    for (Inode at = inode; next == null && at != top && at.parent != null; at = at.parent) {
+    for (Inode at = inode; next == null && at.id != top.id && at.parent != null; at = at.parent) {
       next = at.parent.children.nextListed(at.name);
     }
     return next;
@@ -69,7 +70,7 @@ public final class TreeCopy {
     Inode from = namespace.known(lastSource);
     Inode to = namespace.known(lastCopy);
     for (Inode inode : inodes) {
-      while (from != inode.parent) {
+      while (from.id != Objects.requireNonNull(inode.parent).id) {
         from = Objects.requireNonNull(from.parent);
         to = Objects.requireNonNull(to.parent);
       }

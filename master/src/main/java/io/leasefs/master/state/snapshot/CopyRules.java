@@ -76,12 +76,23 @@ final class CopyRules {
     int length = targetBytes;
     if (top instanceof Inode.Directory directory
         && length + directory.pathBytesBelow > FilePath.MAX_PATH_BYTES) {
-      for (Inode at = inode; at != top && at != null; at = at.parent) {
+      for (Inode at = inode; at != null && at.id != top.id; at = at.parent) {
         length += 1 + at.name.length;
       }
       if (length > FilePath.MAX_PATH_BYTES) {
         throw InodeTree.tooLong(target);
       }
+    }
+  }
+
+  /** Stands for {@link #checkEntry} in a snapshot that does not visit all entries. */
+  void checkSharedEntries(Inode.Directory top) {
+    if (!InodeTree.pathsFit(top, targetBytes, Inode::isListed)) {
+      throw InodeTree.tooLong(target);
+    }
+    if (!namespace.shared.hasIdsLeft()) {
+      throw LeaseFsException.at(
+          target.text(), ErrorCode.NO_SPACE, "the cluster has used all file ids for snapshots");
     }
   }
 

@@ -54,6 +54,9 @@ public final class SnapshotApplier {
   /** Returns the inode at the target. */
   public Inode copy(CopyTree operation, FileAccess access, long ordinal) {
     TreeCopy begun = stagedFor(operation);
+    if (shares(operation, begun)) {
+      return takeShared(operation, access, begun, ordinal);
+    }
     Slice slice = nextSlice(operation, access, begun);
     if (!slice.last()) {
       throw busy(operation, "is too large for one step");
@@ -71,11 +74,16 @@ public final class SnapshotApplier {
     };
   }
 
-  /** Returns the number of inodes copied. */
+  /** Returns how much was copied, which is 0 if nothing was left. */
   public long stage(CopyTree operation, FileAccess access, long ordinal) {
     TreeCopy begun = stagedFor(operation);
     if (begun == null && snapshots.staged != null) {
       throw busy(operation, "must wait for another large copy");
+    }
+    if (shares(operation, begun)) {
+      Slice root = sharedRoot(operation, access, begun);
+      snapshots.staged = extend(operation, begun, root, ordinal);
+      return namespace.shared.stage(root.source(), Math.max(1, operation.slice()), ordinal);
     }
     Slice slice = nextSlice(operation, access, begun);
     if (slice.source() instanceof Inode.File) {
@@ -88,6 +96,7 @@ public final class SnapshotApplier {
   public Value dropStaged() {
     if (snapshots.staged != null) {
       namespace.removals().discard(snapshots.staged.root);
+      namespace.shared.endStaging(snapshots.staged.source);
       snapshots.staged = null;
     }
     return Done.DONE;
@@ -128,6 +137,7 @@ public final class SnapshotApplier {
     namespace.snapshotLocks().checkDeletable(snapshot);
     Inode.Directory holder = Objects.requireNonNull(snapshot.parent);
     namespace.schedules().release(snapshot);
+    namespace.shared.release(snapshot);
     namespace.removals().deletePermanently(snapshot, wallMillis);
     if (holder.children.size() == 0) {
       snapshots.remove(holder);
@@ -156,9 +166,35 @@ public final class SnapshotApplier {
     return staged != null && staged.isFor(operation) ? staged : null;
   }
 
-  /** Selects and validates what the operation copies. */
-  private Slice nextSlice(CopyTree operation, FileAccess access, @Nullable TreeCopy begun) {
+  /** A snapshot that was begun below the feature level ends as a full copy. */
+  private boolean shares(CopyTree operation, @Nullable TreeCopy begun) {
+    return reads.shares(operation) && (begun == null || namespace.shared.isStaged(begun.source));
+  }
+
+  private Inode takeShared(
+      CopyTree operation, FileAccess access, @Nullable TreeCopy begun, long ordinal) {
+    Slice slice = sharedRoot(operation, access, begun);
+    if (namespace.shared.exceeds(slice.source(), Math.max(1, operation.slice()))) {
+      throw busy(operation, "is too large for one step");
+    }
+    Inode root = extend(operation, begun, slice, ordinal).root;
+    namespace.shared.take(slice.source(), (Inode.Directory) root, ordinal);
+    if (begun != null) {
+      snapshots.staged = null;
+      namespace.shared.endStaging(begun.source);
+    }
+    return addSnapshot(operation, root, ordinal);
+  }
+
+  /** Validates a snapshot that shares its entries. Only its root is an ordinary copy. */
+  private Slice sharedRoot(CopyTree operation, FileAccess access, @Nullable TreeCopy begun) {
     CopyRules rules = new CopyRules(namespace, chunks, access, operation);
+    Inode source = settledSource(operation, rules, begun);
+    rules.checkSharedEntries((Inode.Directory) source);
+    return new Slice(source, begun == null ? List.of(source) : List.of(), true);
+  }
+
+  private Inode settledSource(CopyTree operation, CopyRules rules, @Nullable TreeCopy begun) {
     Inode source = rules.checkRequest();
     if (begun != null && begun.source != source.id) {
       throw busy(operation, "was replaced while it was copied");
@@ -166,6 +202,13 @@ public final class SnapshotApplier {
     if (!reads.unsettledChunks(source).isEmpty()) {
       throw busy(operation, "is still being written");
     }
+    return source;
+  }
+
+  /** Selects and validates what the operation copies. */
+  private Slice nextSlice(CopyTree operation, FileAccess access, @Nullable TreeCopy begun) {
+    CopyRules rules = new CopyRules(namespace, chunks, access, operation);
+    Inode source = settledSource(operation, rules, begun);
     List<Inode> inodes = new ArrayList<>();
     Inode next =
         begun == null ? source : TreeCopy.next(source, namespace.known(begun.lastSource()));

@@ -1,5 +1,6 @@
 package io.leasefs.master.state.snapshot;
 
+import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.DiffPage;
@@ -8,6 +9,7 @@ import io.leasefs.common.api.Touch;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -83,11 +85,39 @@ public final class SnapshotReads {
       FileAccess access, FilePath path, String from, Optional<String> to, Optional<String> cursor) {
     access.checkList(path);
     Inode.Directory directory = namespace.requireDirectory(path);
-    return new TreeDiff(access, path)
-        .page(
-            require(directory, SnapshotApi.path(path, from)),
-            to.map(name -> require(directory, SnapshotApi.path(path, name))).orElse(directory),
-            cursor);
+    Inode.Directory before = require(directory, SnapshotApi.path(path, from));
+    Inode.Directory after =
+        to.map(name -> require(directory, SnapshotApi.path(path, name))).orElse(directory);
+    return new TreeDiff(access, path, namespace.shared.sameness(after)).page(before, after, cursor);
+  }
+
+  /** See {@link SnapshotApi#compareDirectories}. */
+  public DirectoryComparison compare(
+      FileAccess access,
+      FilePath path,
+      String from,
+      Optional<String> to,
+      String relative,
+      String after) {
+    access.checkList(path);
+    Inode.Directory directory = namespace.requireDirectory(path);
+    return new DirectoryDiff(
+            namespace,
+            new FileReads(namespace, chunks),
+            access,
+            requireShared(directory, SnapshotApi.path(path, from)),
+            to.map(name -> requireShared(directory, SnapshotApi.path(path, name))).orElse(directory))
+        .page(relative, after);
+  }
+
+  private Inode.Directory requireShared(Inode.Directory directory, FilePath path) {
+    Inode.Directory snapshot = require(directory, path);
+    if (!namespace.shared.contains(snapshot)) {
+      throw LeaseFsException.invalid(
+          path + ": was taken below feature level 3, so renames since then are not known",
+          "use a snapshot from after 'leasefs upgrade finalize'");
+    }
+    return snapshot;
   }
 
   static Inode.Directory require(Inode.Directory directory, FilePath path) {
@@ -112,6 +142,19 @@ public final class SnapshotReads {
   /** Throws if the log would reject the request for good; otherwise returns its source. */
   public FileId checkCopy(CopyTree copy, FileAccess access) {
     return new FileId(new CopyRules(namespace, chunks, access, copy).checkRequest().id);
+  }
+
+  /** Whether a copy that has passed {@link #checkCopy} needs more than one log entry. */
+  public boolean isLarge(CopyTree copy) {
+    Inode source = namespace.require(copy.source());
+    Usage usage = namespace.usage(source);
+    return shares(copy)
+        ? namespace.shared.exceeds(source, copy.slice())
+        : usage.files() + usage.folders() + usage.chunks() > copy.slice();
+  }
+
+  boolean shares(CopyTree copy) {
+    return copy.kind().isSnapshot() && namespace.has(Feature.SHARED_SNAPSHOTS);
   }
 
   /** The chunks that keep a file or tree from being copied. */

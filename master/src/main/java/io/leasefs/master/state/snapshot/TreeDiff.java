@@ -7,9 +7,9 @@ import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Compares two trees by path, one page at a time. The cursor is the last path compared. */
@@ -20,10 +20,13 @@ final class TreeDiff {
   private final List<Difference> found = new ArrayList<>();
   private final FileAccess access;
   private final FilePath requested;
+  private final BiPredicate<Inode, Inode> same;
   private String last = "";
   private int visits;
 
-  TreeDiff(FileAccess access, FilePath requested) {
+  /** Directories for which {@code same} holds are not entered. */
+  TreeDiff(FileAccess access, FilePath requested, BiPredicate<Inode, Inode> same) {
+    this.same = same;
     this.access = access;
     this.requested = requested;
   }
@@ -42,21 +45,22 @@ final class TreeDiff {
       String prefix, Inode.Directory before, Inode.Directory after, List<String> resume) {
     access.require(requested, before, FileAccess.LIST);
     access.require(requested, after, FileAccess.LIST);
+    if (same.test(before, after)) {
+      return true;
+    }
     byte[] name = resume.isEmpty() ? new byte[0] : Namespace.bytes(resume.getFirst());
     if (!resume.isEmpty()
         && !descend(
             prefix + resume.getFirst(),
-            listed(before, name),
-            listed(after, name),
+            listed(before.children.get(name)),
+            listed(after.children.get(name)),
             resume.subList(1, resume.size()))) {
       return false;
     }
-    for (Inode next = next(before, after, name);
-        next != null;
-        next = next(before, after, next.name)) {
-      Inode old = listed(before, next.name);
-      Inode now = listed(after, next.name);
-      last = prefix + next.nameText();
+    for (var names = new MergedEntries(before.children, after.children, name); names.next(); ) {
+      Inode old = listed(names.before());
+      Inode now = listed(names.after());
+      last = prefix + names.name();
       compare(last, old, now);
       if (++visits >= MAX_VISITS
           || found.size() >= MAX_ENTRIES
@@ -73,16 +77,7 @@ final class TreeDiff {
         || walk(path + "/", before, after, resume);
   }
 
-  private static @Nullable Inode next(Inode.Directory before, Inode.Directory after, byte[] name) {
-    Inode old = before.children.nextListed(name);
-    Inode now = after.children.nextListed(name);
-    return old == null || (now != null && Arrays.compareUnsigned(now.name, old.name) < 0)
-        ? now
-        : old;
-  }
-
-  private static @Nullable Inode listed(Inode.Directory directory, byte[] name) {
-    Inode child = directory.children.get(name);
+  private static @Nullable Inode listed(@Nullable Inode child) {
     return child != null && child.isListed() ? child.named() : null;
   }
 

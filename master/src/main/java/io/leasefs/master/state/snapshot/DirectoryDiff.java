@@ -1,0 +1,131 @@
+package io.leasefs.master.state.snapshot;
+
+import io.leasefs.common.api.DirectoryComparison;
+import io.leasefs.common.api.DirectoryComparison.Pair;
+import io.leasefs.common.api.DirectoryComparison.Side;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.master.state.namespace.Children;
+import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.namespace.FileReads;
+import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.SharedSnapshots;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** Builds one page of {@link SnapshotApi#compareDirectories}. */
+final class DirectoryDiff {
+  private static final int MAX_VISITS = 4096;
+  private static final int MAX_BYTES = 512 << 10;
+
+  /** The most that a status takes in a message, besides its path, target and attributes. */
+  private static final int STATUS_BYTES = 256;
+
+  /** Comparing this many handles counts as one visit. */
+  private static final int CHUNKS_PER_VISIT = 256;
+
+  private final Namespace namespace;
+  private final SharedSnapshots shared;
+  private final FileReads files;
+  private final FileAccess access;
+  private final Inode.Directory fromRoot;
+  private final Inode.Directory toRoot;
+  private long visits;
+  private long bytes;
+
+  DirectoryDiff(
+      Namespace namespace,
+      FileReads files,
+      FileAccess access,
+      Inode.Directory fromRoot,
+      Inode.Directory toRoot) {
+    this.namespace = namespace;
+    this.shared = namespace.shared;
+    this.files = files;
+    this.access = access;
+    this.fromRoot = fromRoot;
+    this.toRoot = toRoot;
+  }
+
+  DirectoryComparison page(String relative, String after) {
+    FilePath path = namespace.pathOf(toRoot);
+    for (String name : new FilePath("/" + relative).names()) {
+      path = path.child(name);
+    }
+    access.checkList(path);
+    Inode.Directory directory = namespace.requireDirectory(path);
+    List<Inode> earlier = shared.namesIn(fromRoot, shared.origin(directory));
+    if (earlier.isEmpty()) {
+      return compare(new Children(), directory.children, after);
+    }
+    var counterpart = (Inode.Directory) earlier.getFirst();
+    if (!mayList(counterpart, fromRoot)) {
+      throw access.denied(path, "may not list it in snapshot " + fromRoot.nameText());
+    }
+    return compare(counterpart.children, directory.children, after);
+  }
+
+  private DirectoryComparison compare(Children before, Children after, String cursor) {
+    BiPredicate<Inode, Inode> same = shared.sameness(toRoot);
+    List<Pair> pairs = new ArrayList<>();
+    for (var names = new MergedEntries(before, after, Namespace.bytes(cursor)); names.next(); ) {
+      Inode old = names.before();
+      Inode now = names.after();
+      if (old == null || now == null || !same.test(old.named(), now.named())) {
+        pairs.add(new Pair(names.name(), side(old, toRoot), side(now, fromRoot)));
+      }
+      if (++visits >= MAX_VISITS || bytes >= MAX_BYTES) {
+        return new DirectoryComparison(pairs, Optional.of(names.name()));
+      }
+    }
+    return new DirectoryComparison(pairs, Optional.empty());
+  }
+
+  private Optional<Side> side(@Nullable Inode entry, Inode.Directory otherRoot) {
+    if (entry == null) {
+      return Optional.empty();
+    }
+    long origin = shared.origin(entry);
+    for (Inode other : shared.namesIn(otherRoot, origin)) {
+      visits++;
+      if (mayList(other.parent, otherRoot)) {
+        return Optional.of(
+            new Side(status(entry), origin, Optional.of(status(other)), sameChunks(entry, other)));
+      }
+    }
+    return Optional.of(new Side(status(entry), origin, Optional.empty(), false));
+  }
+
+  private boolean sameChunks(Inode entry, Inode other) {
+    if (entry.named() instanceof Inode.File one && other.named() instanceof Inode.File two) {
+      visits += one.chunks.size() / CHUNKS_PER_VISIT;
+      return one.chunks.equals(two.chunks);
+    }
+    return false;
+  }
+
+  /** A path is shown only to a caller who could find it in listings. */
+  private boolean mayList(@Nullable Inode directory, Inode.Directory root) {
+    for (Inode at = directory; at != null && at != root.parent; at = at.parent) {
+      if (!access.permits(at, FileAccess.LIST)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private FileStatus status(Inode entry) {
+    FileStatus status = files.status(namespace.pathOf(entry), entry);
+    Inode inode = entry.named();
+    bytes += STATUS_BYTES + status.path().text().length() + inode.linkTarget().orElse("").length();
+    for (String name : inode.xattrs().names()) {
+      bytes += name.length() + inode.xattrs().get(name).orElseThrow().length;
+    }
+    return inode.xattrs().isEmpty() ? status : access.withXattrs(status);
+  }
+}
