@@ -68,7 +68,8 @@ public interface MirrorApi {
   /**
    * What a mirror needs in order to continue after a restart.
    *
-   * @param value has no meaning to the master
+   * @param value on a standby, not empty while the directory may differ from its last round. Its
+   *     scheduled snapshots wait meanwhile. The text has no meaning to the master.
    * @param pinned names of the directory's snapshots, which need not exist yet. Nobody can delete
    *     or rename these, or the snapshot of the last round.
    */

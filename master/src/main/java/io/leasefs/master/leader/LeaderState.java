@@ -427,6 +427,7 @@ public final class LeaderState {
     reconfigurator.close();
     locks.close();
     copies.close();
+    schedules.close();
   }
 
   /** Takes over the effects of a proposal of an earlier term, which may be logged in this one. */

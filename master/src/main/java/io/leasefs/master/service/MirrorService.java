@@ -36,8 +36,19 @@ final class MirrorService implements MirrorApi {
 
   @Override
   public CompletableFuture<Long> changeMirror(RequestId id, Transition transition) {
+    Optional<Identity> caller = Caller.current();
+    if (transition.step() instanceof MirrorStep.Save save && !save.progress().value().isEmpty()) {
+      return loop.ask(leader -> leader.schedules().takeDueWithin(transition.directory()))
+          .thenCompose(taken -> taken)
+          .thenCompose(_ -> log(id, caller, transition));
+    }
+    return log(id, caller, transition);
+  }
+
+  private CompletableFuture<Long> log(RequestId id, Optional<Identity> caller, Transition transition) {
     return loop.mutate(
         id,
+        caller,
         (leader, call) -> admit(leader, call, transition),
         (leader, value) -> {
           if (!(value instanceof OperationResult.Counted(long token))) {

@@ -69,6 +69,7 @@ public final class SnapshotScheduler {
   private @Nullable ClientId client;
   private long sequence;
   private boolean busy;
+  private CompletableFuture<Void> roundEnded = new CompletableFuture<>();
 
   public SnapshotScheduler(
       Clock clock,
@@ -99,6 +100,34 @@ public final class SnapshotScheduler {
     }
   }
 
+  /**
+   * Completes when the snapshots that are due in a tree have been tried. A standby's mirror waits
+   * for that before it writes again, because it might otherwise never leave time for them.
+   */
+  public CompletableFuture<Void> takeDueWithin(FilePath tree) {
+    long wallMillis = clock.wallMillis();
+    List<FileId> awaited =
+        metadata.read(view -> view.snapshots().schedules().directories()).stream()
+            .flatMap(directory -> due(directory, wallMillis).stream())
+            .filter(due -> due.directory().isWithin(tree) && mayTake(due))
+            .map(ScheduleTable.Due::id)
+            .toList();
+    if (awaited.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<Void> ended = roundEnded;
+    awaited.stream().filter(directory -> !round.contains(directory)).forEach(round::add);
+    if (!busy) {
+      advance();
+    }
+    return ended;
+  }
+
+  /** Releases the waiting mirrors at the end of the term. */
+  public void close() {
+    roundEnded.complete(null);
+  }
+
   public List<Problem> problems() {
     return List.copyOf(problems.values());
   }
@@ -111,6 +140,19 @@ public final class SnapshotScheduler {
       due(directory, wallMillis)
           .ifPresentOrElse(due -> start(due, wallMillis), () -> problems.remove(directory));
     }
+    if (!busy) {
+      CompletableFuture<Void> ended = roundEnded;
+      roundEnded = new CompletableFuture<>();
+      ended.complete(null);
+    }
+  }
+
+  private boolean mayTake(ScheduleTable.Due due) {
+    return due.snapshot() && !failures.containsKey(due.id()) && !awaitsMirror(due);
+  }
+
+  private boolean awaitsMirror(ScheduleTable.Due due) {
+    return metadata.read(view -> view.mirrors().isMidRound(due.directory()));
   }
 
   private Optional<ScheduleTable.Due> due(FileId directory, long wallMillis) {
@@ -131,7 +173,7 @@ public final class SnapshotScheduler {
             }
             tasks.background(this::advance);
           });
-    } else if (due.snapshot() && !failures.containsKey(due.id())) {
+    } else if (mayTake(due)) {
       busy = true;
       var _ =
           take(due.directory(), wallMillis)
@@ -186,7 +228,7 @@ public final class SnapshotScheduler {
 
   private void ended(ScheduleTable.Due due, @Nullable Throwable failure) {
     problems.remove(due.id());
-    if (failure != null) {
+    if (failure != null && !awaitsMirror(due)) {
       problems.put(due.id(), problem(due.id(), failure));
       long pauseMillis = Math.min(MAX_RETRY_MILLIS, due.schedule().intervalMillis());
       failures.put(due.id(), clock.nanos() + pauseMillis * 1_000_000);

@@ -19,6 +19,7 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.log.Operation;
 import java.util.List;
 import java.util.Optional;
@@ -93,6 +94,26 @@ class MirrorRolesTest {
     mirror.take(new MirrorStep.End());
     world.get(world.client.deleteSnapshot(other.request(), DATA, "round"));
     world.get(other.mkdir("/data/d"));
+  }
+
+  @Test
+  void aScheduledSnapshotFallsBetweenRoundsThatRunBackToBack() {
+    var copying = new MirrorStep.Save(new Progress("copying", List.of()));
+    mirror.pair(Role.STANDBY, UNLEASED);
+    mirror.take(copying);
+    var hourly = new SnapshotSchedule(3_600_000, 7_200_000);
+    world.get(world.client.setSnapshotSchedule(other.request(), DATA, Optional.of(hourly)));
+    world.get(mirror.mkdir("/data/a"));
+    world.pass(3 * SECOND);
+    world.get(mirror.mkdir("/data/b"));
+
+    mirror.complete(0);
+    mirror.take(copying);
+    world.get(mirror.mkdir("/data/c"));
+    world.pass(3 * SECOND);
+
+    FilePath taken = world.get(world.client.listSnapshots(DATA, false, "", 10)).getFirst().path();
+    assertThat(world.state.list(taken, "", 10)).map(one -> one.path().name()).containsExactly("a", "b");
   }
 
   @Test

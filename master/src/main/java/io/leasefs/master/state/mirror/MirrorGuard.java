@@ -90,6 +90,10 @@ public final class MirrorGuard {
 
   public void checkCopy(Operation.CopyTree copy) {
     checkWritable(touches(copy), copy.call());
+    if (copy.kind() == Operation.CopyTree.Kind.SCHEDULED_SNAPSHOT && mirrors.isMidRound(copy.source())) {
+      throw LeaseFsException.at(
+          copy.source().text(), ErrorCode.FILE_IN_USE, "its mirror is in the middle of a round");
+    }
     if (copy.kind().isSnapshot()) {
       checkNewSnapshot(copy.target(), copy.call());
     } else if (copy.kind() == Operation.CopyTree.Kind.RESTORE

@@ -48,6 +48,13 @@ public final class MirrorTable {
         .toList();
   }
 
+  /** Whether the path is in a standby that may hold a part of a round. */
+  public boolean isMidRound(FilePath path) {
+    return entries.stream()
+        .anyMatch(
+            one -> one.role().receives() && !one.progress().value().isEmpty() && isWithin(path, one));
+  }
+
   /** Whether the file has a name in the mirrored directory. */
   public boolean contains(MirrorEntry mirror, FileId file) {
     return contains(mirror, namespace.find(file));
