@@ -69,7 +69,7 @@ record Direction(Side source, Side standby) {
             Optional.of(commonRound(standby, source)),
             StandbyProgress.DIVERGED.pinning());
     attempt.notice(source.site + " has been promoted, so " + standby.site + " becomes its standby");
-    return standby.awaitDrained(attempt).thenCompose(_ -> standby.step(demote)).thenApply(_ -> this);
+    return standby.step(demote).thenApply(_ -> this);
   }
 
   /** The receiver's last round, with the snapshot from which the sender sent it. */

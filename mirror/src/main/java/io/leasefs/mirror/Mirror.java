@@ -90,7 +90,7 @@ public final class Mirror {
     Supplier<CompletableFuture<Void>> work =
         () ->
             Pairing.find(from, to, Pairing.IfNew.REFUSE, options.settings())
-                .thenCompose(states -> admit(attempt, from, to, states, states.first().settings()))
+                .thenCompose(states -> admit(attempt, from, to, states, states.settings()))
                 .thenCompose(direction -> switchTo(attempt, direction, to))
                 .thenCompose(direction -> roundBack(attempt, direction));
     return MirrorLock.holding(attempt, from, to, MirrorLock.Use.SWITCH, work)
@@ -171,14 +171,8 @@ public final class Mirror {
 
   private CompletableFuture<Rounds> connect(Attempt attempt, Site one, Site other, Pairing.IfNew ifNew) {
     return Pairing.find(one, other, ifNew, options.settings())
-        .thenCompose(states -> admit(attempt, one, other, states, options.settings()))
-        .thenApply(
-            direction -> {
-              if (options.maxLag().isZero() && direction.source().state().leaseNanos() > 0) {
-                attempt.notice("turning the site lease off, because no maximum lag is given");
-              }
-              return rounds(attempt, direction);
-            });
+        .thenCompose(states -> admit(attempt, one, other, states, options.settingsAfter(states.settings())))
+        .thenApply(direction -> rounds(attempt, direction));
   }
 
   /** Both states were read before either admission, so two mirrors cannot both get both sides. */

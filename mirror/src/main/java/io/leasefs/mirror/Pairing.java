@@ -32,7 +32,12 @@ final class Pairing {
   }
 
   /** The states of both directories, in the order in which they were given. */
-  record States(State first, State second) {}
+  record States(State first, State second) {
+    /** If a mirror died while it changed the settings, prefers those with a site lease. */
+    MirrorApi.Settings settings() {
+      return (first.settings().maxLagNanos() > 0 ? first : second).settings();
+    }
+  }
 
   private record Found(Site site, Peer identity, Optional<State> state) {}
 

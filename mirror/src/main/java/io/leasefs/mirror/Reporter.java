@@ -35,6 +35,7 @@ final class Reporter {
 
   /** Aborts the attempt if the side no longer admits it, which an idle mirror would not notice. */
   CompletableFuture<Void> report(Side side, Attempt attempt) {
+    long token = side.state().token();
     long bytesLeft = transfer.map(current -> current.totals().bytesLeft()).orElse(0L);
     return side.site
         .mirrors()
@@ -42,7 +43,8 @@ final class Reporter {
         .exceptionallyCompose(
             thrown -> {
               LeaseFsException failure = Futures.failureOf(thrown);
-              if (failure.code() == ErrorCode.FENCED || failure.code() == ErrorCode.NOT_FOUND) {
+              if ((failure.code() == ErrorCode.FENCED || failure.code() == ErrorCode.NOT_FOUND)
+                  && side.keepsToken(token)) {
                 attempt.abort(failure);
               }
               return Async.done();

@@ -2,11 +2,11 @@ package io.leasefs.mirror;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorApi.Ticket;
 import io.leasefs.common.api.MirrorStep;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.mirror.tree.TreeTransfer;
 import io.leasefs.mirror.tree.TreeTransfer.Phase;
 import java.util.List;
@@ -54,8 +54,20 @@ final class Rounds {
 
   /** Brings the standby up to the present, for a command that does not retry. */
   CompletableFuture<Void> catchUp() {
-    return Async.tolerate(resume(), ErrorCode.QUOTA_EXCEEDED, ErrorCode.NO_SPACE, ErrorCode.CORRUPT)
-        .thenCompose(_ -> next());
+    return resume().exceptionallyCompose(this::giveUp).thenCompose(_ -> next());
+  }
+
+  /**
+   * Drops a round that has now failed twice, unless a cluster is down or a step is in doubt. A new
+   * token fences the writes that it has left unanswered.
+   */
+  private CompletableFuture<Void> giveUp(Throwable failure) {
+    String cause = String.valueOf(Futures.failureOf(failure).getMessage());
+    return attempt
+        .check()
+        .thenCompose(_ -> source.save(source.state().progress()))
+        .thenCompose(_ -> standby.step(new MirrorStep.Admit(standby.state().settings())))
+        .thenRun(() -> attempt.notice(cause + "; starting again from a new snapshot"));
   }
 
   /** Finishes an interrupted round. Its tickets are lost, so it does not extend the site lease. */

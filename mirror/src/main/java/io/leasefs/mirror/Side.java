@@ -48,6 +48,11 @@ final class Side {
     return status.state();
   }
 
+  /** Whether no step of this mirror has replaced the token, or may be replacing it. */
+  synchronized boolean keepsToken(long token) {
+    return lastStep.isDone() && state().token() == token;
+  }
+
   Round lastRound() {
     return state().lastRound().orElseThrow();
   }

@@ -29,7 +29,6 @@ final class Switchover {
     CompletableFuture<Void> demoted =
         source
             .step(new MirrorStep.Freeze())
-            .thenCompose(_ -> source.awaitDrained(attempt))
             .thenCompose(_ -> rounds.next())
             .thenCompose(_ -> demote());
     return demoted.exceptionallyCompose(_ -> Async.andFinally(demoted, this::thaw));

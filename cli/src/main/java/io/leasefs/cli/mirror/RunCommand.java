@@ -14,6 +14,7 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -47,8 +48,9 @@ final class RunCommand extends SitesCommand {
   @Option(
       names = "--max-lag",
       paramLabel = "DURATION",
-      description = "Make the source read-only before the standby is this far behind. Default: 0, never.")
-  private String maxLag = "0";
+      description = "Make the source read-only before the standby is this far behind; 0 for never."
+ + " Default: as in the last run, or 0.")
+  private @Nullable String maxLag;
 
   @Option(
       names = "--bwlimit",
@@ -85,18 +87,21 @@ final class RunCommand extends SitesCommand {
 
   private MirrorOptions mirrorOptions() {
     Duration interval = Duration.ofNanos(parse("--every", every, Quantities::parseDuration));
-    Duration lag = Duration.ofNanos(parse("--max-lag", maxLag, Quantities::parseDuration));
     if (interval.toSeconds() < 1 || interval.compareTo(LONGEST) > 0) {
       throw usageError("--every " + every + ": must be from 1s to 30d");
     }
+    MirrorOptions options = MirrorOptions.DEFAULT
+        .withInterval(interval)
+        .withBytesPerSecond(parse("--bwlimit", bandwidth, Quantities::parseSize))
+        .withOwner(ProcessHandle.current().pid() + "@" + hostName());
+    if (maxLag == null) {
+      return options;
+    }
+    Duration lag = Duration.ofNanos(parse("--max-lag", maxLag, Quantities::parseDuration));
     if (!lag.isZero() && (lag.compareTo(interval.multipliedBy(3)) < 0 || lag.compareTo(LONGEST) > 0)) {
       throw usageError("--max-lag " + maxLag + ": must be from three times --every (" + every + ") to 30d");
     }
-    return MirrorOptions.DEFAULT
-        .withInterval(interval)
-        .withMaxLag(lag)
-        .withBytesPerSecond(parse("--bwlimit", bandwidth, Quantities::parseSize))
-        .withOwner(ProcessHandle.current().pid() + "@" + hostName());
+    return options.withMaxLag(lag);
   }
 
   private static long parse(String flag, String text, Function<String, Long> parser) {

@@ -86,7 +86,7 @@ public final class SiteDemo {
   private void mirrorAndCutOff() throws InterruptedException {
     stage.say(
         "A client appends to %s%s. Mirroring to %s with a maximum lag of %d s."
-            .formatted(siteA, LOG, siteB, options.maxLag().toSeconds()));
+            .formatted(siteA, LOG, siteB, options.maxLag().orElseThrow().toSeconds()));
     Mirror mirror = newMirror();
     CompletableFuture<Void> service = mirror.run(siteA, siteB);
     try {
@@ -117,7 +117,7 @@ public final class SiteDemo {
   private long promote() throws InterruptedException {
     stage.say("Promoting B, which cannot tell whether A is dead.");
     CompletableFuture<Long> promotion = newMirror().promote(siteB).thenApply(_ -> System.nanoTime());
-    long deadline = System.nanoTime() + PATIENCE.plus(options.maxLag()).toNanos();
+    long deadline = System.nanoTime() + PATIENCE.plus(options.maxLag().orElseThrow()).toNanos();
     do {
       if (System.nanoTime() - deadline > 0) {
         throw timedOut("the promotion");
@@ -129,7 +129,7 @@ public final class SiteDemo {
               .formatted(
                   a.writable() ? "writable for " + Quantities.duration(a.remainingNanos()) : "read-only",
                   Quantities.duration(b.remainingNanos())));
-    } while (!ends(promotion, options.maxLag().dividedBy(7)));
+    } while (!ends(promotion, options.maxLag().orElseThrow().dividedBy(7)));
     stage.say("B is the source now.");
     return promotion.join();
   }
@@ -189,7 +189,7 @@ public final class SiteDemo {
     long late = acknowledged.stream().filter(nanos -> nanos - promotedNanos >= 0).count();
     List<Long> missing = acknowledged.stream().skip(copied).toList();
     long missingMillis = missing.isEmpty() ? 0 : (missing.getLast() - missing.getFirst()) / 1_000_000;
-    long limitMillis = options.maxLag().toMillis();
+    long limitMillis = options.maxLag().orElseThrow().toMillis();
     checks.safety(copied > 0, "B has no records, or wrong ones");
     checks.safety(late == 0, "A acknowledged " + late + " records after the promotion");
     checks.safety(missingMillis <= limitMillis, "B lacks more work than the maximum lag");

@@ -1,0 +1,112 @@
+package io.leasefs.cluster.loopback;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The output and exit codes of {@code leasefs mirror}, between directories of one cluster. */
+@Tag("slow")
+@Timeout(120)
+class MirrorCommandsTest {
+  private static InProcessCluster cluster;
+
+  @TempDir Path home;
+  private Shell shell;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = InProcessCluster.start(3);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  @BeforeEach
+  void saveContext() {
+    shell = new Shell(Map.of("HOME", home.toString()));
+    run("context add dr " + cluster.masterAddress()).mustBe(0);
+  }
+
+  @Test
+  void eachCommandAnswersInJson() {
+    createWithFile("/a");
+    assertThat(run("mirror run /a dr:/b --once --json").mustBe(0).outLines().getLast())
+        .contains("\"event\":\"roundCompleted\"", "\"bytesSent\":2,");
+    assertThat(run("mirror status dr:/b -o jsonl").mustBe(0).out())
+        .contains("\"role\":\"standby\"", "\"writable\":false", "\"round\":1,", "\"bytesLeft\":0,");
+    assertThat(run("mirror verify /a dr:/b --read -o jsonl").mustBe(0).out()).contains("\"differences\":[]");
+    for (int i = 0; i < 2; i++) {
+      assertThat(run("mirror switch /a dr:/b -o jsonl").mustBe(0).outLines())
+          .containsExactly("{\"source\":\"dr:/b\",\"standby\":\"/a\"}");
+    }
+    run("touch /a/new").mustFail(5, "read-only");
+    run("mirror promote /a").mustFail(2, "not confirmed");
+    assertThat(run("mirror promote /a --yes -o jsonl").mustBe(0).out()).contains("\"asOf\":");
+    run("touch /a/new").mustBe(0);
+    run("mirror end /a dr:/b").mustFail(2, "not confirmed");
+    assertThat(run("mirror end /a dr:/b --yes --json").mustBe(0).outLines())
+        .containsExactly("{\"ended\":\"/a\"}", "{\"ended\":\"dr:/b\"}");
+  }
+
+  @Test
+  void standbyWithContentIsReplacedOnlyOnRequest() {
+    createWithFile("/new");
+    createWithFile("/old");
+    run("mirror run /new /old").mustFail(4, "/old: is not an empty directory");
+    run("mirror run /new /old --replace --yes").mustFail(2, "--replace needs --once");
+    run("mirror run /new /old --replace --once").mustFail(2, "not confirmed");
+
+    CommandLineRun replaced = run("mirror run /new /old --replace --once --yes --json").mustBe(0);
+
+    String kept = replaced.json().getFirst().getAsJsonObject().get("snapshot").getAsString();
+    assertThat(run("cat /old/file /old/.snapshot/" + kept + "/file").out()).isEqualTo("/new/old");
+    run("mirror run /new /third").mustFail(4, "/new: is mirrored with /old");
+  }
+
+  @Test
+  void badInputPairsNothing() {
+    createWithFile("/in");
+    run("mirror run in dr:/out").mustFail(2, "'in' is neither /PATH nor CONTEXT:/PATH");
+    run("mirror run /in nowhere:/out").mustFail(2, "no context named 'nowhere'");
+    run("mirror run /in dr:/in/out").mustFail(2, "overlap in the same cluster");
+    run("mirror run /in /out --every 0").mustFail(2, "--every 0: must be from 1s");
+    run("mirror run /in /out --max-lag 1m").mustFail(2, "three times --every (1m)");
+    run("mirror run /in /out --bwlimit fast").mustFail(2, "--bwlimit: not a size");
+    run("mirror run /missing /out").mustFail(3, "/missing");
+    run("mirror run /in/file /out").mustFail(4, "/in/file");
+    run("touch /plain").mustBe(0);
+    run("mirror run /in /plain --once --replace --yes").mustFail(4, "/plain");
+    for (String command : List.of("status /in", "verify /in /out", "switch /in /out", "promote /in", "end /in")) {
+      run("mirror " + command).mustFail(3, "/in: is not mirrored");
+    }
+    run("stat /out").mustFail(3, "/out");
+  }
+
+  @Test
+  void contextIgnoresTheVariablesOfTheCurrentCluster() {
+    shell = new Shell(Map.of("HOME", home.toString(), "LEASEFS_MASTER", "nonsense", "LEASEFS_TLS_CA", "none.pem"));
+    run("mirror status dr:/").mustBe(0);
+    run("mirror status /").mustFail(2, "nonsense");
+  }
+
+  private void createWithFile(String directory) {
+    run("mkdir " + directory).mustBe(0);
+    shell.pipe(directory.getBytes(UTF_8), "put", "-", directory + "/file").mustBe(0);
+  }
+
+  private CommandLineRun run(String line) {
+    return shell.run(line.split(" ", -1));
+  }
+}

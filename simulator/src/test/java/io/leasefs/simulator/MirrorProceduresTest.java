@@ -1,0 +1,415 @@
+package io.leasefs.simulator;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.client.meta.RoutedMirrors;
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.MirrorApi.Status;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
+import io.leasefs.mirror.Mirror;
+import io.leasefs.mirror.MirrorEvent;
+import io.leasefs.mirror.MirrorOptions;
+import io.leasefs.mirror.Site;
+import io.leasefs.simulator.log.MasterBackup;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.workload.PlainClient;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What an operator's mirror commands do when something goes wrong. */
+class MirrorProceduresTest {
+  private static final long SECOND = Script.SECOND;
+  private static final FilePath DATA = FilePath.parse("/data");
+  private static final int FILE_BYTES = 10_000;
+  private static final MirrorOptions OPTIONS = MirrorOptions.DEFAULT.withInterval(Duration.ofSeconds(2));
+
+  @AutoClose private final TwoSiteScript script = new TwoSiteScript(1);
+  private final PlainClient mainUser = script.client(script.main);
+  private final PlainClient drUser = script.client(script.dr);
+
+  /** One run of a command, on a host of its own. */
+  private final class Program {
+    final SimulatedProcess process = script.sharedProcess();
+    final Site main = site("main", script.main);
+    final Site dr = site("dr", script.dr);
+    final List<MirrorEvent> events = new ArrayList<>();
+    final Mirror mirror;
+
+    Program(MirrorOptions options) {
+      mirror = new Mirror(options, events::add);
+    }
+
+    private Site site(String label, Script cluster) {
+      return new Site(label, script.client(cluster, process).stack.newClusterFiles(), DATA);
+    }
+
+    CompletableFuture<Void> run() {
+      return mirror.run(main, dr);
+    }
+
+    CompletableFuture<Void> once() {
+      return mirror.runOnce(main, dr);
+    }
+
+    <T> List<T> told(Class<T> kind) {
+      return events.stream().filter(kind::isInstance).map(kind::cast).toList();
+    }
+
+    void await(int more, Class<?> kind) {
+      int wanted = told(kind).size() + more;
+      for (int i = 0; i < 4_000 && told(kind).size() < wanted; i++) {
+        script.main.pass(SECOND / 10);
+      }
+      assertThat(told(kind)).as("%s", events).hasSizeGreaterThanOrEqualTo(wanted);
+    }
+
+    /** The first of the two may have begun before the last change. */
+    void awaitRounds() {
+      await(2, MirrorEvent.RoundCompleted.class);
+    }
+
+    long bytesSent() {
+      return told(MirrorEvent.RoundCompleted.class).stream().mapToLong(round -> round.totals().bytesSent()).sum();
+    }
+
+    void kill() {
+      script.sites.kill(process.host());
+    }
+  }
+
+  @BeforeEach
+  void createSource() {
+    script.await(mainUser.mkdirs(DATA));
+    put(mainUser, "first");
+  }
+
+  @Test
+  void filesWrittenWhileTheStandbyWasDownArrive() {
+    Program service = service(OPTIONS);
+    script.sites.cutOff(script.dr.world);
+    put(mainUser, "meanwhile");
+    service.await(2, MirrorEvent.Retrying.class);
+    assertThat(snapshots(mainUser)).hasSizeLessThanOrEqualTo(2);
+    assertThat(status(mainUser).report().orElseThrow().error()).isNotEmpty();
+
+    script.sites.reconnect(script.dr.world);
+    service.awaitRounds();
+
+    assertHolds(drUser, "first", "meanwhile");
+  }
+
+  @Test
+  void spareWaitsAndThenContinuesTheRoundOfAKilledMirror() {
+    Program slow = service(OPTIONS.withBytesPerSecond(FILE_BYTES));
+    Program spare = new Program(OPTIONS);
+    var _ = spare.run();
+    assertThat(script.failureOf(new Program(OPTIONS).once()).code()).isEqualTo(ErrorCode.FENCED);
+    assertThat(spare.events).singleElement().isInstanceOf(MirrorEvent.Waiting.class);
+
+    killInARoundOfEightFiles(slow);
+    spare.awaitRounds();
+
+    assertHolds(drUser, "first", "0", "1", "2", "3", "4", "5", "6", "7");
+    assertThat(spare.bytesSent()).isBetween(1L, 7L * FILE_BYTES);
+  }
+
+  @Test
+  void fullStandbyPilesUpNoSnapshotsAndRecoversWhenTheFileIsDeleted() {
+    Program service = service(OPTIONS);
+    limitStandby(2 * FILE_BYTES);
+    script.await(mainUser.put(DATA.child("huge"), ByteBuffer.wrap("x".repeat(50_000).getBytes(UTF_8))));
+    service.await(10, MirrorEvent.Retrying.class);
+    assertThat(snapshots(mainUser)).hasSizeLessThanOrEqualTo(2);
+    assertThat(snapshots(drUser)).hasSizeLessThanOrEqualTo(2);
+    assertThat(status(drUser).report().orElseThrow().error()).contains("quota");
+
+    delete(mainUser, "huge");
+    put(mainUser, "small");
+    service.awaitRounds();
+
+    assertHolds(drUser, "first", "small");
+  }
+
+  @Test
+  void switchToAFullStandbyLeavesTheSourceWritable() {
+    script.await(new Program(OPTIONS).once());
+    limitStandby(FILE_BYTES);
+    Program command = new Program(OPTIONS);
+    var switched = command.mirror.switchOver(command.main, command.dr);
+    script.main.until(30 * SECOND, "a round starts", () -> !command.events.isEmpty());
+    command.process.host().freeze();
+    put(mainUser, "too much");
+    command.process.host().thaw();
+
+    assertThat(script.failureOf(switched).code()).isEqualTo(ErrorCode.QUOTA_EXCEEDED);
+    assertThat(command.events).contains(new MirrorEvent.Notice("main stays the source"));
+    delete(mainUser, "too much");
+    script.await(new Program(OPTIONS).once());
+    assertHolds(drUser, "first");
+  }
+
+  @Test
+  void runningAndRestartedServicesFollowASwitch() {
+    Program service = service(OPTIONS);
+    put(mainUser, "last");
+    Program command = new Program(OPTIONS);
+    script.await(command.mirror.switchOver(command.main, command.dr));
+    assertReadOnly(mainUser);
+    put(drUser, "after");
+    service.awaitRounds();
+    assertHolds(mainUser, "first", "last", "after");
+
+    service.kill();
+    put(drUser, "later");
+    assertThat(service(OPTIONS).bytesSent()).isEqualTo(FILE_BYTES);
+    assertHolds(mainUser, "first", "last", "after", "later");
+  }
+
+  @Test
+  void switchThatIsKilledAtAnyStepLosesNothing() {
+    script.await(new Program(OPTIONS).once());
+    List<String> written = new ArrayList<>(List.of("first"));
+    int[] steps = {0};
+    for (Script site : List.of(script.main, script.dr)) {
+      site.world.masters().onProposal((_, _) -> steps[0]++);
+    }
+    boolean finished = false;
+    for (int limit = 1; !finished; limit++) {
+      boolean fromMain = status(mainUser).writable();
+      written.add("file" + limit);
+      put(fromMain ? mainUser : drUser, written.getLast());
+      Program command = new Program(OPTIONS.withLockTtl(Duration.ofSeconds(1)));
+      var switched =
+          command.mirror.switchOver(fromMain ? command.main : command.dr, fromMain ? command.dr : command.main);
+      int last = steps[0] + limit;
+      script.main.until(60 * SECOND, "the step", () -> steps[0] >= last || switched.isDone());
+      assertThat(switched).isNotCompletedExceptionally();
+      finished = switched.isDone();
+      command.kill();
+
+      Program next = new Program(OPTIONS);
+      script.await(next.once());
+      next.kill();
+      assertThat(status(mainUser).writable()).isNotEqualTo(status(drUser).writable());
+      for (PlainClient user : List.of(mainUser, drUser)) {
+        assertThat(names(user, DATA)).containsExactlyInAnyOrderElementsOf(written);
+        assertThat(snapshots(user)).hasSize(1);
+      }
+    }
+    assertHolds(mainUser, written.toArray(String[]::new));
+    assertHolds(drUser, written.toArray(String[]::new));
+  }
+
+  @Test
+  void promotionDropsAHalfRoundAndTheOldSourceKeepsItAsASnapshot() {
+    killInARoundOfEightFiles(service(OPTIONS.withBytesPerSecond(FILE_BYTES)));
+    Program command = new Program(OPTIONS);
+    script.sites.cutOff(script.main.world);
+    script.await(command.mirror.promote(command.dr));
+    assertHolds(drUser, "first");
+    put(drUser, "after");
+
+    Program restarted = service(OPTIONS);
+
+    assertHolds(mainUser, "first", "after");
+    assertReadOnly(mainUser);
+    assertThat(restarted.bytesSent()).isEqualTo(FILE_BYTES);
+    String kept = restarted.told(MirrorEvent.Kept.class).getFirst().snapshot();
+    assertThat(names(mainUser, SnapshotApi.path(DATA, kept))).hasSize(9);
+  }
+
+  @Test
+  void restartedMasterGetsTheRestOfTheLeaseWhileTheStandbyIsDown() {
+    service(OPTIONS.withMaxLag(Duration.ofSeconds(60)));
+    script.sites.cutOff(script.dr.world);
+    script.main.pass(5 * SECOND);
+    script.main.world.kill(script.main.world.masters().first());
+    script.main.restartMaster();
+    script.main.pass(15 * SECOND);
+    put(mainUser, "within the lease");
+
+    script.main.pass(40 * SECOND);
+
+    assertReadOnly(mainUser);
+  }
+
+  @Test
+  void siteLeaseStaysOnUntilItIsTurnedOff() {
+    script.await(new Program(OPTIONS.withMaxLag(Duration.ofSeconds(60))).once());
+    script.await(new Program(MirrorOptions.DEFAULT).once());
+    assertThat(status(mainUser).state().leaseNanos()).isEqualTo(60 * SECOND);
+    assertThat(status(mainUser).state().settings().intervalNanos()).isEqualTo(20 * SECOND);
+
+    script.await(new Program(OPTIONS.withMaxLag(Duration.ZERO)).once());
+
+    assertThat(status(mainUser).state().leaseNanos()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void unreadableFileStopsRoundsOnlyUntilItIsDeleted(boolean asService) {
+    script.await(new Program(OPTIONS).once());
+    put(mainUser, "lost");
+    script.main.world.chunkServers().nodes().forEach(node -> script.main.world.kill(node.host()));
+    assertThat(script.failureOf(new Program(OPTIONS).once())).hasMessageContaining("lost");
+    delete(mainUser, "lost");
+
+    if (asService) {
+      service(OPTIONS);
+    } else {
+      script.await(new Program(OPTIONS).once());
+    }
+
+    assertHolds(drUser, "first");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void restoreStopsTheMirrorUntilItIsSetUpAgain(boolean ofSource) {
+    Program service = new Program(OPTIONS);
+    var running = service.run();
+    service.awaitRounds();
+    Script site = ofSource ? script.main : script.dr;
+    var backup = new MasterBackup(site.world.state(), site.world.checks().newestTerm(), site.loop.steps());
+    put(mainUser, "after the backup");
+    service.awaitRounds();
+
+    site.world.masters().restore(backup);
+    site.pass(2 * site.world.terms().grantorValidityNanos());
+    script.await(script.client(site).stack.router.askAdmin("raise", 0, AdminApi::raiseGeneration));
+
+    assertThat(script.failureOf(running))
+        .hasMessageStartingWith(ofSource ? "main: " : "dr: ")
+        .hasMessageContaining("restored from a backup");
+    site.pass(20 * SECOND);
+    Program command = new Program(OPTIONS);
+    script.await(command.main.end());
+    script.await(command.dr.end());
+    script.await(command.mirror.replace(ofSource ? command.dr : command.main, ofSource ? command.main : command.dr));
+    assertHolds(script.client(site), "first", "after the backup");
+    assertThat(command.bytesSent()).isEqualTo(FILE_BYTES);
+  }
+
+  @Test
+  void endedMirrorStaysEndedWhenItsServiceRestarts() {
+    Program service = new Program(OPTIONS);
+    var running = service.run();
+    service.awaitRounds();
+    Program command = new Program(OPTIONS);
+    script.await(command.dr.end());
+    put(drUser, "own");
+    assertThat(script.failureOf(running)).hasMessageContaining("dr: is no longer mirrored");
+    script.await(command.main.end());
+
+    assertThat(script.failureOf(new Program(OPTIONS).run()).code()).isEqualTo(ErrorCode.NOT_EMPTY);
+    assertHolds(drUser, "first", "own");
+    assertThat(script.await(command.main.status())).isEmpty();
+    assertThat(snapshots(mainUser)).isEmpty();
+  }
+
+  @Test
+  void endInTheMiddleOfARoundKeepsTheLastCompleteOne() {
+    killInARoundOfEightFiles(service(OPTIONS.withBytesPerSecond(FILE_BYTES)));
+
+    FilePath kept = script.await(new Program(OPTIONS).dr.end()).orElseThrow();
+
+    assertThat(names(drUser, kept)).containsExactly("first");
+  }
+
+  @Test
+  void slowVerificationKeepsItsSnapshotsWhileRoundsContinue() {
+    Program service = service(OPTIONS);
+    Program command = new Program(OPTIONS);
+    int[] proposals = {0};
+    script.main.pass(SECOND / 2);
+    long round = status(drUser).state().lastRound().orElseThrow().number();
+    script.dr.world.masters().onProposal((_, _) -> proposals[0]++);
+    var verified = command.mirror.verify(command.main, command.dr, true, _ -> {});
+    script.main.until(SECOND, "it locks the second side", () -> proposals[0] > 0);
+    command.process.host().freeze();
+    service.awaitRounds();
+    assertThat(snapshots(mainUser)).anyMatch(one -> one.name().startsWith("mirror-" + round + "-"));
+    command.process.host().thaw();
+
+    assertThat(script.await(verified).totals().mismatches()).isZero();
+    service.awaitRounds();
+    assertThat(snapshots(mainUser)).noneMatch(one -> one.name().startsWith("mirror-" + round + "-"));
+  }
+
+  private Program service(MirrorOptions options) {
+    Program service = new Program(options);
+    var _ = service.run();
+    service.awaitRounds();
+    return service;
+  }
+
+  private void killInARoundOfEightFiles(Program slow) {
+    slow.awaitRounds();
+    for (int i = 0; i < 8; i++) {
+      put(mainUser, Integer.toString(i));
+    }
+    slow.await(1, MirrorEvent.RoundStarted.class);
+    script.main.pass(4 * SECOND);
+    slow.kill();
+    assertThat(names(drUser, DATA)).filteredOn(name -> name.length() == 1).hasSizeBetween(1, 7);
+  }
+
+  private void limitStandby(long bytes) {
+    script.await(drUser.change(DATA, new PathChange.SetQuota(new Quota(bytes, Quota.UNLIMITED))));
+  }
+
+  private void put(PlainClient user, String name) {
+    script.await(user.put(DATA.child(name), content(name)));
+  }
+
+  private void delete(PlainClient user, String name) {
+    script.await(user.change(DATA.child(name), new PathChange.Delete(false, true, false)));
+  }
+
+  private static ByteBuffer content(String name) {
+    byte[] bytes = new byte[FILE_BYTES];
+    new Random(name.hashCode()).nextBytes(bytes);
+    return ByteBuffer.wrap(bytes);
+  }
+
+  private void assertHolds(PlainClient user, String... files) {
+    assertThat(names(user, DATA)).containsExactlyInAnyOrder(files);
+    for (String name : files) {
+      assertThat(script.await(user.read(DATA.child(name)))).as(name).isEqualTo(content(name));
+    }
+  }
+
+  private void assertReadOnly(PlainClient user) {
+    assertThat(script.failureOf(user.mkdirs(DATA.child("refused"))).reason()).isEqualTo(ErrorReason.READ_ONLY_MIRROR);
+  }
+
+  private List<String> names(PlainClient user, FilePath directory) {
+    List<FileStatus> entries = script.await(user.stack.router.ask("list", master -> master.list(directory, "", 1_000)));
+    return entries.stream().map(entry -> entry.path().name()).toList();
+  }
+
+  private List<SnapshotStatus> snapshots(PlainClient user) {
+    return script.await(user.stack.router.ask("list", master -> master.listSnapshots(DATA, false, "", 100)));
+  }
+
+  private Status status(PlainClient user) {
+    return script.await(new RoutedMirrors(user.stack.router).find(DATA)).orElseThrow();
+  }
+}
