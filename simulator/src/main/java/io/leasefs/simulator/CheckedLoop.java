@@ -3,6 +3,7 @@ package io.leasefs.simulator;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.history.FileHistory;
 import io.leasefs.simulator.history.Linearizability;
+import io.leasefs.simulator.mirror.MirrorScenario;
 import io.leasefs.simulator.rules.CrashCheck;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
@@ -113,6 +114,7 @@ final class CheckedLoop {
   /** Checks the invariants that must always hold. */
   void check() {
     world.check();
+    scenario.mirror.ifPresent(MirrorScenario::check);
   }
 
   /** I8: checks that each file's history is linearizable. */

@@ -5,6 +5,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.mirror.MirrorScenario;
 import io.leasefs.simulator.rules.PlacementRules;
 import io.leasefs.simulator.rules.SliceTime;
 import io.leasefs.simulator.rules.StripeRules;
@@ -71,11 +72,21 @@ final class Recovery implements RestoreWorkload.Driver {
       finish(healed);
     }
     if (!loop.isOver() && !unrecoverable) {
+      scenario.mirror.ifPresent(this::finishMirror);
+    }
+    if (!loop.isOver() && !unrecoverable) {
       rest();
     }
     if (loop.exempts(Exemption.I19_NO_HEALTHY_REPLICA, unrecoverable)) {
       checked.check();
       checked.linearizable();
+    }
+  }
+
+  private void finishMirror(MirrorScenario mirror) {
+    Optional<String> unfinished = mirror.finish(this::pass);
+    if (unfinished.isPresent() && !isLost()) {
+      loop.violated(MirrorScenario.PROGRESS, unfinished.get());
     }
   }
 

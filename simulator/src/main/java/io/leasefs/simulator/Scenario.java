@@ -9,6 +9,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.master.term.RepairDelays;
 import io.leasefs.simulator.fault.LateLeaseLists;
 import io.leasefs.simulator.log.SimulatedGroup;
+import io.leasefs.simulator.mirror.MirrorScenario;
 import io.leasefs.simulator.rules.SliceTime;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
@@ -94,6 +95,8 @@ final class Scenario {
   private static final long RANGE_LOCKS = 0x72616e6765730000L;
   private static final long LEVELS = 0x6c6576656c730000L;
 
+  private static final long MIRROR = 0x6d6972726f720000L;
+
   /** In some seeds, clients take this file over from each other with increasing fencing tokens. */
   private static final FilePath TAKEN_OVER = FilePath.parse("/taken-over");
 
@@ -137,6 +140,7 @@ final class Scenario {
   private final DelegationRules delegations;
   private final AllowanceRules allowances;
   final SliceTime sliceTime;
+  final Optional<MirrorScenario> mirror;
   private int writers;
   boolean finishing;
 
@@ -226,6 +230,10 @@ final class Scenario {
       world.checks().observe(delegations);
       world.checks().observe(allowances);
     }
+    this.mirror =
+        runs(Workload.MIRROR)
+            ? Optional.of(new MirrorScenario(loop, world, streamOf(MIRROR), /* maxSteps= */ 1))
+            : Optional.empty();
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.leasefs.simulator;
 
 import io.leasefs.simulator.fault.Chaos;
+import io.leasefs.simulator.mirror.MirrorScenario;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.runtime.Host;
@@ -127,11 +128,13 @@ public final class Simulation {
     if (!ready && !loop.isOver()) {
       loop.violated("I19", "the cluster has not started within 10 s: " + world.liveServers());
     }
+    scenario.mirror.ifPresent(mirror -> mirror.start(checked::pass));
     for (Host host : world.clientHosts()) {
       scenario.startClient(host);
     }
     checked.pass(SECOND, () -> false);
     chaos.begin();
+    scenario.mirror.ifPresent(mirror -> mirror.beginFaults(maxFaults));
     if (restore != null) {
       restore.scheduleBackup();
     }
@@ -141,6 +144,7 @@ public final class Simulation {
     }
     checked.pass(scenario.swarm.loadNanos(), () -> false);
     chaos.heal();
+    scenario.mirror.ifPresent(MirrorScenario::heal);
     world.setRefusesReads(0);
     if (restore == null || !restore.interruptsLoad()) {
       recovery.recover();
@@ -152,6 +156,7 @@ public final class Simulation {
       checked.linearizable();
     }
     if (restore != null && !recovery.unrecoverable && !loop.isOver()) {
+      scenario.mirror.ifPresent(MirrorScenario::stop);
       restore.restore();
       checked.check();
     }
@@ -176,8 +181,8 @@ public final class Simulation {
             + world.network().messages()
             + " faults="
             + chaos.counts());
-    Map<String, Integer> faults = new TreeMap<>();
-    chaos.counts().forEach((kind, count) -> faults.put(kind.name(), count));
+    Map<String, Integer> faults = scenario.mirror.map(MirrorScenario::counts).orElseGet(TreeMap::new);
+    chaos.counts().forEach((kind, count) -> faults.merge(kind.name(), count, Integer::sum));
     Optional<Violation> violation = Optional.ofNullable(loop.violation());
     return new Outcome(
         scenario.seed,

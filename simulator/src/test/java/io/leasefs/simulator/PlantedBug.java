@@ -1,6 +1,7 @@
 package io.leasefs.simulator;
 
 import io.leasefs.simulator.liveness.LivenessRun;
+import io.leasefs.simulator.mirror.MirrorRun;
 import io.leasefs.simulator.workload.Workload;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -33,14 +35,14 @@ import javax.tools.ToolProvider;
  * no planted bug rots unseen.
  *
  * <p>Its file: lines {@code rule:} (section of the protocol), {@code bug:} (what is wrong),
- * optionally {@code workload:} or {@code mode: liveness}, then, once or more, {@code in:} (the
+ * optionally {@code workload:} or {@code mode:}, then, once or more, {@code in:} (the
  * class), {@code was:} and {@code is:}, each of these two followed by lines of source.
  *
  * @param name of the file
  * @param rule the section of the protocol that is broken
  * @param bug what is wrong, in a sentence
  * @param workloads those that a seed needs to show it
- * @param liveness whether the liveness mode must find it
+ * @param mode the kind of run that must find it
  * @param changes to production classes
  */
 record PlantedBug(
@@ -48,16 +50,30 @@ record PlantedBug(
     String rule,
     String bug,
     List<Workload> workloads,
-    boolean liveness,
+    Mode mode,
     List<Change> changes) {
+  /** The kinds of runs. */
+  enum Mode {
+    ORDINARY(Simulation.class),
+    LIVENESS(LivenessRun.class),
+    MIRROR(MirrorRun.class);
+
+    private final Class<?> entryPoint;
+
+    Mode(Class<?> entryPoint) {
+      this.entryPoint = entryPoint;
+    }
+  }
+
   /** One change; {@code type} is a class's full name. */
   record Change(String type, String was, String is) {}
 
   /** Modules whose sources may be changed, each with those that see it. */
   private static final Map<String, List<String>> SEEN_BY =
       Map.of(
-          "common", List.of("client", "server", "master", "chunkserver", "simulator"),
-          "client", List.of("simulator"),
+          "common", List.of("client", "mirror", "server", "master", "chunkserver", "simulator"),
+          "client", List.of("mirror", "simulator"),
+          "mirror", List.of("simulator"),
           "server", List.of("master", "chunkserver", "simulator"),
           "master", List.of("simulator"),
           "chunkserver", List.of("simulator"),
@@ -78,6 +94,7 @@ record PlantedBug(
           Workload.STREAMS,
           Workload.LIMITED_RATES,
           Workload.RACKS,
+          Workload.MIRROR,
           Workload.OVERLOAD);
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
@@ -153,7 +170,7 @@ record PlantedBug(
             .flatMap(Pattern.compile(" ")::splitAsStream)
             .map(Workload::valueOf)
             .toList(),
-        "liveness".equals(head.get("mode")),
+        Mode.valueOf(head.getOrDefault("mode", "ordinary").toUpperCase(Locale.ROOT)),
         changes);
   }
 
@@ -187,9 +204,17 @@ record PlantedBug(
         () ->
             search.apply(
                 seed ->
-                    (liveness ? LivenessRun.run(seed) : Simulation.runWithout(seed, omitted()))
+                    run(seed)
                         .violation()
                         .map(Object::toString)));
+  }
+
+  private Outcome run(long seed) {
+    return switch (mode) {
+      case ORDINARY -> Simulation.runWithout(seed, omitted());
+      case LIVENESS -> LivenessRun.run(seed);
+      case MIRROR -> MirrorRun.run(seed);
+    };
   }
 
   private Path compiled(Path folder) {
@@ -206,13 +231,13 @@ record PlantedBug(
     try {
       Class<?> simulation =
           Class.forName(
-              (liveness ? LivenessRun.class : Simulation.class).getName(),
+              mode.entryPoint.getName(),
               true,
               new Planted(classes, locations(), touched()));
       return seed -> {
         try {
           Object outcome =
-              liveness
+              mode != Mode.ORDINARY
                   ? simulation.getMethod("run", long.class).invoke(null, seed)
                   : simulation
                       .getMethod("runWithout", long.class, Set.class)
@@ -328,6 +353,7 @@ record PlantedBug(
             io.leasefs.master.Master.class,
             io.leasefs.chunkserver.ChunkServer.class,
             io.leasefs.client.LeaseFs.class,
+            io.leasefs.mirror.Mirror.class,
             io.leasefs.server.events.EventLog.class,
             io.leasefs.common.lease.LeaseTerms.class)) {
       locations.add(known.getProtectionDomain().getCodeSource().getLocation());

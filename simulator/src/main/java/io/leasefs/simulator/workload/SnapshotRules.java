@@ -259,7 +259,7 @@ public final class SnapshotRules implements Checks.LogObserver {
   }
 
   /** A hole has the seal with which it will be filled. */
-  private static Optional<ChunkSeal> seal(StateView view, ChunkHandle chunk) {
+  static Optional<ChunkSeal> seal(StateView view, ChunkHandle chunk) {
     return chunk.isHole()
         ? Optional.of(new ChunkSeal(1, chunk.holeBytes(), Crc32c.ofZeros(chunk.holeBytes())))
         : view.chunk(chunk).flatMap(ChunkEntry::visibleSeal);

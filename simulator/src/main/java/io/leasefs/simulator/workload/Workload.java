@@ -55,7 +55,9 @@ public enum Workload {
   /** If the seed draws {@link #DELEGATIONS}, other clients try to cache what is delegated. */
   CACHING_READERS(2),
   /** An {@link #UPGRADE} starts at any older level. Without this, it starts at the oldest. */
-  ANY_OLDER_LEVEL(1);
+  ANY_OLDER_LEVEL(1),
+  /** A directory is mirrored to or from a second cluster, and an operator changes the roles. */
+  MIRROR(10);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

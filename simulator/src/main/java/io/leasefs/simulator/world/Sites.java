@@ -23,6 +23,10 @@ public final class Sites {
     this.second = second;
   }
 
+  public List<SimulatedWorld> both() {
+    return List.of(first, second);
+  }
+
   /** Adds a machine whose processes may be clients of both clusters. */
   public Host addSharedHost(String name) {
     sharedHosts.add(first.addClientHost(name));

@@ -14,6 +14,7 @@ import io.leasefs.simulator.Outcome;
 import io.leasefs.simulator.Shrinker;
 import io.leasefs.simulator.Simulation;
 import io.leasefs.simulator.liveness.LivenessRun;
+import io.leasefs.simulator.mirror.MirrorRun;
 import io.leasefs.simulator.runtime.Coverage;
 import io.leasefs.simulator.runtime.ExemptionTally;
 import io.leasefs.simulator.runtime.Violation;
@@ -102,12 +103,20 @@ public final class SimulateCommand extends BaseCommand {
       description = "Heal no fault; check that the cluster recovers and that its status is true.")
   private boolean liveness;
 
+  @Option(
+      names = "--mirror",
+      description = "Run only a mirror between two clusters, with switches and promotions.")
+  private boolean mirror;
+
   @Override
   protected int run() {
     // The simulated servers' logs are not part of this command's output.
     ((Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)).setLevel(Level.OFF);
     if (seed != null && seeds != null) {
       throw invalid("--seed cannot be combined with --seeds", "use only one of them");
+    }
+    if (liveness && mirror) {
+      throw invalid("--liveness cannot be combined with --mirror", "use only one of them");
     }
     long first = seed == null ? 1 : seed;
     long last = first;
@@ -145,7 +154,7 @@ public final class SimulateCommand extends BaseCommand {
     } else {
       runInParallel(first, last, sum);
     }
-    if (!liveness && !trace() && faults == Integer.MAX_VALUE && events == Long.MAX_VALUE) {
+    if (!liveness && !mirror && !trace() && faults == Integer.MAX_VALUE && events == Long.MAX_VALUE) {
       sum.failures.forEach(this::shorten);
     }
     if (last > first) {
@@ -180,6 +189,9 @@ public final class SimulateCommand extends BaseCommand {
 
   private Outcome simulate(long each) {
     Consumer<String> lines = trace() ? this::traced : null;
+    if (mirror) {
+      return MirrorRun.run(each, lines, faults, events);
+    }
     return liveness
         ? LivenessRun.run(each, lines, faults, events)
         : Simulation.run(each, lines, faults, events);

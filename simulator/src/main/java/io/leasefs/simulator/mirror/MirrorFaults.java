@@ -1,0 +1,115 @@
+package io.leasefs.simulator.mirror;
+
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.world.SimulatedWorld;
+import io.leasefs.simulator.world.Sites;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+
+/** Kills, pauses and cuts off the mirror's processes, most often while they send a round. */
+final class MirrorFaults {
+  private enum Kind {
+    KILL_MIRROR,
+    FREEZE_MIRROR,
+    SUSPEND_MIRROR,
+    /** Its messages to one server arrive late, perhaps after another mirror has taken over. */
+    CLOG_MIRROR,
+    CUT_OFF_SITE
+  }
+
+  private final EventLoop loop;
+  private final Sites sites;
+  private final List<SimulatedWorld> worlds;
+  private final List<MirrorProcess> processes;
+  private final Random random;
+  private final long ttlNanos;
+  private final List<String> injected = new ArrayList<>();
+  private final Set<Runnable> reverts = new LinkedHashSet<>();
+  private int maxFaults;
+
+  MirrorFaults(EventLoop loop, Sites sites, List<MirrorProcess> processes, Random random) {
+    this.loop = loop;
+    this.sites = sites;
+    this.worlds = sites.both();
+    this.processes = processes;
+    this.random = random;
+    this.ttlNanos = worlds.getFirst().terms().ttlNanos();
+  }
+
+  void begin(int limit) {
+    maxFaults = limit;
+    processes.forEach(process -> process.onRoundStart(() -> roundStarts(process)));
+    injectLater();
+  }
+
+  void heal() {
+    maxFaults = 0;
+    List.copyOf(reverts).forEach(this::revert);
+  }
+
+  List<String> injected() {
+    return injected;
+  }
+
+  private void roundStarts(MirrorProcess process) {
+    if (random.nextInt(4) == 0) {
+      long roundTrip = worlds.stream().map(SimulatedWorld::swarm).mapToLong(swarm -> swarm.wireNanos() + swarm.slowLogNanos()).sum();
+      loop.post(random.nextLong(30 * roundTrip), "mirror fault", () -> inject(process));
+    }
+  }
+
+  private void injectLater() {
+    if (injected.size() < maxFaults) {
+      loop.post(random.nextLong(10 * ttlNanos), "mirror fault", () -> {
+        inject(pick(processes));
+        injectLater();
+      });
+    }
+  }
+
+  private void inject(MirrorProcess process) {
+    if (injected.size() >= maxFaults) {
+      return;
+    }
+    Kind kind = random.nextInt(4) == 0 ? Kind.KILL_MIRROR : pick(List.of(Kind.values()));
+    Host host = process.host;
+    SimulatedWorld site = pick(worlds);
+    injected.add(kind.name());
+    loop.note("MIRROR FAULT " + kind + " " + host);
+    switch (kind) {
+      case KILL_MIRROR -> process.kill();
+      case FREEZE_MIRROR -> forAWhile(host::freeze, host::thaw);
+      case SUSPEND_MIRROR -> forAWhile(host::suspend, host::thaw);
+      case CLOG_MIRROR -> clog(process, site);
+      case CUT_OFF_SITE -> forAWhile(() -> sites.cutOff(site), () -> sites.reconnect(site));
+    }
+  }
+
+  private void clog(MirrorProcess process, SimulatedWorld site) {
+    Host server = random.nextBoolean() ? site.masters().leader() : pick(List.copyOf(site.hosts()));
+    forAWhile(
+        () -> site.network().clog(process.host, server),
+        () -> site.network().unclog(process.host, server, random.nextBoolean()));
+  }
+
+  private void forAWhile(Runnable fault, Runnable undo) {
+    fault.run();
+    reverts.add(undo);
+    long nanos = random.nextLong(random.nextInt(3) == 0 ? 8 * ttlNanos : 2 * ttlNanos);
+    loop.post(nanos, "undo", () -> revert(undo));
+  }
+
+  private void revert(Runnable undo) {
+    if (reverts.remove(undo)) {
+      undo.run();
+    }
+  }
+
+  private <T> T pick(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+}

@@ -1,0 +1,93 @@
+package io.leasefs.simulator.mirror;
+
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.workload.MarkWriter;
+import io.leasefs.simulator.workload.PlainClient;
+import io.leasefs.simulator.workload.TreeChurn;
+import io.leasefs.simulator.world.SimulatedWorld;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+
+/** The users of the mirrored directory. Each site has its own, who try to write in every role. */
+final class Writers {
+  private static final int CHURNERS = 2;
+
+  private final EventLoop loop;
+  private final WriteRules rules;
+  private final Random random;
+  private final List<Runnable> kills = new ArrayList<>();
+  private long lastMark;
+
+  Writers(EventLoop loop, WriteRules rules, Random random) {
+    this.loop = loop;
+    this.rules = rules;
+    this.random = random;
+  }
+
+  void start(MirroredDirectory side) {
+    SimulatedWorld world = side.world();
+    Host host = world.addClientHost("user");
+    SimulatedProcess process = host.begin(this);
+    kills.add(() -> world.kill(host));
+    long ttl = world.terms().ttlNanos();
+    for (int i = 0; i < CHURNERS; i++) {
+      var churn = new TreeChurn(world, new PlainClient(world, process), side.path().child("tree"), random);
+      repeat(process, ttl / 2, churn::step);
+    }
+    for (MarkWriter.Kind kind : MarkWriter.Kind.values()) {
+      var writer = new MarkWriter(kind, new PlainClient(world, process), side.path().child(kind.name()));
+      long maxPauseNanos =
+          switch (kind) {
+            case RECORD_APPEND, OVERWRITE -> ttl / 2;
+            case SMALL_FILE, DELEGATED_FILE -> 2 * ttl;
+          };
+      repeat(process, maxPauseNanos, () -> write(side, writer));
+    }
+  }
+
+  /** Kills them, so that their files stay open. */
+  void stop() {
+    kills.forEach(Runnable::run);
+  }
+
+  private CompletableFuture<?> write(MirroredDirectory side, MarkWriter writer) {
+    long mark = ++lastMark;
+    long start = loop.now();
+    rules.begins(side);
+    if (writer.holdsDelegation()) {
+      rules.delegated(side);
+    }
+    return writer
+        .write(mark)
+        .thenApply(file -> file.text().substring(side.path().text().length()))
+        .thenAccept(file -> rules.acknowledged(new WriteRules.Write(side, file, mark, start, loop.now())));
+  }
+
+  /** Takes steps in bursts, and pauses for longer after a refusal by the mirror. */
+  private void repeat(SimulatedProcess process, long maxPauseNanos, Supplier<CompletableFuture<?>> step) {
+    LongConsumer pause =
+        maxNanos -> {
+          var _ = process.after(random.nextLong(maxNanos), () -> repeat(process, maxPauseNanos, step));
+        };
+    Futures.onDone(
+        step.get(),
+        _ -> pause.accept(random.nextInt(3) == 0 ? MirrorPlan.MILLI : maxPauseNanos),
+        failure -> {
+          loop.remember(() -> "MIRROR " + process.host() + " fails to write: " + failure);
+          if (failure.code() == ErrorCode.INTERNAL) {
+            loop.violated("BUG", process.host() + " fails with " + failure);
+          }
+          boolean refused = failure.reason() == ErrorReason.READ_ONLY_MIRROR;
+          pause.accept(refused ? 2 * maxPauseNanos : maxPauseNanos);
+        });
+  }
+}
