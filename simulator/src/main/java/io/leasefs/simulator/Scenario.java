@@ -41,6 +41,7 @@ import io.leasefs.simulator.workload.RangeLockWorkload;
 import io.leasefs.simulator.workload.RawFile;
 import io.leasefs.simulator.workload.RecordLedger;
 import io.leasefs.simulator.workload.SimulatedClient;
+import io.leasefs.simulator.workload.SnapshotLockRules;
 import io.leasefs.simulator.workload.SnapshotRules;
 import io.leasefs.simulator.workload.SnapshotWorkload;
 import io.leasefs.simulator.workload.StreamWorkload;
@@ -212,6 +213,7 @@ final class Scenario {
     this.sliceTime = new SliceTime(loop::now, 2 * swarm.slowLogNanos() + 2 * swarm.wireNanos());
     if (snapshots != null) {
       world.checks().observe(snapshots);
+      world.checks().observe(new SnapshotLockRules(loop, swarm.clocksInBound()));
       world.checks().observe(sliceTime);
       Random slicing = streamOf(SNAPSHOTS);
       world.masters().setCopySlice(slicing.nextBoolean() ? 0 : 2 + slicing.nextInt(30));

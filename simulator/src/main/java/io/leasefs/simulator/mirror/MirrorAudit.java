@@ -7,6 +7,7 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.mirror.MirrorEntry;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.workload.MarkWriter;
 import io.leasefs.simulator.workload.PlainClient;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /** Reads the files at the end of a run, since the other rules see only the masters' checksums. */

@@ -8,6 +8,7 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.mirror.MirrorEntry;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.workload.TreeImage;
 import java.util.ArrayList;

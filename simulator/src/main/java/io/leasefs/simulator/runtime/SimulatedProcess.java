@@ -82,6 +82,12 @@ public final class SimulatedProcess implements Clock, Scheduler, RandomSource {
     return nanos;
   }
 
+  /** A master holds the site lease, for which it counts the time in which it was suspended. */
+  @Override
+  public long holderNanos() {
+    return host.role() == Host.Role.MASTER ? host.bootNanos() : nanos();
+  }
+
   @Override
   public long wallMillis() {
     return 1_764_000_000_000L + loop.now() / MILLI + host.wallStepMillis();

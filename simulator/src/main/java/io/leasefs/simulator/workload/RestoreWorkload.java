@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.lock.LockClient;
+import io.leasefs.client.meta.RoutedMirrors;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
@@ -16,6 +17,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.mirror.MirrorEntry;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.simulator.log.MasterBackup;
 import io.leasefs.simulator.rules.ThrottleTime;
@@ -196,6 +198,7 @@ public final class RestoreWorkload {
       restartMaster();
     }
     await("a lock request", lock(client));
+    endMirrors(client);
     world.chunkServers().nodes().forEach(node -> world.masters().drain(node, true));
     List<FileStatus> readable = new ArrayList<>();
     List<FileStatus> reported = new ArrayList<>();
@@ -226,6 +229,16 @@ public final class RestoreWorkload {
     long chunks = world.state().read(StateView::chunkCount);
     if (chunks > 0) {
       violated(chunks + " chunks are left after all files were deleted");
+    }
+  }
+
+  /** A restore stops each mirror, whose directory may be read-only until an operator ends it. */
+  private void endMirrors(ClientStack client) {
+    for (MirrorEntry mirror : world.state().read(view -> view.mirrors().all())) {
+      if (!mirror.restored()) {
+        violated("the restore has not stopped " + mirror);
+      }
+      await("ending a mirror", new RoutedMirrors(client.router).end(mirror.state()));
     }
   }
 
