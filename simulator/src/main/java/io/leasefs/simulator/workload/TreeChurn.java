@@ -4,6 +4,7 @@ import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.Resize;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FilePath;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Makes random changes of every kind below a directory. It uses few names, so that renames form
@@ -26,6 +28,10 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class TreeChurn {
   private static final List<String> NAMES = List.of("a", "b", "c", "d");
+
+  /** Files are also moved and linked between the root and this directory. */
+  private static final FilePath OUTSIDE = new FilePath("/outside");
+
   private static final int MAX_ENTRIES = 20;
   private static final int MAX_FILE_BYTES = 3 * PlainClient.CHUNK_BYTES;
 
@@ -34,7 +40,7 @@ public final class TreeChurn {
   private final FilePath root;
   private final Random random;
 
-  /** What the root held as the step began, according to a master. */
+  /** What both directories held as the step began, according to a master. */
   private List<FileStatus> entries = List.of();
 
   public TreeChurn(SimulatedWorld world, PlainClient client, FilePath root, Random random) {
@@ -46,10 +52,10 @@ public final class TreeChurn {
 
   /** Attempts one change. */
   public CompletableFuture<?> step() {
-    entries = world.state().read(view -> Trees.below(view, root));
+    entries = world.state().read(view -> Stream.of(root, OUTSIDE).flatMap(top -> Trees.below(view, top).stream()).toList());
     List<FileStatus> files = entries.stream().filter(Trees::isFile).toList();
     if (files.isEmpty()) {
-      return client.mkdirs(root).thenCompose(_ -> client.put(anyName(), newBytes()));
+      return client.mkdirs(OUTSIDE).thenCompose(_ -> client.mkdirs(root)).thenCompose(_ -> client.put(anyName(), newBytes()));
     }
     FileStatus file = pick(files);
     FilePath any = pick(entries).path();
@@ -100,7 +106,8 @@ public final class TreeChurn {
     long anywhere = random.nextInt(MAX_FILE_BYTES);
     note(file.path() + " is edited");
     return switch (random.nextInt(12)) {
-      case 0, 1, 2 -> open.write(Descriptor.APPEND, newBytes());
+      case 0, 1 -> open.write(Descriptor.APPEND, newBytes());
+      case 2 -> open.write(Descriptor.APPEND, newBytes(SmallFiles.MAX_FILE_BYTES + 1));
       case 3, 4 -> open.resize(within, Resize.EXACTLY);
       case 5 -> open.resize(anywhere, Resize.EXACTLY);
       case 6 -> open.write(anywhere, newBytes());
@@ -113,12 +120,16 @@ public final class TreeChurn {
   private FilePath anyName() {
     List<FilePath> directories = new ArrayList<>(List.of(root));
     entries.stream().filter(FileStatus::isDirectory).forEach(one -> directories.add(one.path()));
-    return pick(directories).child(pick(NAMES));
+    return (random.nextInt(10) == 0 ? OUTSIDE : pick(directories)).child(pick(NAMES));
   }
 
   /** Half have the same length, so that only the content tells them apart. */
   private ByteBuffer newBytes() {
-    byte[] bytes = new byte[random.nextBoolean() ? 100 : random.nextInt(5_000)];
+    return newBytes(random.nextBoolean() ? 100 : random.nextInt(5_000));
+  }
+
+  private ByteBuffer newBytes(int length) {
+    byte[] bytes = new byte[length];
     random.nextBytes(bytes);
     return ByteBuffer.wrap(bytes);
   }
