@@ -4,6 +4,7 @@ import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.mirror.MirrorScenario;
 import io.leasefs.simulator.rules.PlacementRules;
@@ -376,6 +377,9 @@ final class Recovery implements RestoreWorkload.Driver {
     List<FileId> files = world.state().read(view -> view.purgeable(1));
     if (!deleted.isEmpty() || !files.isEmpty()) {
       return "not purged: chunks " + deleted + ", files " + files;
+    }
+    if (world.state().read(StateView::hasLeftovers)) {
+      return "not purged: detached chunks, or the entries of deleted snapshots";
     }
     return world.checks().convergence.ownerless();
   }
