@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /**
  * Manages read-only snapshots of directories. A snapshot is read like any other tree, at {@code
@@ -101,6 +102,20 @@ public final class Snapshots {
     return diff(parse(directory, from), from, Optional.of(to));
   }
 
+  /**
+   * Like {@link #diff(String, String)}, but follows files and directories through renames. A file
+   * that another has replaced is a deletion and a creation, and so is a renamed hard link. Fails
+   * with INVALID_ARGUMENT if the snapshot was taken below feature level 3.
+   */
+  public Stream<SnapshotChange> changes(String directory, String from) {
+    return changes(parse(directory, from), from, Optional.empty());
+  }
+
+  /** Like {@link #changes(String, String)}, between two snapshots. */
+  public Stream<SnapshotChange> changes(String directory, String from, String to) {
+    return changes(parse(directory, from), from, Optional.of(to));
+  }
+
   /** Has the master take and expire snapshots of the directory. Replaces an earlier schedule. */
   public void setSchedule(String directory, SnapshotSchedule schedule) {
     changeSchedule(FilePath.parse(directory), Optional.of(schedule));
@@ -159,6 +174,19 @@ public final class Snapshots {
                 page.flatMap(DiffPage::next)
                     .map(cursor -> diffPage(directory, from, to, Optional.of(cursor))))
         .flatMap(page -> page.orElseThrow().entries().stream());
+  }
+
+  private Stream<SnapshotChange> changes(FilePath directory, String from, Optional<String> to) {
+    String what = "changes in " + directory;
+    FilePath later = to.map(name -> SnapshotApi.path(directory, name)).orElse(directory);
+    return StreamSupport.stream(
+        new SnapshotChanges(
+            masters.ask(what, master -> master.stat(SnapshotApi.path(directory, from))),
+            masters.ask(what, master -> master.stat(later)),
+            (path, after) ->
+                masters.ask(
+                    what, master -> master.compareDirectories(directory, from, to, path, after))),
+        false);
   }
 
   private DiffPage diffPage(

@@ -7,6 +7,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.SnapshotChange;
 import io.leasefs.client.Snapshots;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.Difference;
@@ -19,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -174,7 +176,7 @@ final class SnapshotCommand extends CommandGroup {
           """
 
           Each line begins with + (created), - (deleted) or M (modified). A created or deleted
-          directory is one line. A rename is a deletion and a creation.
+          directory is one line. Without --renames, a rename is a deletion and a creation.
 
           Examples:
             leasefs mkdir -p /docs && leasefs snapshot create /docs monday
@@ -190,34 +192,56 @@ final class SnapshotCommand extends CommandGroup {
         description = "Another snapshot. Default: the directory as it is now.")
     private @Nullable String later;
 
+    @Option(names = "--renames", description = "Show a renamed file or directory as R OLD -> NEW.")
+    private boolean renames;
+
     @Override
     protected int run() {
       Snapshots snapshots = client().snapshots();
       Listing listing = out().listing("", "").withoutHeader();
-      try (Stream<Difference> differences =
-          later == null
-              ? snapshots.diff(directory, name)
-              : snapshots.diff(directory, name, later)) {
-        differences.forEachOrdered(difference -> add(listing, difference));
+      try (Stream<SnapshotChange> changes = changes(snapshots)) {
+        changes.forEachOrdered(change -> add(listing, change));
       }
       listing.finish();
       return ExitCode.DONE;
     }
 
-    private static void add(Listing listing, Difference difference) {
-      String path = difference.path().isEmpty() ? "." : difference.path();
+    private Stream<SnapshotChange> changes(Snapshots snapshots) {
+      if (renames) {
+        return later == null
+            ? snapshots.changes(directory, name)
+            : snapshots.changes(directory, name, later);
+      }
+      Stream<Difference> byPath =
+          later == null ? snapshots.diff(directory, name) : snapshots.diff(directory, name, later);
+      return byPath.map(
+          one ->
+              new SnapshotChange(
+                  SnapshotChange.Kind.valueOf(one.kind().name()),
+                  one.path(),
+                  one.directory(),
+                  Optional.empty()));
+    }
+
+    private static void add(Listing listing, SnapshotChange change) {
+      String path = change.path().isEmpty() ? "." : change.path();
+      String slash = change.directory() ? "/" : "";
+      var object =
+          Json.object(
+              "change", change.kind().name().toLowerCase(Locale.ROOT),
+              "path", path,
+              "folder", change.directory());
+      change.formerPath().ifPresent(former -> object.put("from", former));
       listing.add(
           path,
-          Json.object(
-              "change", difference.kind().name().toLowerCase(Locale.ROOT),
-              "path", path,
-              "folder", difference.directory()),
-          switch (difference.kind()) {
+          object,
+          switch (change.kind()) {
             case CREATED -> "+";
             case DELETED -> "-";
             case MODIFIED -> "M";
+            case RENAMED -> "R";
           },
-          difference.directory() ? path + "/" : path);
+          change.formerPath().map(former -> former + slash + " -> ").orElse("") + path + slash);
     }
   }
 

@@ -54,6 +54,38 @@ class SnapshotCommandsTest {
   }
 
   @Test
+  void diffFollowsRenames() {
+    List.of("dir/changed", "dir/gone", "dir/same", "old/kept", "old/lost", "replaced")
+        .forEach(name -> put("/moves/" + name, name));
+    ok("snapshot create /moves 1");
+    ok("mv /moves/dir /moves/moved");
+    ok("chmod 600 /moves/moved/changed");
+    put("/moves/new/other", "");
+    ok("mv /moves/old/kept /moves/new/kept");
+    ok("rm -r --yes /moves/old /moves/moved/gone");
+    put("/moves/replaced", "again");
+    String withLive = ok("snapshot diff /moves 1 --renames").out();
+    assertThat(withLive.lines())
+        .containsExactly(
+            "R  dir/ -> moved/",
+            "M  moved/changed",
+            "-  dir/gone",
+            "+  new/",
+            "R  old/kept -> new/kept",
+            "-  old/",
+            "-  replaced",
+            "+  replaced");
+
+    ok("snapshot create /moves 2");
+    assertThat(ok("snapshot diff /moves 1 2 --renames").out()).isEqualTo(withLive);
+    assertThat(object("snapshot diff /moves 2 1 --renames").get("from").getAsString())
+        .isEqualTo("moved");
+    assertThat(run("snapshot diff /moves 3 --renames").mustBe(3).err()).contains(".snapshot/3");
+    ok("snapshot rm /moves 1");
+    ok("snapshot rm /moves 2");
+  }
+
+  @Test
   void chunkLsShowsThePositionsInTheFileThatWasNamed() {
     put("/repeated/a", "ab");
     client.clone("/repeated/a", "/repeated/b");

@@ -235,7 +235,13 @@ public final class RandomOperations {
   }
 
   private Operation restoreOperation() {
-    ChunkEntry chunk = someEntry().orElse(null);
+    // Few chunks can adopt replicas, so one of those is preferred.
+    ChunkEntry chunk =
+        state.chunksAfter(new ChunkHandle(0), 100).stream()
+            .filter(one -> state.restores().isRestored(one) && !one.sealedForEver())
+            .skip(Math.floorMod(wall, 2))
+            .findFirst()
+            .orElse(someEntry().orElse(null));
     if (chunk == null || random.nextInt(4) == 0) {
       return chunk != null && chunk.handle().value() % 2 == 0
           ? new Operation.AcceptMixedFiles(FilePath.ROOT)

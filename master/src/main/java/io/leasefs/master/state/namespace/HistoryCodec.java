@@ -38,9 +38,10 @@ final class HistoryCodec {
 
   static void readAll(Namespace namespace, StateSource source) {
     namespace.shared.ids.issued = source.number();
+    SharedValues values = new SharedValues();
     for (long left = source.number(); left > 0; left--) {
       var history = new SnapshotHistory(namespace, source.number(), source.number());
-      new HistoryCodec(history).read(source, namespace);
+      new HistoryCodec(history).read(source, namespace, values);
       namespace.shared.load(history);
     }
   }
@@ -57,11 +58,11 @@ final class HistoryCodec {
     snapshot.add(this::writeTables);
   }
 
-  private void read(StateSource source, Namespace namespace) {
+  private void read(StateSource source, Namespace namespace, SharedValues values) {
     long slots = source.number();
     List<List<InodeVersion>> linked = new ArrayList<>();
     for (int slot = 0; slot < slots; slot++) {
-      List<InodeVersion> names = readSlot(source, namespace, slot, slots);
+      List<InodeVersion> names = readSlot(source, namespace, values, slot, slots);
       if (names.size() == 1) {
         history.add(names);
       } else if (names.size() > 1) {
@@ -105,7 +106,7 @@ final class HistoryCodec {
   }
 
   private List<InodeVersion> readSlot(
-      StateSource source, Namespace namespace, int slot, long slots) {
+      StateSource source, Namespace namespace, SharedValues values, int slot, long slots) {
     long count = source.number();
     if (count == 0) {
       return List.of();
@@ -127,7 +128,9 @@ final class HistoryCodec {
     }
     names.getFirst().slot = slot;
     while (names.size() < count) {
-      var link = new InodeVersion(history, stored, origin, source.number(), source.bytes(), from);
+      long directory = source.number();
+      byte[] name = sharedName(namespace, values, directory, source.bytes());
+      var link = new InodeVersion(history, stored, origin, directory, name, from);
       link.slot = (int) source.number();
       if (link.slot <= slot || link.slot >= slots) {
         throw new IllegalStateException("inode " + copy + " has a name in slot " + link.slot);
@@ -139,6 +142,15 @@ final class HistoryCodec {
       history.lastEnd = Math.max(history.lastEnd, from + duration);
     }
     return names;
+  }
+
+  /** As in a running master, versions share a name with each other and with the live link. */
+  private static byte[] sharedName(
+      Namespace namespace, SharedValues values, long directory, byte[] name) {
+    return namespace.inodes.get(directory) instanceof Inode.Directory live
+            && live.children.get(name) instanceof Inode entry
+        ? entry.name
+        : values.names.share(name);
   }
 
   private void writeTables(StateSink sink) {

@@ -20,6 +20,7 @@ public enum Scenario {
   WRITERS(20_000, ClientScenarios::writers),
   LEASES(30_000, ClientScenarios::leases),
   DELETE(1_000_000, ClientScenarios::delete),
+  SNAPSHOTS(1_000_000, SnapshotScenario::run),
   REPAIR(100_000, ServerScenarios::repair),
   DENSE(4_000_000, ServerScenarios::dense),
   STRIPES(100_000, ServerScenarios::stripes),
