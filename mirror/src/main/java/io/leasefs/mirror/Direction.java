@@ -58,7 +58,7 @@ record Direction(Side source, Side standby) {
     }
     Round round = commonRound(source, standby);
     return source
-        .step(new MirrorStep.Grant(round, Progress.NONE, standby.state().leaseNanos(), List.of(), 0))
+        .step(new MirrorStep.Grant(round, Progress.NONE, source.state().leaseNanos(), List.of(), 0))
         .thenApply(_ -> this);
   }
 

@@ -28,7 +28,7 @@ final class Rollback {
                 switch (progress.stage()) {
                   case IDLE -> Async.done();
                   case DIVERGED -> keepChangesOfUsers().thenCompose(_ -> begin(progress));
-                  case COPYING -> begin(progress);
+                  case SWITCHED, COPYING -> begin(progress);
                   case ROLLING_BACK -> finish(progress);
                 });
   }

@@ -3,6 +3,7 @@ package io.leasefs.mirror;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.SendTime;
 import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorApi.Ticket;
@@ -59,7 +60,7 @@ final class Rounds {
 
   /**
    * Drops a round that has now failed twice, unless a cluster is down or a step is in doubt. A new
-   * token fences the writes that it has left unanswered.
+   * admission closes the files that it has left open.
    */
   private CompletableFuture<Void> giveUp(Throwable failure) {
     String cause = String.valueOf(Futures.failureOf(failure).getMessage());
@@ -168,7 +169,7 @@ final class Rounds {
         .thenRun(
             () -> {
               if (!start.tickets.isEmpty()) {
-                lateTickets.granted(source, start.nanos);
+                lateTickets.granted(source, new SendTime(start.nanos, sent.takenMillis()));
               }
             });
   }

@@ -18,6 +18,7 @@ import java.util.List;
  */
 record StandbyProgress(Stage stage, Phase phase, String snapshot, long takenMillis) {
   static final StandbyProgress DIVERGED = new StandbyProgress(Stage.DIVERGED, Phase.DETACH, "", 0);
+  static final StandbyProgress SWITCHED = new StandbyProgress(Stage.SWITCHED, Phase.DETACH, "", 0);
   private static final StandbyProgress IDLE = new StandbyProgress(Stage.IDLE, Phase.DETACH, "", 0);
 
   enum Stage {
@@ -25,6 +26,8 @@ record StandbyProgress(Stage stage, Phase phase, String snapshot, long takenMill
     IDLE,
     /** It may hold changes by users, which exist nowhere else. */
     DIVERGED,
+    /** It was frozen for the last round, but closing a file may have changed its time since. */
+    SWITCHED,
     /** It holds part of the next round. */
     COPYING,
     /** It is on its way back to the last round. */

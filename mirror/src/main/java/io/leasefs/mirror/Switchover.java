@@ -1,6 +1,5 @@
 package io.leasefs.mirror;
 
-import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.common.api.MirrorApi.State;
 import io.leasefs.common.api.MirrorStep;
 import java.util.concurrent.CompletableFuture;
@@ -36,7 +35,7 @@ final class Switchover {
 
   private CompletableFuture<Void> demote() {
     State frozen = source.state();
-    return source.step(new MirrorStep.Demote(frozen.epoch() + 1, frozen.lastRound(), Progress.NONE));
+    return source.step(new MirrorStep.Demote(frozen.epoch() + 1, frozen.lastRound(), StandbyProgress.SWITCHED.pinning()));
   }
 
   /** Takes a new token first, so that a delayed demotion cannot follow new writes. */

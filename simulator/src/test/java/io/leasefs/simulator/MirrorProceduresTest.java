@@ -251,6 +251,22 @@ class MirrorProceduresTest {
   }
 
   @Test
+  void suspendedMirrorDoesNotExtendTheLease() {
+    Program service = service(OPTIONS.withMaxLag(Duration.ofSeconds(60)));
+    script.sites.cutOff(script.dr.world);
+    script.main.pass(5 * SECOND);
+    service.process.host().suspend();
+    script.main.pass(35 * SECOND);
+    service.process.host().thaw();
+    script.main.world.kill(script.main.world.masters().first());
+    script.main.restartMaster();
+
+    script.main.pass(20 * SECOND);
+
+    assertReadOnly(mainUser);
+  }
+
+  @Test
   void siteLeaseStaysOnUntilItIsTurnedOff() {
     script.await(new Program(OPTIONS.withMaxLag(Duration.ofSeconds(60))).once());
     script.await(new Program(MirrorOptions.DEFAULT).once());
