@@ -1,0 +1,169 @@
+package io.leasefs.simulator;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.reflect.Reflection;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.mirror.tree.ClusterFiles;
+import io.leasefs.mirror.tree.TreeComparison;
+import io.leasefs.mirror.tree.TreeTransfer;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+
+/** Runs transfers from one simulated cluster to another, each run in a process of its own. */
+final class TransferScript implements AutoCloseable {
+  final TwoSiteScript sites;
+  final ScriptedTree source;
+  final ScriptedTree standby;
+
+  /** The newest snapshot of the source that has been copied. */
+  Optional<String> base = Optional.empty();
+
+  long bytesPerSecond;
+
+  TransferScript(long seed) {
+    sites = new TwoSiteScript(seed);
+    source = new ScriptedTree(sites, sites.main);
+    standby = new ScriptedTree(sites, sites.dr);
+  }
+
+  /** The job that copies the source as it is now. */
+  Job nextRound() {
+    Optional<String> from = base;
+    base = Optional.of(source.snapshot());
+    return new Job(from, base.get(), false);
+  }
+
+  /** The job that takes the standby back to one of its snapshots. */
+  Job rollbackTo(String snapshot) {
+    return new Job(Optional.of(standby.snapshot()), snapshot, true);
+  }
+
+  /** Runs a whole round, and checks its result. */
+  Run round() {
+    Run run = nextRound().finish();
+    assertEqual();
+    return run;
+  }
+
+  void assertEqual() {
+    assertThat(standby.describe()).containsExactlyElementsOf(source.describe());
+    assertThat(mismatches(false)).isEmpty();
+    assertThat(standby.ask(MasterApi::trash)).isEmpty();
+  }
+
+  List<String> mismatches(boolean readData) {
+    List<String> found = new ArrayList<>();
+    sites.await(
+        TreeComparison.run(
+            source.files,
+            ScriptedTree.ROOT,
+            standby.files,
+            ScriptedTree.ROOT,
+            readData,
+            mismatch -> found.add(mismatch.path() + " " + mismatch.kind())));
+    return found;
+  }
+
+  @Override
+  public void close() {
+    sites.close();
+  }
+
+  /** A job with its saved phase. */
+  final class Job {
+    private final TreeTransfer.Job job;
+    private final boolean local;
+    private TreeTransfer.Phase phase = TreeTransfer.Phase.DETACH;
+
+    private Job(Optional<String> from, String to, boolean local) {
+      this.job = new TreeTransfer.Job(ScriptedTree.ROOT, from, to, ScriptedTree.ROOT);
+      this.local = local;
+    }
+
+    Run start() {
+      return new Run(this);
+    }
+
+    Run finish() {
+      Run run = start();
+      sites.await(run.result);
+      run.loggedRequests =
+          sites.await(run.router.change("count", (_, next) -> completedFuture(next.sequence() - 1)));
+      sites.sites.kill(run.process.host());
+      return run;
+    }
+  }
+
+  /** One run of a job. */
+  final class Run {
+    final SimulatedProcess process = sites.sharedProcess();
+    final TreeTransfer transfer;
+    final CompletableFuture<Void> result;
+
+    /** The calls to both clusters, before batching. */
+    int calls;
+
+    /** The requests that the standby's master has logged, once the run has finished. */
+    long loggedRequests;
+
+    private final MasterRouter router;
+
+    private Run(Job of) {
+      ClusterFiles target = files(sites.dr);
+      router = target.router();
+      transfer =
+          of.local
+              ? TreeTransfer.within(target, of.job)
+              : TreeTransfer.between(files(sites.main), target, of.job, bytesPerSecond);
+      result =
+          transfer.run(
+              of.phase,
+              phase -> {
+                of.phase = phase;
+                return completedFuture(true);
+              });
+    }
+
+    private ClusterFiles files(Script site) {
+      ClusterFiles files = sites.client(site, process).stack.newClusterFiles();
+      return Reflection.newProxy(
+          ClusterFiles.class,
+          (_, method, arguments) -> {
+            calls++;
+            return method.invoke(files, arguments);
+          });
+    }
+
+    long bytesSent() {
+      return transfer.totals().bytesSent();
+    }
+
+    void runUntil(BooleanSupplier condition) {
+      sites.main.until(
+          120 * Script.SECOND, "progress", () -> result.isDone() || condition.getAsBoolean());
+      if (result.isDone()) {
+        result.join();
+      }
+    }
+
+    /** Also lets its last requests arrive, which a mirror would fence off. */
+    void kill() {
+      sites.sites.kill(process.host());
+      sites.main.pass(50 * Script.MILLI);
+    }
+
+    void cancel() {
+      transfer.cancel();
+      Optional<Throwable> failure = sites.await(result.handle((_, why) -> Optional.ofNullable(why)));
+      failure.ifPresent(why -> assertThat(why).hasMessageContaining("cancelled"));
+      kill();
+    }
+  }
+}

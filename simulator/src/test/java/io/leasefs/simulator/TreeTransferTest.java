@@ -1,0 +1,289 @@
+package io.leasefs.simulator;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.client.file.Descriptor;
+import io.leasefs.client.write.overwrite.AsyncEditor;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.checksum.Crc32c;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
+import io.leasefs.mirror.tree.TreeTransfer;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What a transfer sends and keeps, and what the comparison of trees finds. */
+class TreeTransferTest {
+  private static final int CHUNK = 128 << 10;
+
+  @AutoClose private final TransferScript script = new TransferScript(1);
+  private final ScriptedTree source = script.source;
+  private final ScriptedTree standby = script.standby;
+
+  @Test
+  void renamesAndLinksSendNoData() {
+    source.mkdirs("outer/inner");
+    source.mkdirs("doomed");
+    List.of("a", "b", "c", "outer/inner/f", "doomed/f").forEach(name -> source.put(name, 100));
+    assertThat(script.round().bytesSent()).isEqualTo(500);
+
+    source.rename("a", "t");
+    source.rename("b", "a");
+    source.rename("c", "b");
+    source.rename("t", "c");
+    source.rename("outer/inner", "inner");
+    source.rename("outer", "inner/outer");
+    source.mkdirs("new");
+    source.rename("doomed/f", "new/f");
+    source.delete("doomed");
+    source.link("inner/f", "doomed");
+
+    assertThat(script.round().transfer.totals()).isEqualTo(new TreeTransfer.Totals(0, 0, 6, 6, 1));
+  }
+
+  @Test
+  void onlyChangedChunksAreSentEvenAfterARename() {
+    source.create("f", 5, CHUNK);
+    script.round();
+
+    source.rename("f", "g");
+    source.link("g", "h");
+    source.write("g", CHUNK + 5, 1);
+    assertThat(script.round().bytesSent()).isEqualTo(CHUNK);
+
+    source.resize("g", 4 * CHUNK);
+    assertThat(script.round().bytesSent()).isZero();
+
+    source.write("g", Descriptor.APPEND, 10);
+    assertThat(script.round().bytesSent()).isEqualTo(10);
+  }
+
+  @Test
+  void smallFilesTravelInBatchesAndUnchangedOnesCostNothing() {
+    for (int i = 0; i < 200; i++) {
+      source.mkdirs("d" + i % 10);
+      source.put("d" + i % 10 + "/f" + i, 10);
+    }
+    assertThat(script.round().loggedRequests).isLessThan(50);
+
+    source.put("d3/f3", 20);
+    source.rename("d4", "moved");
+    assertThat(script.round().calls).isLessThan(40);
+
+    TransferScript.Run idle = script.round();
+    assertThat(idle.calls).isLessThan(10);
+    assertThat(idle.loggedRequests).isZero();
+  }
+
+  @Test
+  void holesAreNotSent() {
+    source.put("sparse", 0);
+    source.resize("sparse", 1L << 30);
+    source.write("sparse", (500 << 20) + 300_000, 10);
+
+    assertThat(script.nextRound().finish().bytesSent()).isBetween(10L, 128L << 10);
+
+    assertThat(standby.stat("sparse").details().holeBytes()).hasValue(1023L << 20);
+    assertThat(script.mismatches(true)).isEmpty();
+  }
+
+  @Test
+  void aKilledRunContinuesWithinAFileAtTheLimitedRate() {
+    source.put("finished", CHUNK);
+    source.create("large", 16, CHUNK);
+    script.bytesPerSecond = 2 * CHUNK;
+    TransferScript.Job job = script.nextRound();
+    long start = script.sites.main.loop.now();
+
+    TransferScript.Run first = job.start();
+    first.runUntil(() -> first.bytesSent() >= 12 * CHUNK);
+    assertThat((script.sites.main.loop.now() - start) / Script.MILLI).isBetween(5_900L, 6_500L);
+    assertThat(first.transfer.totals().bytesLeft()).isEqualTo(5 * CHUNK);
+    first.kill();
+
+    assertThat(job.finish().bytesSent()).isBetween(5L * CHUNK, 6L * CHUNK);
+    script.assertEqual();
+  }
+
+  @Test
+  void cancellingDoesNotWaitForTheRateLimit() {
+    source.create("f", 3, CHUNK);
+    script.bytesPerSecond = 1;
+    TransferScript.Run run = script.nextRound().start();
+    script.sites.main.pass(Script.SECOND);
+
+    run.transfer.cancel();
+
+    assertThat(script.sites.failureOf(run.result).code()).isEqualTo(ErrorCode.BUSY);
+    assertThat(standby.entries().values()).allMatch(file -> file.openWriters() == 0);
+  }
+
+  @Test
+  void aCopyWithAWrongChecksumIsSentAgainUnderAllItsNames() {
+    source.create("f", 3, CHUNK);
+    source.link("f", "g");
+    script.round();
+    standby.write("f", 0, 10);
+
+    source.write("f", CHUNK, 10);
+
+    assertThat(script.round().bytesSent()).isEqualTo(CHUNK + 3 * CHUNK);
+  }
+
+  @Test
+  void aChangeThatKeepsTimeLengthAndChecksumIsSent() {
+    source.put("f", 0);
+    writePageWithItsChecksum();
+    script.round();
+
+    writePageWithItsChecksum();
+
+    assertThat(script.mismatches(false)).isEmpty();
+    assertThat(script.mismatches(true)).containsExactly("f CONTENT");
+    script.round();
+  }
+
+  private void writePageWithItsChecksum() {
+    ByteBuffer page = source.bytes(100).order(ByteOrder.LITTLE_ENDIAN);
+    page.putInt(96, Crc32c.of(page.slice(0, 96)));
+    source.edit("f", file -> file.write(0, page));
+    source.setModified("f", Instant.EPOCH);
+  }
+
+  @Test
+  void aFirstCopyKeepsFinishedFilesButNotTheirOldLinks() {
+    source.put("a", 100);
+    source.put("b", 100);
+    source.link("a", "extra");
+    script.round();
+    source.delete("extra");
+    source.link("b", "extra");
+
+    script.base = Optional.empty();
+
+    assertThat(script.round().bytesSent()).isZero();
+  }
+
+  @Test
+  void s3MetadataIsValidOnTheCopyExactlyIfItIsOnTheOriginal() {
+    for (String name : List.of("valid", "outdated")) {
+      source.create(name, 3, CHUNK);
+      source.setXattr(name, "s3.object", "content=0/" + 3 * CHUNK + "\netag=1");
+    }
+    for (int round = 0; round < 2; round++) {
+      source.write("outdated", 0, 1);
+      source.write("valid", 0, 1);
+      source.setXattr("valid", "s3.object", validMetadata(source.stat("valid")));
+
+      script.nextRound().finish();
+
+      assertThat(hasValidMetadata(standby.stat("valid"))).isTrue();
+      assertThat(hasValidMetadata(standby.stat("outdated"))).isFalse();
+      assertThat(script.mismatches(false)).isEmpty();
+    }
+  }
+
+  private static String validMetadata(FileStatus file) {
+    return "content=" + file.details().contentVersion() + "/" + file.lengthBytes() + "\netag=1";
+  }
+
+  private static boolean hasValidMetadata(FileStatus file) {
+    byte[] stored = file.details().xattrs().get("s3.object").orElseThrow();
+    return new String(stored, ISO_8859_1).equals(validMetadata(file));
+  }
+
+  @Test
+  @Tag("slow")
+  void aFileKeepsTheMostNamesThatItCanHave() {
+    source.mkdirs("d");
+    source.put("d/0", 10);
+    for (int i = 1; i < PathChange.CreateLink.MAX_NAMES; i++) {
+      source.link("d/0", "d/" + i);
+    }
+
+    assertThat(script.round().bytesSent()).isEqualTo(10);
+  }
+
+  @Test
+  void aStandbyThatHasFilledItsQuotaCanBeRolledBack() {
+    source.create("f", 3, CHUNK);
+    script.round();
+    String complete = standby.snapshot();
+    List<String> expected = standby.describe();
+    standby.write("f", 0, 1);
+    standby.put("new", 0);
+    TransferScript.Job rollback = script.rollbackTo(complete);
+    standby.change("", new PathChange.SetQuota(new Quota(3 * CHUNK, 2)));
+
+    assertThat(rollback.finish().bytesSent()).isZero();
+
+    assertThat(standby.describe()).isEqualTo(expected);
+  }
+
+  @Test
+  void aCopyWithAFencingTokenIsReplaced() {
+    source.create("f", 3, CHUNK);
+    script.round();
+    AsyncEditor fenced =
+        script.sites.await(
+            AsyncEditor.open(
+                standby.files.edges(),
+                standby.files.router().forSpareClient(),
+                ScriptedTree.path("f"),
+                7,
+                Script.SECOND));
+    script.sites.await(fenced.close());
+
+    source.write("f", 0, 1);
+
+    assertThat(script.round().bytesSent()).isEqualTo(3 * CHUNK);
+  }
+
+  @Test
+  void theComparisonNamesEachKindOfDifference() {
+    List.of("deleted", "type", "content", "owner", "mode", "read", "xattr", "links")
+        .forEach(name -> source.put(name, 10));
+    source.change("symlink", new PathChange.CreateSymlink("here"));
+    script.round();
+
+    source.put("new", 0);
+    source.delete("deleted");
+    source.delete("type");
+    source.mkdirs("type");
+    source.write("content", 0, 10);
+    source.change("owner", new PathChange.SetOwner(Optional.empty(), Optional.of("staff")));
+    source.setMode("mode", 0600);
+    var accessed = new ExactTimes(Optional.of(Instant.ofEpochSecond(1, 1)), Optional.empty());
+    source.change("read", new PathChange.SetTimes(accessed));
+    source.setXattr("xattr", "user.x", "1");
+    source.link("links", "type/link");
+    source.delete("symlink");
+    source.change("symlink", new PathChange.CreateSymlink("there"));
+
+    assertThat(script.mismatches(false))
+        .containsExactlyInAnyOrder(
+            ". TIMES",
+            "new MISSING",
+            "deleted EXTRA",
+            "type TYPE",
+            "content CONTENT",
+            "content TIMES",
+            "owner OWNER",
+            "mode MODE",
+            "read TIMES",
+            "xattr XATTRS",
+            "links HARD_LINKS",
+            "symlink LINK_TARGET",
+            "symlink TIMES");
+    script.round();
+  }
+}
