@@ -81,6 +81,7 @@ s3:
 mirror:
   # One pod for each entry. A path begins with the cluster, "here" or "peer". For example:
   #   data: {source: "peer:/data", standby: "here:/data", every: 1m, maxLag: 10m, bwlimit: 50MiB}
+  # To turn the site lease off again, set maxLag to 0s. Removing the key keeps the lease.
   directories: {}
   peer:
     # The other cluster's masters, as HOST:PORT. The pods must also reach its chunkservers.

@@ -6,7 +6,7 @@ import { link } from "./store.js";
 import { badge, card, div, meter, table } from "./widgets.js";
 
 /** A running mirror reports every second. */
-const SILENT_NANOS = 30e9;
+const SILENT_NANOS = 10e9;
 
 /** @param {Mirror} mirror */
 function role({ state, writable }) {

@@ -123,7 +123,10 @@ final class ClusterSummary {
     }
     problems.addAll(leader.expiry().problems());
     problems.addAll(leader.schedules().problems());
-    leader.mirrors().statuses().forEach(mirror -> problems.addAll(MirrorProblems.of(mirror)));
+    leader.mirrors().statuses().stream()
+        .flatMap(mirror -> MirrorProblems.of(mirror).stream())
+        .distinct() // Both sides may be in this cluster.
+        .forEach(problems::add);
     return problems;
   }
 

@@ -286,7 +286,7 @@ public final class ClusterMetrics {
   /** Every user may read the metrics, so the directory is not a tag. */
   private static Tags tags(MirrorApi.Status mirror) {
     MirrorApi.State state = mirror.state();
-    return Tags.of("pair", state.pair(), "role", state.role().name().toLowerCase(Locale.ROOT));
+    return Tags.of("pair", state.pair(), "side", state.role().name().toLowerCase(Locale.ROOT));
   }
 
   private void family(
