@@ -60,11 +60,10 @@ final class FileContents {
     if (entry.counterpart().isEmpty()) {
       return chunks.thenCompose(now -> isFinished(now, copy));
     }
-    return chunks
-        .thenCombine(
-            source.sealedChunks(entry.counterpart().get().path()),
-            (now, base) -> updateFrom(base, now, copy, share))
-        .thenCompose(updated -> updated);
+    return Steps.afterBoth(
+        source.sealedChunks(entry.counterpart().get().path()),
+        chunks,
+        (base, now) -> updateFrom(base, now, copy, share));
   }
 
   private CompletableFuture<Boolean> updateFrom(

@@ -49,7 +49,7 @@ final class RangeCopy {
   private final Counters.Share share;
 
   /** Completes when the writes of all pieces so far have begun. */
-  private CompletableFuture<?> begun = done();
+  private CompletableFuture<Void> begun = done();
 
   /** Completes when they have ended. */
   private CompletableFuture<Void> written = done();
@@ -185,15 +185,17 @@ final class RangeCopy {
   /** Reads may end in any order, but each write begins after that of the previous piece. */
   private CompletableFuture<Void> sendPiece(DataRange piece, Writer writer) {
     var read = new CompletableFuture<ByteBuffer>();
-    CompletableFuture<CompletableFuture<Void>> write =
-        read.thenCombine(begun, (bytes, _) -> writer.write(piece.start(), bytes));
-    begun = write;
+    var ended = new CompletableFuture<Void>();
+    CompletableFuture<Void> started =
+        read.thenAcceptBoth(
+            begun, (bytes, _) -> Futures.pass(writer.write(piece.start(), bytes), ended));
+    begun = started;
     CompletableFuture<Void> moved =
         throttle.move(
             piece,
             () -> {
               Futures.pass(source.read(reader, piece), read);
-              return write.thenCompose(running -> running);
+              return started.thenCompose(_ -> ended);
             });
     Futures.onDone(moved, _ -> share.sent(piece.end() - piece.start()), read::completeExceptionally);
     written = CompletableFuture.allOf(written, moved);

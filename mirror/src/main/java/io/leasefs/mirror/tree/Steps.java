@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +47,15 @@ final class Steps {
                 List.of(codes).contains(Futures.failureOf(failure).code())
                     ? completedFuture(Optional.empty())
                     : failedFuture(failure));
+  }
+
+  /** Continues when two requests that run at the same time have both succeeded. */
+  static <T, R> CompletableFuture<R> afterBoth(
+      CompletableFuture<T> one,
+      CompletableFuture<T> other,
+      BiFunction<T, T, CompletableFuture<R>> next) {
+    return CompletableFuture.allOf(one, other)
+        .thenCompose(_ -> next.apply(one.resultNow(), other.resultNow()));
   }
 
   /** Starts a job from any thread. If it has been stopped, it fails with the cause of that. */

@@ -171,15 +171,13 @@ public final class TreeComparison {
     if (original.chunkCount() == 0 && copy.chunkCount() == 0) {
       return completedFuture(true);
     }
-    return originals
-        .sealedChunks(original.path())
-        .thenCombine(
-            copies.sealedChunks(copy.path()),
-            (one, other) ->
-                readData && one.hasChecksumOf(other)
-                    ? hasSameBytes(one, other)
-                    : completedFuture(one.hasChecksumOf(other)))
-        .thenCompose(same -> same);
+    return Steps.afterBoth(
+        originals.sealedChunks(original.path()),
+        copies.sealedChunks(copy.path()),
+        (one, other) ->
+            readData && one.hasChecksumOf(other)
+                ? hasSameBytes(one, other)
+                : completedFuture(one.hasChecksumOf(other)));
   }
 
   private CompletableFuture<Boolean> hasSameBytes(ChunkMap original, ChunkMap copy) {
