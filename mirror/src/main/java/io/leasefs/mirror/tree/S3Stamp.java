@@ -53,7 +53,11 @@ final class S3Stamp {
     Matcher line = STAMP.matcher(new String(xattrs.get(XATTR).orElseThrow(), ISO_8859_1));
     boolean valid =
         line.find() && line.group().equals(stamp(file.details().contentVersion(), file));
-    String value = line.replaceFirst(valid ? stamp(version, file) : OUTDATED);
+    String stamp = stamp(version, file);
+    // A longer version may not fit. Losing the ETag is better than failing every round.
+    boolean kept =
+        valid && xattrs.sizeBytes() + stamp.length() - line.group().length() <= Xattrs.MAX_BYTES;
+    String value = line.replaceFirst(kept ? stamp : OUTDATED);
     return xattrs.with(XATTR, value.getBytes(ISO_8859_1));
   }
 

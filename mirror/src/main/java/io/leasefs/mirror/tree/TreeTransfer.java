@@ -4,6 +4,7 @@ import static io.leasefs.mirror.tree.Steps.done;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.Optional;
@@ -110,7 +111,7 @@ public final class TreeTransfer {
 
   private CompletableFuture<Void> copy(
       FileStatus root, Phase resumeAt, Function<Phase, CompletableFuture<?>> save) {
-    return unusedName(STAGING_PREFIX + Long.toHexString(root.id().value()))
+    return unusedName(root.id(), 0)
         .thenCompose(
             name -> {
               var staging = new Staging(job.target().child(name));
@@ -126,12 +127,13 @@ public final class TreeTransfer {
   }
 
   /** A snapshot may contain the staging directory of another job. */
-  private CompletableFuture<String> unusedName(String name) {
+  private CompletableFuture<String> unusedName(FileId root, int attempt) {
+    String name = STAGING_PREFIX + Long.toHexString(root.value()) + "-" + attempt;
     FilePath oldRoot = job.from().isPresent() ? job.oldRoot() : job.newRoot();
     return source
         .find(job.newRoot().child(name))
         .thenCombine(source.find(oldRoot.child(name)), (now, old) -> now.isEmpty() && old.isEmpty())
-        .thenCompose(unused -> unused ? completedFuture(name) : unusedName(name + "+"));
+        .thenCompose(unused -> unused ? completedFuture(name) : unusedName(root, attempt + 1));
   }
 
   private CompletableFuture<Void> runPhases(
