@@ -108,6 +108,30 @@ public final class DelegationClient {
         });
   }
 
+  /** Like {@link #lendName}, for the absence of a name. */
+  public long lendMissingName(FileId directory, String name) {
+    return monitor.callUnderLock(
+        () -> {
+          DelegationSession session = sessions.latest();
+          return session == null ? 0 : session.lendMissingName(directory, name);
+        });
+  }
+
+  /** An entry of a directory, if its present attributes are known without a request. */
+  public Optional<FileStatus> knownEntry(FileId directory, String name) {
+    return monitor.callUnderLock(
+        () -> {
+          DelegationSession session = sessions.current();
+          Node parent = session == null ? null : session.trees.known(directory);
+          if (parent == null || !parent.plain || parent.children == null) {
+            return Optional.empty();
+          }
+          return Optional.ofNullable(parent.children.get(name))
+              .filter(node -> node.current && !node.shared && !holder.writing.contains(node.id))
+              .map(node -> node.as(parent, name).status());
+        });
+  }
+
   /** Numbers the period for which no other client can have written this file; 0 if one can. */
   public long tenure(FileId file) {
     return monitor.callUnderLock(

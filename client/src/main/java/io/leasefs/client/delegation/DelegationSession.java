@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One session and its delegations. It renews them, and returns one by sending its changes and locks
@@ -123,6 +124,16 @@ final class DelegationSession {
     } else if (current) {
       root = Iterables.getFirst(trees.rootsWithin(entry.path()), null);
     }
+    return lend(root);
+  }
+
+  /** See {@link DelegationClient#lendMissingName}. */
+  long lendMissingName(FileId directory, String name) {
+    Node node = trees.known(directory);
+    return node != null && node.lacks(name) ? lend(node.root()) : 0;
+  }
+
+  private long lend(@Nullable Node root) {
     NameLoans loans = root == null ? null : loansByRoot.get(root.id);
     // A cached name would skip the check of its directory's permissions.
     return loans == null || trees.isRestricted() ? 0 : loans.lend(holder.now(), remainingNanos());

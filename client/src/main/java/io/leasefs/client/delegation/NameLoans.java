@@ -1,14 +1,14 @@
 package io.leasefs.client.delegation;
 
+import io.leasefs.client.meta.LentNames;
+
 /**
  * Lends the names in one delegation to a cache that cannot be invalidated, such as the kernel's. A
  * loan is a short lease: the delegation is not returned before it has run out. Reads no clock.
  */
 final class NameLoans {
-  static final long LOAN_NANOS = 50_000_000L;
-
-  /** The borrower starts to count only when it has received the name. */
-  static final long MARGIN_NANOS = 200_000_000L;
+  static final long LOAN_NANOS = LentNames.LOAN_NANOS;
+  static final long MARGIN_NANOS = LentNames.MARGIN_NANOS;
 
   private static final long HELD_NANOS = LOAN_NANOS + MARGIN_NANOS;
 

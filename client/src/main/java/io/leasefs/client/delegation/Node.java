@@ -150,6 +150,14 @@ final class Node {
     return top;
   }
 
+  /** Whether this is a listed directory that certainly has no such entry. */
+  boolean lacks(String entry) {
+    return plain
+        && children != null
+        && !children.containsKey(entry)
+        && !entry.equals(SnapshotApi.DIRECTORY_NAME);
+  }
+
   /** Whether this entry of the directory holds its snapshots, which only the master knows. */
   boolean keepsSnapshotsIn(String entry) {
     return hasSnapshots && entry.equals(SnapshotApi.DIRECTORY_NAME);

@@ -60,6 +60,7 @@ final class CacheSession {
   // Guarded by this.
   private final NavigableSet<String> sortedPaths = new TreeSet<>();
   private final Map<FileId, FilePath> pathsById = new HashMap<>();
+  private final LentNames lent;
   private long releases;
   private int names;
   private long revocations;
@@ -76,6 +77,7 @@ final class CacheSession {
     this.releases = id.releases();
     this.dropped = dropped;
     this.clock = clock;
+    this.lent = new LentNames(clock.nanos());
     this.renewed = requested;
   }
 
@@ -116,12 +118,37 @@ final class CacheSession {
     return remainingNanos() > 0;
   }
 
+  /** See {@link MetadataCache#lendName}. */
+  synchronized long lendName(FileId directory, FilePath path, Optional<FileId> file) {
+    return leadsTo(path.parent(), Optional.of(directory)) && leadsTo(path, file)
+        ? lent.lend(path, clock.nanos(), remainingNanos())
+        : 0;
+  }
+
+  private boolean leadsTo(FilePath path, Optional<FileId> file) {
+    Entry entry = entries.get(path.text());
+    return entry != null && entry.found().map(FileLayout::file).equals(file);
+  }
+
+  /** How long lent names still need the leases of entries that have been dropped. */
+  synchronized long loanWaitNanos() {
+    return loanWaitNanos(List.of());
+  }
+
+  private long loanWaitNanos(List<FilePath> alsoDropped) {
+    return lent.waitNanos(
+        path -> entries.containsKey(path.text()) && !alsoDropped.contains(path), clock.nanos());
+  }
+
   /** The session as a request for leases must name it. */
   synchronized Caching.Session asking() {
     return new Caching.Session(id.id(), id.client(), id.ttlNanos(), releases);
   }
 
-  /** Drops the entries that are in the way of these changes. Returns null if there are none. */
+  /**
+   * Drops the entries that are in the way of these changes. Returns null if there are none, or if a
+   * lent name needs them. The master then revokes them.
+   */
   synchronized Caching.@Nullable Release release(List<SmallFiles.Change> changes) {
     AffectedPaths affected = new AffectedPaths(changes, pathsById);
     List<FilePath> released =
@@ -130,7 +157,7 @@ final class CacheSession {
             .distinct()
             .limit(Caching.Release.MAX_PATHS)
             .toList();
-    if (releases == 0 || released.isEmpty()) {
+    if (releases == 0 || released.isEmpty() || loanWaitNanos(released) > 0) {
       return null;
     }
     released.forEach(this::remove);
@@ -216,6 +243,7 @@ final class CacheSession {
     Entry entry = entries.remove(path.text());
     if (entry != null) {
       sortedPaths.remove(path.text());
+      lent.leaseEnded(path);
       entry.found().ifPresent(found -> pathsById.remove(found.file(), path));
     }
     dropped.accept(path);

@@ -95,6 +95,16 @@ public final class MetadataCache {
         : 0;
   }
 
+  /**
+   * How long a cache that cannot be invalidated may keep an entry of a directory; 0 if not at all.
+   *
+   * @param file what the path names; empty if it does not exist
+   */
+  public long lendName(FileId directory, FilePath path, Optional<FileId> file) {
+    CacheSession session = current;
+    return session == null ? 0 : session.lendName(directory, path, file);
+  }
+
   /** The cached first page of a file's layout; null unless the path names this file. */
   public @Nullable FileLayout cachedLayout(FilePath path, FileId file) {
     Entry entry = cached(path.text());
@@ -380,7 +390,8 @@ public final class MetadataCache {
           if (renewal.reply().ended()) {
             Futures.ignore(end(session));
           } else {
-            renew(session, session.apply(renewal.reply(), renewal.requested()));
+            long revocations = session.apply(renewal.reply(), renewal.requested());
+            Futures.ignore(afterLoans(session).thenRun(() -> renew(session, revocations)));
           }
         },
         failure -> Futures.ignore(end(session)));
@@ -408,7 +419,22 @@ public final class MetadataCache {
   private CompletableFuture<Void> end(CacheSession session) {
     session.end();
     reset();
-    return router.ask("release of cache leases", master -> master.closeCacheSession(session.id));
+    return afterLoans(session)
+        .thenCompose(
+            over ->
+                router.ask(
+                    "release of cache leases", master -> master.closeCacheSession(session.id)));
+  }
+
+  /** Completes when the master may learn which entries the session has dropped. */
+  private CompletableFuture<Void> afterLoans(CacheSession session) {
+    long wait = session.loanWaitNanos();
+    if (wait == 0) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<Void> over = new CompletableFuture<>();
+    edges.scheduler().after(wait, () -> over.complete(null));
+    return over;
   }
 
   private synchronized void reset() {
