@@ -17,6 +17,7 @@ from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from pathlib import Path
 
 ROUNDS = 15
+LENDING_PAUSE_SECONDS = 5
 FLOCK = "hhqqi4x"
 
 
@@ -25,6 +26,12 @@ def range_lock(file, command, kind, start, length):
     answer = fcntl.fcntl(file, command, struct.pack(FLOCK, kind, os.SEEK_SET, start, length, 0))
     kind, _, start, length, _ = struct.unpack(FLOCK, answer)
     return kind, start, length
+
+
+def use_often(path):
+    """Lets the kernel cache the path's names, or their absence."""
+    for _ in range(40):
+        os.path.exists(path)
 
 
 def insert_rows(path, writer, count):
@@ -73,6 +80,44 @@ class TwoMounts(unittest.TestCase):
             self.assertFalse((self.b / "new").exists())
             (self.a / "d/f").unlink()
             (self.a / "d").rmdir()
+
+    def test_names_in_frequent_use_are_never_stale(self):
+        (self.a / "d").mkdir()
+        (self.a / "link").symlink_to("d")
+        for change, exists in (
+            (lambda: (self.a / "d/e").mkdir(), True),
+            (lambda: (self.a / "d").rename(self.a / "moved"), False),
+            (lambda: ((self.a / "link").unlink(), (self.a / "link").symlink_to("moved")), True),
+        ):
+            use_often(self.b / "link/e")  # Ends the other mount's delegation.
+            time.sleep(LENDING_PAUSE_SECONDS)
+            use_often(self.b / "link/e")
+            change()
+            self.assertEqual((self.b / "link/e").exists(), exists)
+
+    def test_missing_and_listed_names_of_a_delegation_are_never_stale(self):
+        for name in "fgh":
+            (self.b / name).write_bytes(b"")
+        time.sleep(0.3)  # A new delegation lends no names.
+        os.listdir(self.b)
+        self.assertFalse((self.b / "new").exists())
+        (self.a / "f").rename(self.a / "new")
+        os.truncate(self.a / "g", 7)
+        self.assertEqual([(self.b / name).exists() for name in ("f", "new")], [False, True])
+        self.assertEqual(os.stat(self.b / "g").st_size, 7)
+
+    def test_frozen_mount_keeps_no_names(self):
+        (self.a / "d").mkdir()
+        use_often(self.b / "d/missing")
+        os.kill(SECOND_PID, signal.SIGSTOP)
+        with ThreadPoolExecutor() as pool:
+            try:
+                (self.a / "d/missing").mkdir()
+                exists = pool.submit((self.b / "d/missing").exists)
+                time.sleep(0.1)  # The kernel could answer from its cache meanwhile.
+            finally:
+                os.kill(SECOND_PID, signal.SIGCONT)
+            self.assertTrue(exists.result())
 
     def test_unchanged_files_stay_cached_beside_a_writer(self):
         names = [f"data/{n}" for n in range(20)]

@@ -193,6 +193,10 @@ class Calls:
     def stat(self, path: str, follow: bool) -> dict[str, Any]:
         return describe(os.stat(path, follow_symlinks=follow))
 
+    def use_often(self, path: str) -> set[bool]:
+        """Lets the kernel cache the path's names, or their absence."""
+        return {os.path.exists(path) for _ in range(20)}
+
     def fchmod(self, fd: int, mode: str) -> None:
         os.fchmod(self.fds[fd], int(mode, 8))
 

@@ -7,6 +7,7 @@ Programs never meet the other documented differences: they use few links, short 
 attributes, and do not look at st_blocks, at the exact bounds of holes, or at times that come from a clock.
 """
 
+import os
 import stat
 
 from .libc import FALLOCATE_MODES, KEEP_SIZE
@@ -39,6 +40,12 @@ def may_replace_time(process: str, openings: list[Opening]) -> bool:
 def must_see_mode_first(file: File) -> bool:
     """A write removes setuid and setgid bits "only if its mount has seen them", so other mounts call fstat."""
     return bool(file.status().st_mode & (stat.S_ISUID | stat.S_ISGID))
+
+
+def may_take_chown_for_write(call: Step, openings: list[Opening]) -> bool:
+    """Without /proc/PID/syscall, the mount "cannot tell chown(path, -1, -1) from the start of a write"."""
+    arguments = [call.arguments.get(key) for key in ("process", "uid", "gid")]
+    return arguments == ["user", -1, -1] and bool(openings) and not os.path.exists("/proc/self/syscall")
 
 
 def may_link_by_old_mode(call: Step, opening: Opening) -> bool:

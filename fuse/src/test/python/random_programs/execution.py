@@ -183,6 +183,8 @@ class Execution:
         needs_all_writes = removes or call.name in ("truncate", "set_times", "read_file")
         if file and needs_all_writes and not file.is_settled_for(process):
             return
+        if file and differences.may_take_chown_for_write(call, self.state.openings_of(file)):
+            return
         if self.check(process, call) and file:
             if call.name == "truncate":
                 self.state.changed(process, file, buffered=False)

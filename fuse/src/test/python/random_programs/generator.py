@@ -38,7 +38,7 @@ class Generator:
         # A program that leaves out some kinds of steps goes deeper into the others.
         weights = {self._open: 5, self._close: 2, self._read: 7, self._write: 7, self._read_around_write: 5}
         optional = {self._resize: 3, self._copy: 1.5, self._mapping: 6, self._lock: 5, self._descriptor: 4}
-        optional |= {self._race: 3, self._attributes: 6, self._names: 8, self._reopen: 2}
+        optional |= {self._race: 3, self._attributes: 6, self._names: 8, self._reopen: 2, self._look_around_change: 2}
         self.weights = weights | {move: weight * rng.choice([0, 1, 1, 2]) for move, weight in optional.items()}
 
     def program(self) -> Steps:
@@ -233,6 +233,19 @@ class Generator:
             (2, step("listdir", process=process, path=os.path.dirname(old["path"]) or ".")),
         ]
         yield rng.choices([call for _, call in choices], [weight for weight, _ in choices])[0]
+
+    def _look_around_change(self) -> Steps:
+        """Fills the kernel's caches of names, listed attributes and link targets before a change."""
+        change = next(self.rng.choice([self._names, self._names, self._attributes])())
+        process = self._process()
+        paths = [change.arguments[key] for key in ("source", "path") if key in change.arguments]
+        for path in paths:
+            if self.rng.random() < 0.5:
+                yield step("listdir", process=process, path=os.path.dirname(path) or ".")
+            yield step("use_often", process=process, path=path)
+        yield change
+        for path in paths:
+            yield step("stat", process=process, path=path, follow=self.rng.random() < 0.5)
 
     def _flush_other_mount(self, fd: int) -> Steps:
         opening = self.state.fds.get(fd)

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
  * {@link #whenDropped} reports its path. Thread-safe.
  */
 public final class CacheLeases {
-  private final MetadataCache cache;
+  final MetadataCache cache;
   private final MasterCalls masters;
 
   CacheLeases(MetadataCache cache, MasterCalls masters) {

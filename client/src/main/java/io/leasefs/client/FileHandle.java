@@ -36,7 +36,7 @@ public final class FileHandle implements AutoCloseable {
   /** As an offset, the end of the file. An append of up to 1 MiB is atomic. */
   public static final long APPEND = Descriptor.APPEND;
 
-  private final Descriptor descriptor;
+  final Descriptor descriptor;
   private final OpenFile file;
   private final FileStatus status;
   private final StreamBuffers buffers;

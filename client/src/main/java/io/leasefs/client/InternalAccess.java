@@ -4,11 +4,13 @@ import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.SharedMemory;
 import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.delegation.DelegationClient;
-import io.leasefs.client.file.FileContext;
 import io.leasefs.client.delegation.NewEntry;
+import io.leasefs.client.file.FileContext;
 import io.leasefs.client.lock.RangeSession;
+import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.common.model.FileStatus;
+import java.util.concurrent.CompletableFuture;
 
 /** Gives LeaseFS's own modules the parts of a client. Not an API: any release may change it. */
 public final class InternalAccess {
@@ -49,5 +51,14 @@ public final class InternalAccess {
 
   public static RangeSession session(RangeLocks locks) {
     return locks.session();
+  }
+
+  public static MetadataCache cache(CacheLeases leases) {
+    return leases.cache;
+  }
+
+  /** Like {@link FileHandle#closeDuplicate}, without waiting. Dependent actions must not block. */
+  public static CompletableFuture<Void> closeDuplicate(FileHandle handle) {
+    return handle.descriptor.close();
   }
 }

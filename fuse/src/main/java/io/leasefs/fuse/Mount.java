@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
@@ -120,6 +121,11 @@ public final class Mount implements AutoCloseable {
   /** Sends all buffered writes and delayed changes. Fails if any were lost since the last call. */
   public void flush() {
     served.flushAll();
+  }
+
+  /** How many requests of each kind, such as LOOKUP, the kernel has sent. */
+  public Map<String, Long> requestCounts() {
+    return session.requestCounts();
   }
 
   public boolean isMounted() {

@@ -13,10 +13,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.meta.LentNames;
 import io.leasefs.cluster.loopback.KernelStandIn.OpenFile;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
+import io.leasefs.fuse.MountRehearsal;
 import io.leasefs.fuse.fs.ClusterFileSystem;
 import io.leasefs.fuse.fs.LocalOwner;
 import io.leasefs.fuse.kernel.Errno;
@@ -202,6 +205,37 @@ class ClusterFileSystemTest {
   }
 
   @Test
+  void anotherClientsRenameWaitsForALentName() {
+    assertWaitsForTheLoan(() -> client.rename(path + "/sub", path + "/moved", false));
+  }
+
+  /** The kernel would move the name's timeout to the new name, which no lease protects. */
+  @Test
+  void ownRenameWaitsForALentName() {
+    assertWaitsForTheLoan(() -> fs.rename(dir, "sub", dir, "moved", false));
+  }
+
+  private void assertWaitsForTheLoan(Runnable change) {
+    client.mkdirs(path + "/sub");
+    long asked;
+    do {
+      asked = System.nanoTime();
+    } while (fs.lookUp(dir, "sub").nameValid().isZero());
+    change.run();
+    assertThat(System.nanoTime() - asked)
+        .isGreaterThan(LentNames.LOAN_NANOS + LentNames.MARGIN_NANOS);
+  }
+
+  @Test
+  void rehearsalRunsWithoutAKernelAndRemovesItsFiles() {
+    try (var rehearsal =
+        new MountRehearsal(LeaseFsConfig.of(List.of(cluster.masterAddress())), path)) {
+      rehearsal.run(3);
+    }
+    assertThat(client.list(path, "", 1)).isEmpty();
+  }
+
+  @Test
   void createOpensAFileThatAnotherMountMadeUnlessItIsExclusive() {
     long inode = other.put(dir, "f", "old");
     assertThat(mount.errno(() -> mount.create(dir, "f", EXCLUSIVE))).isEqualTo(Errno.EEXIST);
@@ -226,7 +260,7 @@ class ClusterFileSystemTest {
     mount.write(file, 6, "there!");
     assertThat(mount.get(dir, "f")).isEqualTo("hello there!");
     mount.write(file, 0, "H");
-    fs.flush(file.handle(), PROCESS);
+    fs.flush(file.handle(), PROCESS).join();
     assertThat(other.get(dir, "f")).isEqualTo("Hello there!");
 
     mount.write(file, 14, "x");
@@ -364,7 +398,7 @@ class ClusterFileSystemTest {
     assertThat(mount.errno(() -> fs.rename(dir, "source", source, "inner", true)))
         .isEqualTo(Errno.EINVAL);
 
-    fs.remove(target, "f");
+    fs.remove(target, "f").join();
     fs.rename(dir, "source", dir, "target", true);
     assertThat(fs.lookUp(dir, "target").inode()).isEqualTo(source);
     assertThat(mount.errno(() -> fs.rename(dir, "source", dir, "x", true))).isEqualTo(Errno.ENOENT);
@@ -376,7 +410,7 @@ class ClusterFileSystemTest {
     OpenFile second = mount.open(dir, "f", READ);
     String byId = FilePath.ofId(client.stat(path + "/f").id()).text();
     mount.write(first, 0, "a");
-    fs.remove(dir, "f");
+    fs.remove(dir, "f").join();
     assertThat(mount.errno(() -> fs.lookUp(dir, "f"))).isEqualTo(Errno.ENOENT);
     assertThat(names(dir)).containsExactly(".", "..");
 
@@ -393,7 +427,7 @@ class ClusterFileSystemTest {
   void fileThatAnotherMountRemovedStaysReadable() {
     mount.put(dir, "f", "a");
     OpenFile file = mount.open(dir, "f", READ_WRITE);
-    other.fs.remove(dir, "f");
+    other.fs.remove(dir, "f").join();
     assertThat(mount.read(file)).isEqualTo("a");
     assertThat(fs.getAttributes(file.inode()).links()).isZero();
     mount.close(file);
@@ -405,8 +439,8 @@ class ClusterFileSystemTest {
     OpenFile file = mount.open(dir, "f", READ_WRITE);
     client.delete(path, true, true);
     mount.write(file, 1, "lost");
-    assertThat(mount.errno(() -> fs.flush(file.handle(), PROCESS))).isEqualTo(Errno.ESTALE);
-    assertThat(mount.errno(() -> fs.flush(file.handle(), PROCESS))).isEqualTo(Errno.ESTALE);
+    assertThat(mount.errno(() -> fs.flush(file.handle(), PROCESS).join())).isEqualTo(Errno.ESTALE);
+    assertThat(mount.errno(() -> fs.flush(file.handle(), PROCESS).join())).isEqualTo(Errno.ESTALE);
     assertThat(mount.invalidatedContent(file)).contains(file.inode());
     fs.release(file.handle());
   }
@@ -419,7 +453,7 @@ class ClusterFileSystemTest {
     long fifo = fs.makeNode(ME, dir, "d", FIFO | 0600, 0).inode();
     long handle = fs.openDirectory(dir);
     List<Entry> entries = readDirectory(handle, 0, 3);
-    fs.remove(dir, "a");
+    fs.remove(dir, "a").join();
     entries.addAll(readDirectory(handle, entries.getLast().nextOffset(), 100));
     fs.releaseDirectory(handle);
 
@@ -527,7 +561,7 @@ class ClusterFileSystemTest {
         .isEmpty();
     assertThat(other.fs.testLock(there.handle(), flock(FileLock.Type.EXCLUSIVE))).isEmpty();
 
-    fs.flush(here.handle(), PROCESS);
+    fs.flush(here.handle(), PROCESS).join();
     assertThat(other.fs.testLock(there.handle(), overlapping)).isEmpty();
     fs.release(here.handle());
     other.close(there);
@@ -554,7 +588,7 @@ class ClusterFileSystemTest {
 
     assertThat(next.join()).isEqualTo("ew");
     assertThat(other.invalidatedContent(there)).contains(there.inode());
-    other.fs.flush(there.handle(), PROCESS);
+    other.fs.flush(there.handle(), PROCESS).join();
     assertThat(fs.testLock(here.handle(), flock(FileLock.Type.SHARED))).isPresent();
     other.fs.release(there.handle());
     assertThat(fs.testLock(here.handle(), flock(FileLock.Type.SHARED))).isEmpty();
@@ -577,8 +611,8 @@ class ClusterFileSystemTest {
     long file = mount.put(sub, "f", "x");
     assertThat(mount.errno(() -> fs.makeDirectory(ME, dir, "sub", 0755))).isEqualTo(Errno.EEXIST);
     assertThat(mount.errno(() -> fs.makeDirectory(ME, file, "x", 0755))).isEqualTo(Errno.ENOTDIR);
-    assertThat(mount.errno(() -> fs.remove(dir, "sub"))).isEqualTo(Errno.ENOTEMPTY);
-    assertThat(mount.errno(() -> fs.remove(dir, "missing"))).isEqualTo(Errno.ENOENT);
+    assertThat(mount.errno(() -> fs.remove(dir, "sub").join())).isEqualTo(Errno.ENOTEMPTY);
+    assertThat(mount.errno(() -> fs.remove(dir, "missing").join())).isEqualTo(Errno.ENOENT);
     assertThat(mount.errno(() -> mount.create(dir, "n".repeat(256), EXCLUSIVE)))
         .isEqualTo(Errno.ENAMETOOLONG);
 

@@ -150,7 +150,7 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
   }
 
   void close(OpenFile file) {
-    fs.flush(file.handle(), PROCESS);
+    fs.flush(file.handle(), PROCESS).join();
     fs.release(file.handle());
   }
 

@@ -1,15 +1,18 @@
 package io.leasefs.fuse.fs;
 
 import io.leasefs.client.CacheLeases;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.KernelCache;
+import io.leasefs.fuse.kernel.Stat;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Lets the kernel cache attributes while they are leased, and invalidates them before the lease is
@@ -43,11 +46,36 @@ final class AttributeLeases {
   }
 
   /**
-   * Returns how long the kernel may cache an entry's name. It cannot be told to drop one: that
-   * blocks while the directory is being changed, and the change may be waiting for this mount.
+   * Returns how long the kernel may cache an entry's name under a delegation. It cannot be told to
+   * drop one: that blocks while the directory is being changed, and the change may be waiting for
+   * this mount.
    */
   Duration grantName(FileStatus entry) {
     return Duration.ofNanos(delegations.lendName(entry, entry.isDirectory() && isLeased(entry)));
+  }
+
+  /**
+   * Like {@link #grantName}, under cache leases. Those lend no name of a regular file, because an
+   * open may learn the file's new length only from its lookup.
+   */
+  Duration grantLeasedName(Inode directory, FileStatus entry) {
+    return FileTypes.of(entry) == Stat.REGULAR
+        ? Duration.ZERO
+        : lendLeased(directory, entry.path(), Optional.of(entry.id()));
+  }
+
+  /** Returns how long the kernel may remember that a directory has no such entry. */
+  Duration grantMissingName(Inode directory, String name) {
+    long delegated = delegations.lendMissingName(directory.id, name);
+    return delegated > 0
+        ? Duration.ofNanos(delegated)
+        : Lookups.ifPresent(() -> directory.path.child(name))
+            .map(path -> lendLeased(directory, path, Optional.empty()))
+            .orElse(Duration.ZERO);
+  }
+
+  private Duration lendLeased(Inode directory, FilePath path, Optional<FileId> file) {
+    return Duration.ofNanos(InternalAccess.cache(leases).lendName(directory.id, path, file));
   }
 
   /**

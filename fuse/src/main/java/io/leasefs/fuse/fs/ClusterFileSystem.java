@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -87,7 +88,8 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     this.pages = new PageInvalidator(kernel);
     this.openFiles = new OpenFileTable(fs, delegations, lookups, pages);
     this.attributes = new InodeAttributes(fs, lookups, leases, openFiles, owners);
-    this.privileges = new PrivilegeBits(InternalAccess.namespace(fs), lookups, leases, owners);
+    this.privileges =
+        new PrivilegeBits(InternalAccess.namespace(fs), lookups, leases, owners, openFiles);
     this.entries =
         new DirectoryEntries(fs, delegations, inodes, lookups, attributes, openFiles, owners);
     this.exported = new ExportedInodes(fs, delegations, inodes, lookups, attributes);
@@ -130,6 +132,11 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
+  public Optional<Stat> lookUpListed(long parent, String name) {
+    return entries.lookUpListed(inodes.get(parent), name);
+  }
+
+  @Override
   public void forget(long inode, long references) {
     inodes.forget(inode, references);
   }
@@ -143,6 +150,11 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   public Stat setAttributes(long number, Changes changes, int thread) {
     Inode inode = inodes.get(number);
     return attributes.set(inode, privileges.beforeChange(inode, changes, thread));
+  }
+
+  @Override
+  public Changes withoutPrivileges(long inode, Changes changes, Caller caller, int thread) {
+    return privileges.removedBy(inodes.get(inode), changes, caller, thread);
   }
 
   @Override
@@ -184,8 +196,8 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public void remove(long parent, String name) {
-    entries.remove(inodes.get(parent), name);
+  public CompletableFuture<?> remove(long parent, String name) {
+    return entries.remove(inodes.get(parent), name);
   }
 
   @Override
@@ -262,10 +274,15 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public void flush(long number, long lockOwner) {
+  public CompletableFuture<?> flush(long number, long lockOwner) {
     OpenHandle handle = openFiles.get(number);
+    if (handle.file.locks.byOwner.isEmpty()) {
+      return handle.flush();
+    }
+    // Unlocking must follow the writes and may block, so this thread waits.
     try {
-      handle.flush();
+      Waits.change(handle.flush());
+      return PageInvalidator.DONE;
     } finally {
       locks.unlock(handle, new HeldLocks.Owner(FileLock.Family.FCNTL, lockOwner));
       handle.file.locks.descriptorClosed(number);

@@ -8,6 +8,7 @@ import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.delegation.NewEntry;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -23,6 +24,7 @@ import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** Looks up, creates, moves and removes the entries of directories. */
@@ -59,16 +61,33 @@ final class DirectoryEntries {
   /** Starts again if another client removes the file while its attributes are fetched. */
   Stat lookUp(Inode directory, String name) {
     for (int attempt = 1; ; attempt++) {
-      FileStatus status = find(directory, name).orElseThrow(Errno.ENOENT::exception);
+      FileStatus status =
+          find(directory, name).orElseThrow(() -> attributes.missingIn(directory, name));
       Inode inode = reference(directory, status);
       try {
-        return attributes.found(inode, status);
+        return attributes.foundIn(directory, inode, status);
       } catch (RuntimeException failure) {
         inodes.forget(inode.number, 1);
         if (attempt == MAX_ATTEMPTS || !isStale(failure)) {
           throw failure;
         }
       }
+    }
+  }
+
+  /** The page of a listing may be old, so the entry is looked up again. */
+  Optional<Stat> lookUpListed(Inode directory, String name) {
+    Optional<FileStatus> known =
+        delegations.knownEntry(directory.id, name).filter(attributes::suitsListing);
+    if (known.isEmpty()) {
+      return Optional.empty();
+    }
+    Inode inode = reference(directory, known.get());
+    try {
+      return Optional.of(attributes.found(inode, known.get()));
+    } catch (LeaseFsException | ErrnoException leftToLookup) {
+      inodes.forget(inode.number, 1);
+      return Optional.empty();
     }
   }
 
@@ -236,11 +255,16 @@ final class DirectoryEntries {
     return Errors.mapping(ErrorCode.NOT_FOUND, Errno.ENOENT, call);
   }
 
-  void remove(Inode directory, String name) {
+  CompletableFuture<?> remove(Inode directory, String name) {
     FileStatus removed = find(directory, name).orElseThrow(Errno.ENOENT::exception);
-    unlink(
-        removed,
-        () -> orNoEntry(() -> Waits.change(namespace.remove(lookups.status(directory), name))));
+    CompletableFuture<?> removal =
+        orNoEntry(
+            () -> startUnlink(removed, () -> namespace.remove(lookups.status(directory), name)));
+    return removal.exceptionally(
+        thrown -> {
+          LeaseFsException failure = Futures.failureOf(thrown);
+          throw failure.code() == ErrorCode.NOT_FOUND ? Errno.ENOENT.exception() : failure;
+        });
   }
 
   void rename(Inode from, String name, Inode to, String newName, boolean replace) {
@@ -271,17 +295,31 @@ final class DirectoryEntries {
   }
 
   private void unlink(FileStatus status, Runnable removal) {
+    Waits.change(
+        startUnlink(
+            status,
+            () -> {
+              removal.run();
+              return PageInvalidator.DONE;
+            }));
+  }
+
+  private CompletableFuture<?> startUnlink(
+      FileStatus status, Supplier<CompletableFuture<?>> removal) {
     if (status.hasOtherNames()) {
-      removal.run();
-      return;
+      return removal.get();
     }
     Optional<Inode> known = inodes.find(status.id());
     known.ifPresent(inode -> inode.beingRemoved = true);
+    Runnable ended = () -> known.ifPresent(inode -> inode.beingRemoved = false);
     try {
-      openFiles.unlink(status.id(), removal);
-      inodes.find(status.id()).ifPresent(inode -> inode.removedAs = status);
-    } finally {
-      known.ifPresent(inode -> inode.beingRemoved = false);
+      return openFiles
+          .unlink(status.id(), removal)
+          .thenRun(() -> inodes.find(status.id()).ifPresent(inode -> inode.removedAs = status))
+          .whenComplete((_, _) -> ended.run());
+    } catch (RuntimeException failure) {
+      ended.run();
+      throw failure;
     }
   }
 

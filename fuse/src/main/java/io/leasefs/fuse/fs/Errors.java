@@ -4,6 +4,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.ErrnoException;
+import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,6 +16,9 @@ final class Errors {
   private Errors() {}
 
   static Errno errnoOf(Throwable failure) {
+    if (failure instanceof CompletionException && failure.getCause() != null) {
+      return errnoOf(failure.getCause());
+    }
     if (failure instanceof ErrnoException known) {
       return known.errno();
     }

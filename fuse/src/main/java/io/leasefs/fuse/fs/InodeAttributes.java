@@ -64,6 +64,26 @@ final class InodeAttributes {
     return statOf(inode, exact, pending, leases.grantName(status));
   }
 
+  /** Like {@link #found}, for a name in this directory. */
+  Stat foundIn(Inode directory, Inode inode, FileStatus status) {
+    Stat stat = found(inode, status);
+    return stat.nameValid().isPositive()
+        ? stat
+        : stat.withNameValid(leases.grantLeasedName(directory, status));
+  }
+
+  /** Returns the failure of a lookup that has found nothing. */
+  ErrnoException missingIn(Inode directory, String name) {
+    return ErrnoException.missingFor(leases.grantMissingName(directory, name));
+  }
+
+  /** Whether a listing can give the kernel these attributes to keep, and without waiting. */
+  boolean suitsListing(FileStatus status) {
+    return !status.isSparse()
+        && !openFiles.isOpen(status.id())
+        && leases.grantName(status).isPositive();
+  }
+
   Stat created(Inode inode, FileStatus status) {
     return statOf(inode, status, pending(inode), leases.grantName(status));
   }

@@ -16,11 +16,13 @@ import io.leasefs.fuse.kernel.Operations;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -80,6 +82,7 @@ final class OpenFileTable implements AutoCloseable {
       file =
           files.computeIfAbsent(inode.id, _ -> new OpenInode(inode, pagesOf(inode), delegations));
       file.handles++;
+      file.openedForWriting |= flags.write();
     }
     data.readWith(() -> lookups.reader(inode));
     data.writeOnlyAfter(file::whenLocksAreCertain);
@@ -129,14 +132,23 @@ final class OpenFileTable implements AutoCloseable {
     return files.containsKey(id);
   }
 
+  /** Whether the file has been opened for writing, and has been open ever since. */
+  synchronized boolean mayBeWritten(FileId id) {
+    OpenInode file = files.get(id);
+    return file != null && file.openedForWriting;
+  }
+
   void release(OpenHandle handle) {
     handles.remove(handle.number);
     handle.close();
     leave(handle.file);
   }
 
-  /** Runs a change that removes a file's name. If the file is open, it stays usable. */
-  void unlink(FileId id, Runnable removal) {
+  /**
+   * Starts a change that removes a file's name. If the file is open, it stays usable, and this call
+   * waits for the change.
+   */
+  CompletableFuture<?> unlink(FileId id, Supplier<CompletableFuture<?>> removal) {
     OpenInode file;
     synchronized (this) {
       file = files.get(id);
@@ -146,12 +158,12 @@ final class OpenFileTable implements AutoCloseable {
     }
     if (file == null) {
       holds.beforeRemoval(id);
-      removal.run();
-      return;
+      return removal.get();
     }
     try {
       holds.afterRelease(id, () -> hold(file));
-      removal.run();
+      Waits.change(removal.get());
+      return PageInvalidator.DONE;
     } finally {
       leave(file);
     }

@@ -1,6 +1,7 @@
 package io.leasefs.fuse.fs;
 
 import io.leasefs.client.FileHandle;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DataRange;
 import io.leasefs.fuse.kernel.CallingThread;
@@ -8,6 +9,7 @@ import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -196,8 +198,15 @@ final class OpenHandle {
   }
 
   /** Serves one {@code close}. */
-  void flush() {
-    hidingLostBytes(data::closeDuplicate);
+  CompletableFuture<Void> flush() {
+    endSplitAppend();
+    return InternalAccess.closeDuplicate(data)
+        .whenComplete(
+            (_, failure) -> {
+              if (failure != null) {
+                file.pages.discard();
+              }
+            });
   }
 
   void sync() {

@@ -17,6 +17,9 @@ final class OpenInode {
   /** The number of handles. Guarded by {@link OpenFileTable}. */
   int handles;
 
+  /** Whether any of its handles could write. Guarded by {@link OpenFileTable}. */
+  boolean openedForWriting;
+
   /** Whether the master keeps the file for this mount even without a name. */
   volatile boolean held;
 

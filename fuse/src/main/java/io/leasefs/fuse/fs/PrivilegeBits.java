@@ -9,18 +9,21 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.CallingThread;
+import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Removes a file's setuid and setgid bits where a local file system would, and the kernel's FUSE
- * driver does not.
+ * Removes a file's setuid and setgid bits where a local file system would. The mount takes this
+ * task from the kernel, which would otherwise send an extra request before each write and change of
+ * owner.
  *
- * <p>The driver leaves both bits to the mount for some writes that bypass the pages. It also never
- * removes the setgid bit of a file that its group cannot execute. A local file system removes that
- * bit when a user outside the group changes the file's content or owner. The driver only announces
- * such a write, by a request to set no attribute.
+ * <p>The kernel marks the writes, truncations and changes of owner that must remove the bits.
+ * Before other changes of the content, it sends a request to set no attribute.
+ *
+ * <p>The setgid bit of a file that its group cannot execute is a special case. It is removed only
+ * when a user outside the group changes the file's content or owner.
  */
 final class PrivilegeBits {
   private static final int SETUID = 04000;
@@ -30,23 +33,57 @@ final class PrivilegeBits {
   private final Lookups lookups;
   private final AttributeLeases leases;
   private final Owners owners;
+  private final OpenFileTable openFiles;
 
-  PrivilegeBits(NamespaceClient namespace, Lookups lookups, AttributeLeases leases, Owners owners) {
+  PrivilegeBits(
+      NamespaceClient namespace,
+      Lookups lookups,
+      AttributeLeases leases,
+      Owners owners,
+      OpenFileTable openFiles) {
     this.namespace = namespace;
     this.lookups = lookups;
     this.leases = leases;
     this.owners = owners;
+    this.openFiles = openFiles;
   }
 
-  /** Precedes an unprivileged thread's write for which the kernel has removed nothing. */
+  /** Precedes an unprivileged thread's write. */
   void beforeWrite(Inode inode, int thread) {
-    int bits = (inode.shownMode & GROUP_EXECUTE) == 0 ? SETUID : SETUID | SETGID;
-    if ((inode.shownMode & bits) != 0) {
+    int bits = privilegesOf(inode.shownMode);
+    if (bits != 0) {
       remove(inode, bits);
     }
     if (losesUnusedSetgid(inode, thread)) {
       removeUnusedSetgid(inode);
     }
+  }
+
+  /** See {@link Operations#withoutPrivileges}. */
+  Operations.Changes removedBy(
+      Inode inode, Operations.Changes changes, Operations.Caller caller, int thread) {
+    boolean ordinaryTruncation =
+        changes.lengthBytes().isPresent() && privilegesOf(inode.shownMode) == 0;
+    if (inode.isDirectory || changes.mode().isPresent() || ordinaryTruncation) {
+      return changes;
+    }
+    FileStatus status = lookups.status(inode);
+    int bits = privilegesOf(status.mode());
+    if (bits == 0) {
+      return changes;
+    }
+    boolean owns = caller.uid() == 0 || caller.uid() == owners.users.idOf(status.owner());
+    // chown(-1, -1) also sets no attribute, and the kernel lets anybody call it.
+    if (changes.isEmpty()
+        && !owns
+        && (!openFiles.mayBeWritten(inode.id) || CallingThread.isChangingOwner(thread))) {
+      throw Errno.EPERM.exception();
+    }
+    return changes.withMode(status.mode() & ~bits);
+  }
+
+  private static int privilegesOf(int mode) {
+    return mode & ((mode & GROUP_EXECUTE) == 0 ? SETUID : SETUID | SETGID);
   }
 
   /** Precedes a change of attributes, and returns the change to make. */

@@ -28,6 +28,10 @@ public final class CallingThread {
   private static final Set<String> VECTOR_WRITES =
       X86 ? Set.of("20", "296", "328") : Set.of("66", "70", "287");
 
+  /** The numbers of chown and its variants. */
+  private static final Set<String> CHOWNS =
+      X86 ? Set.of("92", "93", "94", "260") : Set.of("54", "55");
+
   private static final int IOVEC_BYTES = 16;
   private static final int MAX_IOVECS = 1024;
   private static final int MAX_ATTEMPTS = 2_000;
@@ -57,6 +61,15 @@ public final class CallingThread {
       return OptionalLong.empty();
     } catch (IOException notPermitted) {
       return OptionalLong.empty();
+    }
+  }
+
+  /** Whether the thread is in a call of chown. False if this process may not trace it. */
+  public static boolean isChangingOwner(int thread) {
+    try {
+      return CHOWNS.contains(systemCall(thread).split(" ", -1)[0]);
+    } catch (IOException notPermitted) {
+      return false;
     }
   }
 

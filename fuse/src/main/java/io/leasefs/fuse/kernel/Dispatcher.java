@@ -7,7 +7,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -15,8 +14,10 @@ import java.util.function.Supplier;
  * Builds libfuse's table of callbacks, each of which decodes a request and calls the file system.
  */
 final class Dispatcher {
-  /** The size of {@code struct fuse_lowlevel_ops} up to {@code lseek}. */
-  static final long TABLE_BYTES = 44L * Long.BYTES;
+  /** The members of {@code struct fuse_lowlevel_ops} up to {@code lseek}. */
+  static final int SLOTS = 44;
+
+  static final long TABLE_BYTES = (long) SLOTS * Long.BYTES;
 
   /** The largest read or write. It is also the largest record, so an append is never split. */
   static final int MAX_IO_BYTES = 1 << 20;
@@ -24,14 +25,8 @@ final class Dispatcher {
   /** The name that the kernel sends for O_TMPFILE. */
   private static final String UNNAMED = "/";
 
-  private static final int CONNECTION_MAX_WRITE = 8;
-  private static final int CONNECTION_CAPABLE = 20;
-  private static final int CONNECTION_WANT = 24;
-  private static final int CONNECTION_TIME_GRANULARITY = 36;
-  private static final int CAP_POSIX_LOCKS = 1 << 1;
-  private static final int CAP_EXPORT_SUPPORT = 1 << 4;
-  private static final int CAP_FLOCK_LOCKS = 1 << 10;
-  private static final int CAP_PARALLEL_DIROPS = 1 << 18;
+  /** The bit of a change of attributes that says that it removes the setuid and setgid bits. */
+  static final int REMOVES_PRIVILEGES = 1 << 10;
 
   private static final int RENAME_NOREPLACE = 1;
   private static final int RENAME_EXCHANGE = 2;
@@ -54,22 +49,24 @@ final class Dispatcher {
   private final OpenFileRequests files;
 
   private Dispatcher(
-      Libfuse fuse, Operations fs, Arena arena, RunningRequests running, Executor waitingThreads) {
+      Libfuse fuse, Operations fs, Arena arena, RunningRequests running, WaitingRequests waiting) {
     this.fuse = fuse;
     this.fs = fs;
     this.arena = arena;
     this.running = running;
-    this.waiting = new WaitingRequests(running, fs, waitingThreads);
+    this.waiting = waiting;
     this.files = new OpenFileRequests(fs, waiting);
     this.table = arena.allocate(TABLE_BYTES, Long.BYTES);
   }
 
   /** Returns the address of a {@code struct fuse_lowlevel_ops} that serves this file system. */
   static long tableOf(
-      Libfuse fuse, Operations fs, Arena arena, RunningRequests running, Executor waitingThreads) {
-    Dispatcher dispatcher = new Dispatcher(fuse, fs, arena, running, waitingThreads);
+      Libfuse fuse, Operations fs, Arena arena, RunningRequests running, WaitingRequests waiting) {
+    Dispatcher dispatcher = new Dispatcher(fuse, fs, arena, running, waiting);
     dispatcher.table.setAtIndex(
-        JAVA_LONG, 0, NativeFunction.pointerTo(arguments -> negotiate(arguments[1]), 2, arena));
+        JAVA_LONG,
+        0,
+        NativeFunction.pointerTo(arguments -> Handshake.configureLibrary(arguments[1]), 2, arena));
     dispatcher.addNames();
     dispatcher.addAttributes();
     dispatcher.addFiles();
@@ -77,21 +74,8 @@ final class Dispatcher {
     return dispatcher.table.address();
   }
 
-  /**
-   * Replaces libfuse's default capabilities. Without asynchronous reads, read-ahead arrives in
-   * order. The kernel keeps the tasks of truncating at open and of clearing setuid bits.
-   */
-  private static void negotiate(long connection) {
-    int capable = NativeMemory.getInt(connection + CONNECTION_CAPABLE);
-    NativeMemory.putInt(
-        connection + CONNECTION_WANT,
-        capable & (CAP_POSIX_LOCKS | CAP_EXPORT_SUPPORT | CAP_FLOCK_LOCKS | CAP_PARALLEL_DIROPS));
-    NativeMemory.putInt(connection + CONNECTION_MAX_WRITE, MAX_IO_BYTES);
-    NativeMemory.putInt(connection + CONNECTION_TIME_GRANULARITY, 1);
-  }
-
   private void addNames() {
-    add(Slot.LOOKUP, r -> show(r, fs.lookUp(r.inode(), r.textAt(2)), stat -> entry(r, stat)));
+    add(Slot.LOOKUP, this::lookUp);
     add(Slot.FORGET, this::forget);
     add(Slot.READLINK, r -> r.replyBytes(fs.readLink(r.inode()).getBytes(UTF_8)));
     add(
@@ -101,14 +85,16 @@ final class Dispatcher {
     add(
         Slot.SYMLINK,
         r -> entry(r, fs.makeSymlink(r.caller(), r.longAt(2), r.textAt(3), r.textAt(1))));
-    addAction(Slot.UNLINK, r -> fs.remove(r.inode(), r.textAt(2)));
-    addAction(Slot.RMDIR, r -> fs.remove(r.inode(), r.textAt(2)));
+    add(Slot.UNLINK, this::remove);
+    add(Slot.RMDIR, this::remove);
     addAction(Slot.RENAME, this::rename);
     add(
         Slot.LINK,
         r -> show(r, fs.link(r.inode(), r.longAt(2), r.textAt(3)), stat -> entry(r, stat)));
     add(Slot.OPENDIR, this::openDirectory);
-    add(Slot.READDIR, this::readDirectory);
+    ListingRequests listings = new ListingRequests(fs);
+    add(Slot.READDIR, listings::read);
+    add(Slot.READDIRPLUS, listings::readWithAttributes);
     addAction(Slot.RELEASEDIR, r -> fs.releaseDirectory(r.handleAt(2)));
     addAction(Slot.FSYNCDIR, r -> fs.syncDirectory(r.inode()));
   }
@@ -151,6 +137,7 @@ final class Dispatcher {
     NativeFunction.Callback callback =
         arguments -> {
           Request request = new Request(fuse, arguments);
+          running.count(slot);
           running.serve(request, () -> handler.handle(request), fs);
         };
     table.setAtIndex(JAVA_LONG, slot.index, NativeFunction.pointerTo(callback, slot.arity, arena));
@@ -179,6 +166,9 @@ final class Dispatcher {
 
   private void setAttributes(Request request) {
     Operations.Changes changes = Structs.getChanges(request.longAt(2), request.intAt(3));
+    if ((request.intAt(3) & REMOVES_PRIVILEGES) != 0 || changes.isEmpty()) {
+      changes = fs.withoutPrivileges(request.inode(), changes, request.caller(), request.thread());
+    }
     Stat stat = fs.setAttributes(request.inode(), changes, request.thread());
     if (changes.lengthBytes().isPresent()) {
       // The kernel suspends write-back until this reply, so an invalidation might never end.
@@ -186,6 +176,21 @@ final class Dispatcher {
     } else {
       show(request, stat, request::replyAttributes);
     }
+  }
+
+  private void lookUp(Request request) {
+    try {
+      show(request, fs.lookUp(request.inode(), request.textAt(2)), stat -> entry(request, stat));
+    } catch (ErrnoException failure) {
+      if (failure.missingFor.isZero()) {
+        throw failure;
+      }
+      request.replyMissing(failure.missingFor);
+    }
+  }
+
+  private void remove(Request request) {
+    waiting.replyAfter(fs.remove(request.inode(), request.textAt(2)), request, request::fail);
   }
 
   private void entry(Request request, Stat stat) {
@@ -216,12 +221,6 @@ final class Dispatcher {
     if (!request.replyOpened(new Operations.Opened(handle, false, false))) {
       fs.releaseDirectory(handle);
     }
-  }
-
-  private void readDirectory(Request request) {
-    request.replyEntries(
-        REPLY_BUFFER.get().get().asSlice(0, Math.min(MAX_IO_BYTES, request.longAt(2))),
-        entries -> fs.readDirectory(request.handleAt(4), request.longAt(3), entries));
   }
 
   private void setXattr(Request request) {

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -40,6 +41,10 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   private static final int BUFFER_STRUCT_BYTES = 64;
   private static final int BUFFER_MEMORY = 16;
   private static final int HEADER_OPCODE = 4;
+  private static final int HEADER_BYTES = 40;
+  private static final int SETATTR_KILL_SUIDGID = 1 << 11;
+  private static final int OPCODE_SETATTR = 4;
+  private static final int OPCODE_INIT = 26;
   private static final int OPCODE_CREATE = 35;
   private static final int OPCODE_TMPFILE = 51;
   private static final int OPCODE_STATX = 52;
@@ -112,7 +117,8 @@ public final class FuseSession implements KernelCache, AutoCloseable {
       vector.setAtIndex(JAVA_LONG, i, memory.allocateFrom(words.get(i)).address());
     }
     MemorySegment arguments = memory.allocateFrom(JAVA_LONG, words.size(), vector.address(), 0);
-    long table = Dispatcher.tableOf(fuse, fs, memory, running, this::startWaiting);
+    var waiting = new WaitingRequests(running, fs, this::startWaiting, this::withReference);
+    long table = Dispatcher.tableOf(fuse, fs, memory, running, waiting);
     long created = fuse.newSession.call(arguments.address(), table, Dispatcher.TABLE_BYTES, 0);
     long path = memory.allocateFrom(mountPoint.toString()).address();
     if (created == 0 || fuse.mount.callForInt(created, path) != 0) {
@@ -132,6 +138,11 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   /** Waits until the file system has been unmounted. */
   public void awaitUnmount() throws InterruptedException {
     ended.await();
+  }
+
+  /** How many requests of each kind, such as LOOKUP, the file system has received. */
+  public Map<String, Long> requestCounts() {
+    return running.counts();
   }
 
   public boolean hasEnded() {
@@ -320,10 +331,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
       if (received > 0) {
         policy.requestBegan();
         addThreadIfNeeded();
-        long header = NativeMemory.getLong(buffer + BUFFER_MEMORY);
-        refuseStatx(header);
-        passTmpfileAsCreate(header);
-        fuse.process.call(session, buffer);
+        process(buffer);
         policy.requestEnded();
       } else if (received != -Errno.EINTR.number) {
         disconnected = received == 0;
@@ -334,6 +342,32 @@ public final class FuseSession implements KernelCache, AutoCloseable {
     }
     policy.remove();
     ended.countDown();
+  }
+
+  private void process(long buffer) {
+    long header = NativeMemory.getLong(buffer + BUFFER_MEMORY);
+    if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_INIT) {
+      ByteBuffer reply = Handshake.takeOver(header);
+      fuse.process.call(session, buffer);
+      var _ = send(reply);
+      return;
+    }
+    refuseStatx(header);
+    passTmpfileAsCreate(header);
+    passRemovalOfPrivileges(header);
+    fuse.process.call(session, buffer);
+  }
+
+  /**
+   * Older versions of libfuse drop this bit. So it is passed as FATTR_CTIME, which the kernel sets
+   * only with its write-back cache.
+   */
+  private static void passRemovalOfPrivileges(long header) {
+    if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_SETATTR) {
+      int bits = NativeMemory.getInt(header + HEADER_BYTES) & ~Dispatcher.REMOVES_PRIVILEGES;
+      int mark = (bits & SETATTR_KILL_SUIDGID) == 0 ? 0 : Dispatcher.REMOVES_PRIVILEGES;
+      NativeMemory.putInt(header + HEADER_BYTES, bits | mark);
+    }
   }
 
   /**

@@ -29,6 +29,7 @@ final class Libfuse {
   final NativeFunction context;
   final NativeFunction interrupted;
   final NativeFunction addEntry;
+  final NativeFunction addEntryWithAttributes;
   final NativeFunction replyError;
   final NativeFunction replyNone;
   final NativeFunction replyEntry;
@@ -55,6 +56,7 @@ final class Libfuse {
     context = new NativeFunction(library, "fuse_req_ctx", 1);
     interrupted = new NativeFunction(library, "fuse_req_interrupted", 1);
     addEntry = new NativeFunction(library, "fuse_add_direntry", 6);
+    addEntryWithAttributes = new NativeFunction(library, "fuse_add_direntry_plus", 6);
     replyError = new NativeFunction(library, "fuse_reply_err", 2);
     replyNone = new NativeFunction(library, "fuse_reply_none", 1);
     replyEntry = new NativeFunction(library, "fuse_reply_entry", 2);

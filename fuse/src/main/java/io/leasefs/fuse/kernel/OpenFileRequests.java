@@ -92,9 +92,14 @@ final class OpenFileRequests {
 
   void flush(Request request) {
     long file = request.longAt(2);
-    if (succeeds(request, () -> fs.flush(Structs.getHandle(file), Structs.getLockOwner(file)))) {
-      request.succeed();
+    CompletableFuture<?> closed;
+    try {
+      closed = fs.flush(Structs.getHandle(file), Structs.getLockOwner(file));
+    } catch (RuntimeException failure) {
+      closed = CompletableFuture.failedFuture(failure);
     }
+    waiting.replyAfter(
+        closed, request, errno -> afterInvalidations(request, () -> request.fail(errno)));
   }
 
   void sync(Request request) {

@@ -6,10 +6,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The requests of the kernel, as Java calls. They arrive on many threads at once and may block. A
  * buffer is valid only during its call. Any exception fails the request with {@link #errnoOf}.
+ *
+ * <p>The most frequent changes return futures, so that the thread which gets the cluster's answer
+ * can reply without waking another. Their dependent actions must not block.
  */
 public interface Operations {
   /** The inode number of the mount's root. */
@@ -30,10 +34,16 @@ public interface Operations {
       OptionalLong modifiedMillis,
       boolean touch,
       ExactTimes times) {
+    public boolean isEmpty() {
+      return !setsOthers() && !touch && times.isEmpty();
+    }
+
     public boolean setsOnlyTimes() {
-      boolean setsOthers =
-          mode.isPresent() || uid.isPresent() || gid.isPresent() || lengthBytes.isPresent();
-      return !setsOthers && (touch || !times.isEmpty());
+      return !setsOthers() && !isEmpty();
+    }
+
+    private boolean setsOthers() {
+      return mode.isPresent() || uid.isPresent() || gid.isPresent() || lengthBytes.isPresent();
     }
 
     public Changes withMode(int newMode) {
@@ -51,8 +61,7 @@ public interface Operations {
    *
    * @param append whether it writes at the end of the file, whatever the offset
    * @param sync whether O_SYNC or O_DSYNC applies
-   * @param unprivileged whether the file must lose its setuid and setgid bits. The kernel leaves
-   *     that to the file system only for some writes that bypass the pages.
+   * @param unprivileged whether the file must lose its setuid and setgid bits
    */
   record WriteCall(boolean append, boolean sync, Route route, boolean unprivileged, int thread) {}
 
@@ -113,6 +122,11 @@ public interface Operations {
    */
   Stat lookUp(long parent, String name);
 
+  /**
+   * Like {@link #lookUp}, for a name in a listing. Empty unless the kernel may cache the result.
+   */
+  Optional<Stat> lookUpListed(long parent, String name);
+
   /** Drops references to an inode. */
   void forget(long inode, long references);
 
@@ -120,6 +134,12 @@ public interface Operations {
 
   /** The thread is the one that makes the call, or 0 if that is unknown. */
   Stat setAttributes(long inode, Changes changes, int thread);
+
+  /**
+   * Adds the removal of the file's setuid and setgid bits to a change that the kernel has marked
+   * for it, or that is empty.
+   */
+  Changes withoutPrivileges(long inode, Changes changes, Caller caller, int thread);
 
   /** Fails unless the access, a sum of 4, 2 and 1, is allowed. */
   void checkAccess(long inode, int access);
@@ -133,7 +153,7 @@ public interface Operations {
   Stat makeSymlink(Caller caller, long parent, String name, String target);
 
   /** Removes a file or an empty directory; the kernel has checked which it is. */
-  void remove(long parent, String name);
+  CompletableFuture<?> remove(long parent, String name);
 
   void rename(long parent, String name, long newParent, String newName, boolean replace);
 
@@ -154,7 +174,7 @@ public interface Operations {
   void write(long handle, long offset, ByteBuffer source, WriteCall call);
 
   /** Called for each {@code close} of a descriptor, whose result it decides. */
-  void flush(long handle, long lockOwner);
+  CompletableFuture<?> flush(long handle, long lockOwner);
 
   void sync(long handle);
 

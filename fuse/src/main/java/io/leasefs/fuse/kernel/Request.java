@@ -3,6 +3,8 @@ package io.leasefs.fuse.kernel;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -13,6 +15,12 @@ import java.util.function.LongUnaryOperator;
  * answer counts, because it frees the request.
  */
 final class Request implements Operations.Waiter {
+  /**
+   * Half of the margin that leases leave between granting a timeout and the kernel's starting it.
+   */
+  private static final long MAX_CACHED_AGE_NANOS = 100_000_000L;
+
+  private final long receivedNanos = System.nanoTime();
   private final Libfuse fuse;
   private final long[] arguments;
   private final long id;
@@ -90,7 +98,7 @@ final class Request implements Operations.Waiter {
 
   /** Returns false if the kernel has abandoned the request, and so took no reference. */
   boolean replyEntry(Stat stat) {
-    return withStruct(at -> Structs.putEntry(at, stat), at -> fuse.replyEntry.call(id, at));
+    return withStruct(at -> Structs.putEntry(at, timely(stat)), at -> fuse.replyEntry.call(id, at));
   }
 
   /** Returns false if the kernel has abandoned the request, and so will not release the file. */
@@ -99,7 +107,7 @@ final class Request implements Operations.Waiter {
       long file = arena.allocate(Structs.MAX_BYTES, Long.BYTES).address();
       Structs.putOpened(file, opened);
       return withStruct(
-          at -> Structs.putEntry(at, stat), at -> fuse.replyCreate.call(id, at, file));
+          at -> Structs.putEntry(at, timely(stat)), at -> fuse.replyCreate.call(id, at, file));
     }
   }
 
@@ -108,12 +116,19 @@ final class Request implements Operations.Waiter {
     return withStruct(at -> Structs.putOpened(at, opened), at -> fuse.replyOpen.call(id, at));
   }
 
+  /** Answers a lookup with ENOENT, which the kernel may remember for this long. */
+  void replyMissing(Duration valid) {
+    withStruct(
+        at -> Structs.putNameValid(at, isLate() ? Duration.ZERO : valid),
+        at -> fuse.replyEntry.call(id, at));
+  }
+
   void replyAttributes(Stat stat) {
     try (Arena arena = Arena.ofConfined()) {
       long at = arena.allocate(Structs.MAX_BYTES, Long.BYTES).address();
       Structs.putStat(at, stat);
       if (claim()) {
-        fuse.replyAttributes(id, at, Structs.validSeconds(stat));
+        fuse.replyAttributes(id, at, Structs.validSeconds(timely(stat)));
       }
     }
   }
@@ -175,6 +190,46 @@ final class Request implements Operations.Waiter {
           });
       replyBytes(buffer, used[0]);
     }
+  }
+
+  /** The entries must fit into the buffer. Returns false if the kernel took no references. */
+  boolean replyListing(MemorySegment buffer, List<ListingRequests.Entry> entries) {
+    long used = putListing(buffer, entries);
+    if (isLate()) {
+      used = putListing(buffer, entries); // The first entries may still have got timeouts.
+    }
+    return claim() && fuse.replyBuffer.callForInt(id, buffer.address(), used) == 0;
+  }
+
+  private long putListing(MemorySegment buffer, List<ListingRequests.Entry> entries) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment struct = arena.allocate(Structs.MAX_BYTES, Long.BYTES);
+      long used = 0;
+      for (ListingRequests.Entry entry : entries) {
+        long at = struct.fill((byte) 0).address();
+        Structs.putBareEntry(at, entry.inode(), entry.type());
+        entry.stat().ifPresent(stat -> Structs.putEntry(at, timely(stat)));
+        long name = arena.allocateFrom(entry.name()).address();
+        used +=
+            fuse.addEntryWithAttributes.call(
+                id,
+                buffer.address() + used,
+                buffer.byteSize() - used,
+                name,
+                at,
+                entry.nextOffset());
+      }
+      return used;
+    }
+  }
+
+  /** After a pause of this process, a timeout could outlast the lease that it was granted under. */
+  private boolean isLate() {
+    return System.nanoTime() - receivedNanos > MAX_CACHED_AGE_NANOS;
+  }
+
+  private Stat timely(Stat stat) {
+    return isLate() ? stat.uncached() : stat;
   }
 
   private synchronized boolean claim() {

@@ -3,7 +3,10 @@ package io.leasefs.fuse.kernel;
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
  * The requests that are being served. It answers those of processes that are being killed, which
@@ -20,6 +23,19 @@ final class RunningRequests {
   private Set<Request> earlier = Set.of();
 
   private volatile boolean refusing;
+  private final AtomicLongArray received = new AtomicLongArray(Dispatcher.SLOTS);
+
+  void count(Slot slot) {
+    received.incrementAndGet(slot.index);
+  }
+
+  Map<String, Long> counts() {
+    Map<String, Long> counts = new TreeMap<>();
+    for (Slot slot : Slot.values()) {
+      counts.put(slot.name(), received.get(slot.index));
+    }
+    return counts;
+  }
 
   /** Runs a handler. It replies last, so one that throws has not replied. */
   void serve(Request request, Runnable handler, Operations fs) {

@@ -35,6 +35,7 @@ enum Slot {
   SETLK(32, 5),
   FLOCK(39, 4),
   FALLOCATE(40, 6),
+  READDIRPLUS(41, 5),
   COPY_FILE_RANGE(42, 9),
   LSEEK(43, 5);
 

@@ -38,6 +38,14 @@ public record Stat(
 
   /** The same attributes, which the kernel may not cache. */
   Stat uncached() {
+    return cachedFor(Duration.ZERO, Duration.ZERO);
+  }
+
+  public Stat withNameValid(Duration name) {
+    return cachedFor(valid, name);
+  }
+
+  private Stat cachedFor(Duration attributes, Duration name) {
     return new Stat(
         inode,
         mode,
@@ -50,7 +58,7 @@ public record Stat(
         accessed,
         modified,
         changedMillis,
-        Duration.ZERO,
-        Duration.ZERO);
+        attributes,
+        name);
   }
 }

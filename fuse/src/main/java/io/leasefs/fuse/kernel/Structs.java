@@ -6,6 +6,7 @@ import static io.leasefs.fuse.kernel.NativeMemory.putInt;
 import static io.leasefs.fuse.kernel.NativeMemory.putLong;
 
 import io.leasefs.common.model.ExactTimes;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -122,7 +123,19 @@ final class Structs {
     putLong(at, stat.inode());
     putStat(at + ENTRY_STAT, stat);
     putLong(at + ENTRY_STAT + STAT_BYTES, Double.doubleToRawLongBits(validSeconds(stat)));
-    double nameSeconds = stat.nameValid().toNanos() / 1e9;
+    putNameValid(at, stat.nameValid());
+  }
+
+  /**
+   * Writes a {@code struct fuse_entry_param} from which a listing takes only the number and type.
+   */
+  static void putBareEntry(long at, long inode, int type) {
+    putType(at + ENTRY_STAT, inode, type);
+  }
+
+  /** Writes the timeout of the name in a {@code struct fuse_entry_param}. */
+  static void putNameValid(long at, Duration valid) {
+    double nameSeconds = valid.toNanos() / 1e9;
     putLong(at + ENTRY_STAT + STAT_BYTES + Double.BYTES, Double.doubleToRawLongBits(nameSeconds));
   }
 

@@ -19,6 +19,7 @@ final class ThreadPolicy {
   private int idle;
   private int permits;
   private boolean saturated;
+  private boolean used;
 
   ThreadPolicy(Semaphore shared) {
     this.shared = shared;
@@ -42,6 +43,7 @@ final class ThreadPolicy {
   }
 
   synchronized void requestBegan() {
+    used = true;
     idle--;
   }
 
@@ -49,10 +51,14 @@ final class ThreadPolicy {
     idle++;
   }
 
-  /** Whether some thread has been idle at all times since the last call. */
+  /**
+   * Whether some thread has been idle at all times since the last call. A mount that is in use
+   * keeps a few threads, because it would start them again at once.
+   */
   synchronized boolean hasHadSurplus() {
-    boolean surplus = !saturated && idle > 1;
+    boolean surplus = !saturated && idle > (used ? GUARANTEED_THREADS : 1);
     saturated = false;
+    used = false;
     return surplus;
   }
 

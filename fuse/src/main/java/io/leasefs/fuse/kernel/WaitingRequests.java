@@ -3,6 +3,7 @@ package io.leasefs.fuse.kernel;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 
 /**
  * Continues the requests that wait for something that needs other requests to be answered: a lock,
@@ -21,14 +22,17 @@ final class WaitingRequests {
   private final RunningRequests running;
   private final Operations fs;
   private final Executor threads;
+  private final Executor inline;
 
   /**
    * @param threads starts a virtual thread for each task
+   * @param inline runs a task on the calling thread, unless the session has been freed
    */
-  WaitingRequests(RunningRequests running, Operations fs, Executor threads) {
+  WaitingRequests(RunningRequests running, Operations fs, Executor threads, Executor inline) {
     this.fs = fs;
     this.running = running;
     this.threads = threads;
+    this.inline = inline;
   }
 
   /** Runs the rest of a request at once if it need not wait, and otherwise when it is ready. */
@@ -46,6 +50,21 @@ final class WaitingRequests {
               running.end(request);
             },
             threads);
+  }
+
+  /** Answers on the thread that completes a change. A reply without data never blocks. */
+  void replyAfter(CompletableFuture<?> change, Request request, Consumer<Errno> failed) {
+    var _ = running.begin(request);
+    var _ =
+        change.whenCompleteAsync(
+            (_, failure) -> {
+              running.serve(
+                  request,
+                  failure == null ? request::succeed : () -> failed.accept(fs.errnoOf(failure)),
+                  fs);
+              running.end(request);
+            },
+            inline);
   }
 
   /** Runs a wait for a lock. Fails with ENOLCK if the heap has no room for another. */

@@ -27,6 +27,21 @@ class ThreadPolicyTest {
     assertThat(saturate(other)).isEqualTo(3);
   }
 
+  @Test
+  void mountInUseKeepsAFewThreads() {
+    for (int i = 0; i < 2; i++) {
+      assertThat(one.tryAdd()).isTrue();
+      one.requestBegan();
+    }
+    one.requestEnded();
+    one.requestEnded();
+    assertThat(one.hasHadSurplus()).isFalse();
+    one.requestBegan();
+    one.requestEnded();
+    assertThat(one.hasHadSurplus()).as("after a request").isFalse();
+    assertThat(one.hasHadSurplus()).as("after none").isTrue();
+  }
+
   private static int saturate(ThreadPolicy policy) {
     int added = 0;
     while (policy.tryAdd()) {
