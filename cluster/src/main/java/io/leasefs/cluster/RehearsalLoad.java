@@ -7,10 +7,7 @@ import io.leasefs.client.FileWriter;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
-import io.leasefs.client.blocking.Waits;
-import io.leasefs.client.delegation.NewEntry;
-import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.FileStatus;
+import io.leasefs.fuse.MountRehearsal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -22,6 +19,7 @@ import java.time.Duration;
 final class RehearsalLoad {
   private static final int ROUNDS = 40;
   private static final int FILES_PER_ROUND = 10;
+  private static final int UNPACKED_PER_ROUND = 40;
   private static final int WRITES_PER_ROUND = 50;
   private static final int PAGE = 4 << 10;
 
@@ -41,7 +39,8 @@ final class RehearsalLoad {
   static void run(String master) {
     LeaseFsConfig config = LeaseFsConfig.of(master);
     try (LeaseFs files = LeaseFs.connect(config);
-        LeaseFs mount = LeaseFs.connect(config.withCache(new CacheOptions("rehearsal", 1_000)))) {
+        LeaseFs mount = LeaseFs.connect(config.withCache(new CacheOptions("rehearsal", 1_000)));
+        MountRehearsal programs = new MountRehearsal(config, "/mounted")) {
       RehearsalLoad load = new RehearsalLoad(files, mount);
       long end = System.nanoTime() + LIMIT.toNanos();
       for (int round = 0; round < ROUNDS && System.nanoTime() - end < 0; round++) {
@@ -49,7 +48,7 @@ final class RehearsalLoad {
         load.changeMetadata(directory);
         load.append(directory + "/log");
         load.overwrite(directory + "/log");
-        load.useDelegation(directory + "/delegated");
+        programs.run(UNPACKED_PER_ROUND);
       }
       files.delete("/load", true, true);
     }
@@ -93,17 +92,6 @@ final class RehearsalLoad {
           handle.sync();
         }
       }
-    }
-  }
-
-  private void useDelegation(String path) {
-    FileStatus directory = mount.mkdirs(path);
-    for (int i = 0; i < FILES_PER_ROUND; i++) {
-      NewEntry entry = NewEntry.openFile(0644, Durability.REPLICATED);
-      try (FileHandle handle = InternalAccess.createFile(mount, directory, "f" + i, entry)) {
-        handle.write(0, ByteBuffer.wrap(page));
-      }
-      Waits.change(InternalAccess.namespace(mount).remove(directory, "f" + i));
     }
   }
 }
