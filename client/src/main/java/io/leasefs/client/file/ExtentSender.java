@@ -222,10 +222,14 @@ final class ExtentSender {
             });
   }
 
+  /** The appender is closed first, because its next record could fail in a chunk that is gone. */
   private CompletableFuture<Void> shrink(long wanted, Resize direction) {
     othersUnsynced = true;
     return editor(true)
-        .thenCompose(open -> open.shorten(wanted))
+        .thenCompose(
+            open ->
+                (users.keepsOpen() ? Steps.done() : closeAppender())
+                    .thenCompose(closed -> open.shorten(wanted)))
         .exceptionallyCompose(
             failure -> {
               if (!Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT)) {
