@@ -26,6 +26,9 @@ final class RehearsalLoad {
   /** On a slow machine or disk, fewer rounds are run. */
   private static final Duration LIMIT = Duration.ofSeconds(12);
 
+  /** Unpacking is often the first use of a mount, so it gets further rounds of its own. */
+  private static final Duration UNPACKING_LIMIT = Duration.ofSeconds(6);
+
   private final LeaseFs files;
   private final LeaseFs mount;
   private final byte[] page = "data".repeat(PAGE / 4).getBytes(StandardCharsets.UTF_8);
@@ -48,6 +51,10 @@ final class RehearsalLoad {
         load.changeMetadata(directory);
         load.append(directory + "/log");
         load.overwrite(directory + "/log");
+        programs.run(FILES_PER_ROUND);
+      }
+      end = System.nanoTime() + UNPACKING_LIMIT.toNanos();
+      for (int round = 0; round < ROUNDS && System.nanoTime() - end < 0; round++) {
         programs.run(UNPACKED_PER_ROUND);
       }
       files.delete("/load", true, true);
