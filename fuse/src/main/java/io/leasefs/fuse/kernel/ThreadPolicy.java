@@ -20,6 +20,7 @@ final class ThreadPolicy {
   private int permits;
   private boolean saturated;
   private boolean used;
+  private int kept = 1;
 
   ThreadPolicy(Semaphore shared) {
     this.shared = shared;
@@ -56,15 +57,16 @@ final class ThreadPolicy {
    * keeps a few threads, because it would start them again at once.
    */
   synchronized boolean hasHadSurplus() {
-    boolean surplus = !saturated && idle > (used ? GUARANTEED_THREADS : 1);
+    kept = used ? GUARANTEED_THREADS : 1;
+    boolean surplus = !saturated && idle > kept;
     saturated = false;
     used = false;
     return surplus;
   }
 
-  /** Removes an idle thread, unless it is the last. */
+  /** Removes an idle thread, unless it is one of those to keep. */
   synchronized boolean tryRemove() {
-    boolean spare = idle > 1;
+    boolean spare = idle > kept;
     if (spare) {
       remove();
     }
