@@ -16,6 +16,7 @@ from .steps import LOCAL_PROCESSES, REMOTE, USER_GROUP, USER_ID, USER_SECOND_GRO
 Steps = Iterator[Step]
 PAGE = 4096
 NAMES = ["a", "b", "c", "é"]
+CHANGES_OF_PATHS = {"mkdir", "rmdir", "unlink", "rename", "link", "symlink", "mkfifo", "chmod", "chown", "truncate"}
 MAX_DESCRIPTORS = 7
 MAX_MAPPINGS = 3
 LOCK_KINDS = ["flock", "posix", "ofd"]
@@ -26,6 +27,7 @@ RARE_FLAGS |= {"TRUNC": 0.1, "PATH": 0.03, "DIRECTORY": 0.01}
 class Generator:
     def __init__(self, seed: int, state: State) -> None:
         self.rng = rng = random.Random(seed)
+        self.looks = random.Random(f"looks {seed}")
         self.state = state
         self.numbers = itertools.count(1)
         self.processes = [*LOCAL_PROCESSES]
@@ -38,12 +40,14 @@ class Generator:
         # A program that leaves out some kinds of steps goes deeper into the others.
         weights = {self._open: 5, self._close: 2, self._read: 7, self._write: 7, self._read_around_write: 5}
         optional = {self._resize: 3, self._copy: 1.5, self._mapping: 6, self._lock: 5, self._descriptor: 4}
-        optional |= {self._race: 3, self._attributes: 6, self._names: 8, self._reopen: 2, self._look_around_change: 2}
+        optional |= {self._race: 3, self._attributes: 6, self._names: 8, self._reopen: 2}
         self.weights = weights | {move: weight * rng.choice([0, 1, 1, 2]) for move, weight in optional.items()}
 
     def program(self) -> Steps:
         """The caller must run each step before it takes the next."""
-        yield from itertools.islice(self._moves(), self.rng.randint(40, 60))
+        for call in itertools.islice(self._moves(), self.rng.randint(40, 60)):
+            looks = call.name in CHANGES_OF_PATHS and self.looks.random() < 0.5
+            yield from self._look_around(call) if looks else [call]
         yield step("close_all")
         for process in self.rng.sample(["root1", REMOTE], 2):
             yield step("check_tree", process=process)
@@ -234,18 +238,17 @@ class Generator:
         ]
         yield rng.choices([call for _, call in choices], [weight for weight, _ in choices])[0]
 
-    def _look_around_change(self) -> Steps:
+    def _look_around(self, change: Step) -> Steps:
         """Fills the kernel's caches of names, listed attributes and link targets before a change."""
-        change = next(self.rng.choice([self._names, self._names, self._attributes])())
-        process = self._process()
+        process = self.looks.choice(self.processes)
         paths = [change.arguments[key] for key in ("source", "path") if key in change.arguments]
         for path in paths:
-            if self.rng.random() < 0.5:
+            if self.looks.random() < 0.5:
                 yield step("listdir", process=process, path=os.path.dirname(path) or ".")
             yield step("use_often", process=process, path=path)
         yield change
         for path in paths:
-            yield step("stat", process=process, path=path, follow=self.rng.random() < 0.5)
+            yield step("stat", process=process, path=path, follow=self.looks.random() < 0.5)
 
     def _flush_other_mount(self, fd: int) -> Steps:
         opening = self.state.fds.get(fd)
