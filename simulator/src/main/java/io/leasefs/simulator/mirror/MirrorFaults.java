@@ -12,6 +12,9 @@ import java.util.Set;
 
 /** Kills, pauses and cuts off the mirror's processes, most often while they send a round. */
 final class MirrorFaults {
+  /** The longest faults outlast this, so that a mirror gives up on requests that arrive later. */
+  private static final long CLIENT_TIMEOUT_NANOS = 20 * MirrorPlan.SECOND;
+
   private enum Kind {
     KILL_MIRROR,
     FREEZE_MIRROR,
@@ -100,7 +103,7 @@ final class MirrorFaults {
     fault.run();
     reverts.add(undo);
     long nanos = random.nextLong(random.nextInt(3) == 0 ? 8 * ttlNanos : 2 * ttlNanos);
-    loop.post(nanos, "undo", () -> revert(undo));
+    loop.post(nanos > 7 * ttlNanos ? nanos + CLIENT_TIMEOUT_NANOS : nanos, "undo", () -> revert(undo));
   }
 
   private void revert(Runnable undo) {
