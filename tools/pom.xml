@@ -11,6 +11,7 @@
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-master</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-chunkserver</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-cli</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-mirror</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-s3</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-fuse</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator</artifactId></dependency>

@@ -92,7 +92,7 @@ public final class Frontends implements AutoCloseable {
   private GuardedProcess launchMount(String name, Duration timeout) throws IOException {
     Path point = Files.createTempDirectory("leasefs-torture-" + name + "-").toRealPath();
     ProcessBuilder command =
-        command("mount", point.toString(), "--timeout", timeout.toSeconds() + "s");
+        command(config, "mount", point.toString(), "--timeout", timeout.toSeconds() + "s");
     if (name.equals(WRITE_BACK_MOUNT)) {
       command.command().add("--write-back");
     }
@@ -101,19 +101,27 @@ public final class Frontends implements AutoCloseable {
 
   private GuardedProcess launchGateway() throws IOException {
     String address = FreePorts.next().toString();
-    ProcessBuilder command = command("s3", "--listen", address, "--lifecycle-day", "10s");
+    ProcessBuilder command = command(config, "s3", "--listen", address, "--lifecycle-day", "10s");
     command.environment().put("LEASEFS_S3_ACCESS_KEY", key.id());
     command.environment().put("LEASEFS_S3_SECRET_KEY", key.secret());
     return new GuardedProcess("s3", command, address, Optional.empty(), log("s3"));
   }
 
+  /** Starts a mirror as an administrator, slow enough to be killed in a round. The caller ends it. */
+  GuardedProcess launchMirror(String source, String standby) throws IOException {
+    ProcessBuilder command =
+        command(cluster.clientConfig(), "mirror", "run", source, standby, "--every", "3s", "--bwlimit", "1MiB");
+    command.redirectOutput(ProcessBuilder.Redirect.appendTo(log("mirror").toFile()));
+    return new GuardedProcess("mirror", command, standby, Optional.empty(), log("mirror"));
+  }
+
   /** A {@code leasefs} command that ignores the user's variables and contexts. */
-  private ProcessBuilder command(String... arguments) {
+  private ProcessBuilder command(LeaseFsConfig user, String... arguments) {
     List<String> words = new ArrayList<>(cluster.javaCommand());
     words.add(MAIN_CLASS);
     words.addAll(List.of(arguments));
     words.addAll(List.of("--master", Joiner.on(',').join(cluster.masterAddresses())));
-    config.credentials().ifPresent(credentials -> words.addAll(credentials.flags()));
+    user.credentials().ifPresent(credentials -> words.addAll(credentials.flags()));
     ProcessBuilder command = new ProcessBuilder(words);
     command.environment().keySet().removeIf(variable -> variable.startsWith("LEASEFS_"));
     command.environment().put("XDG_CONFIG_HOME", cluster.directory().toString());

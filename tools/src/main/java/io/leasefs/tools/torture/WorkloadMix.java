@@ -40,6 +40,8 @@ public final class WorkloadMix implements AutoCloseable {
   private final Clients clients;
   private final Frontends frontends;
   private final MetricsClient metrics;
+  private final Upgrade upgrade;
+  private final MirrorWorkload mirror;
   private final List<WorkloadLoop> loops = new ArrayList<>();
   private final CountDownLatch stopping = new CountDownLatch(1);
   private final List<Thread> threads = new ArrayList<>();
@@ -60,6 +62,8 @@ public final class WorkloadMix implements AutoCloseable {
     this.clients = new Clients(cluster);
     this.frontends = new Frontends(cluster, clients.config(Frontends.USER));
     this.metrics = new MetricsClient(cluster.clientConfig().credentials());
+    this.upgrade = new Upgrade(clients);
+    this.mirror = new MirrorWorkload(clients, upgrade, frontends, root);
   }
 
   /** Starts the S3 gateway and the mounts. It must precede {@link #start}. */
@@ -69,7 +73,6 @@ public final class WorkloadMix implements AutoCloseable {
   }
 
   private Map<String, Workload> workloadsByName() {
-    Upgrade upgrade = new Upgrade(clients);
     Map<String, Workload> workloads = new LinkedHashMap<>();
     workloads.put(StreamWorkload.NAME, new StreamWorkload());
     workloads.put(SmallFileWorkload.NAME, new SmallFileWorkload());
@@ -82,6 +85,7 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(SnapshotWorkload.NAME, new SnapshotWorkload(clients, upgrade));
     workloads.put(SnapshotAllWorkload.NAME, new SnapshotAllWorkload(clients, root));
     workloads.put(ScheduleWorkload.NAME, new ScheduleWorkload(clients, upgrade));
+    workloads.put(MirrorWorkload.NAME, mirror);
     workloads.put(AttributeWorkload.NAME, new AttributeWorkload());
     workloads.put(FileIdWorkload.NAME, new FileIdWorkload());
     workloads.put(PublishRaceWorkload.NAME, new PublishRaceWorkload(clients));
@@ -175,7 +179,16 @@ public final class WorkloadMix implements AutoCloseable {
       tally.fail(String.valueOf(violation.getMessage()));
     }
     frontends.close();
+    finishMirror();
     clients.close();
+  }
+
+  private void finishMirror() throws InterruptedException {
+    try (mirror) {
+      mirror.finish(loops.stream().flatMap(loop -> loop.verified().stream()).toList());
+    } catch (LeaseFsException | Violation e) {
+      tally.fail("the mirror after the faults: " + e.getMessage());
+    }
   }
 
   /**
@@ -265,6 +278,7 @@ public final class WorkloadMix implements AutoCloseable {
     stopping.countDown();
     threads.forEach(Thread::interrupt);
     frontends.close();
+    mirror.close();
     metrics.close();
     clients.close();
   }
