@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,7 @@ public final class Meter {
 
     ThreadMXBean jvm = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long serversBefore = serverHeapBytes();
+    Duration compilersBefore = CompilerTime.LOCAL.ofMachine();
     long heapBefore = jvm.getTotalThreadAllocatedBytes();
     double cpuBefore = busySeconds();
     long start = System.nanoTime();
@@ -66,13 +68,16 @@ public final class Meter {
               return true;
             });
     long nanos = System.nanoTime() - start;
+    double busy = busySeconds() - cpuBefore;
+    long heap = jvm.getTotalThreadAllocatedBytes() - heapBefore;
+    double compiling = CompilerTime.LOCAL.ofMachine().minus(compilersBefore).toMillis() / 1e3;
     return new BenchResult(
         what,
         (long) each * threads,
         bytes * each * threads,
         nanos,
-        cpuBefore < 0 ? -1 : busySeconds() - cpuBefore,
-        jvm.getTotalThreadAllocatedBytes() - heapBefore,
+        cpuBefore < 0 ? -1 : Math.max(0, busy - compiling),
+        heap,
         serversBefore < 0 ? -1 : serverHeapBytes() - serversBefore,
         copies,
         ImmutableLongArray.copyOf(Arrays.stream(latencies).flatMapToLong(Arrays::stream).sorted()));

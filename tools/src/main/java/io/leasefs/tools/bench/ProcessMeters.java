@@ -31,10 +31,12 @@ public final class ProcessMeters {
     return Long.parseLong(total.group(1));
   }
 
-  /** User and system time since the process started. */
+  /** User and system time since the process started, without that of its JIT compilers. */
   public static Duration cpuTime(ServerChild server) {
+    Duration compiling = CompilerTime.LOCAL.ofProcess(server.pid());
     return ProcessHandle.of(server.pid())
         .flatMap(process -> process.info().totalCpuDuration())
+        .map(total -> total.minus(compiling))
         .orElseThrow(() -> new IllegalStateException(server.name() + " is not running"));
   }
 }

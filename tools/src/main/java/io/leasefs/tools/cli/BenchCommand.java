@@ -49,7 +49,7 @@ import picocli.CommandLine.Parameters;
       "s1 (4 KiB files), m1 (metadata). Default: all of these.",
       "Only when named: a1s (1 KiB append and fsync), o1 (4 KiB random overwrites).",
       "They use a new directory on the current cluster and remove it at the end.",
-      "cpu is the whole machine's busy time: client, servers and kernel.",
+      "cpu is the whole machine's busy time (client, servers, kernel) without JIT compilers.",
       "heap is the bytes allocated per payload byte; chunkservers report it with --mini only.",
       "",
       "These workloads run alone, on temporary clusters: masters (warm stat and create rates of one",
