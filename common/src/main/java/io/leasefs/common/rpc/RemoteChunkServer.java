@@ -14,6 +14,7 @@ import io.leasefs.common.rpc.codec.CallHeaders;
 import io.leasefs.common.rpc.codec.ChunkCodec;
 import io.leasefs.common.rpc.codec.ChunkMethods;
 import io.leasefs.common.rpc.codec.Envelope;
+import io.leasefs.common.rpc.codec.PeerStreamCodec;
 import io.leasefs.common.rpc.table.ChunkRpcs;
 import io.leasefs.common.rpc.tls.ExpectedPeer;
 import io.leasefs.common.security.Role;
@@ -179,11 +180,12 @@ public final class RemoteChunkServer implements ChunkRpcs {
 
   @Override
   public PeerStream peer(Consumer<PeerMessage> answers, Consumer<String> broken) {
+    PeerStreamCodec codec = new PeerStreamCodec();
     ClientStream<Envelope<PeerHeaderProto>, Envelope<PeerHeaderProto>> stream =
         calls.stream(
             ChunkMethods.PEER,
             READY_BYTES,
-            message -> answers.accept(ChunkCodec.toModelMessage(message)),
+            message -> answers.accept(codec.decode(message)),
             broken);
     return new PeerStream() {
       @Override
@@ -192,8 +194,8 @@ public final class RemoteChunkServer implements ChunkRpcs {
       }
 
       @Override
-      public void send(PeerMessage message) {
-        stream.send(ChunkCodec.toProto(message));
+      public synchronized void send(PeerMessage message) {
+        stream.send(codec.encode(message));
       }
 
       @Override

@@ -11,6 +11,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.codec.ChunkCodec;
 import io.leasefs.common.rpc.codec.ChunkMethods;
 import io.leasefs.common.rpc.codec.Envelope;
+import io.leasefs.common.rpc.codec.PeerStreamCodec;
 import io.leasefs.common.rpc.data.PayloadPool;
 import io.leasefs.common.rpc.table.ChunkRpcs;
 import io.leasefs.common.security.Caller;
@@ -174,6 +175,7 @@ public final class ChunkServerEndpoint extends RpcService {
 
   /** Receives a peer's messages. */
   private final class PeerIntake implements ServerStream.Inbound<Envelope<PeerHeaderProto>> {
+    private final PeerStreamCodec codec = new PeerStreamCodec();
     private final ChunkApi.PeerStream messages;
     private final LongAdder received;
 
@@ -193,7 +195,7 @@ public final class ChunkServerEndpoint extends RpcService {
             new ServerId(introduction.getFrom()), ChunkCodec.listening(introduction));
       } else {
         received.add(message.payloadBytes());
-        messages.send(decode(message, ChunkCodec::toModelMessage));
+        messages.send(decode(message, codec::decode));
       }
     }
 

@@ -362,7 +362,7 @@ public final class ChunkCodec {
         List.copyOf(value.getBadBlocksList()));
   }
 
-  private static MutationProto toProto(Mutation value) {
+  static MutationProto toProto(Mutation value) {
     return MutationProto.newBuilder()
         .setVersion(value.version())
         .setSerial(value.serial())
@@ -379,7 +379,7 @@ public final class ChunkCodec {
         .build();
   }
 
-  private static Mutation toModel(MutationProto value, ByteBuffer payload) {
+  static Mutation toModel(MutationProto value, ByteBuffer payload) {
     return new Mutation(
         value.getVersion(),
         value.getSerial(),
@@ -448,6 +448,7 @@ public final class ChunkCodec {
           ChainProgressProto.newBuilder()
               .setChunk(progress.chunk().value())
               .setVersion(progress.version())
+              .setRemembersChain(true)
               .addAllMembers(each(progress.members(), ChunkCodec::toProto)));
     } else if (value instanceof PeerMessage.Reconcile reconcile) {
       builder.setReconcile(toProto(reconcile));
