@@ -145,6 +145,10 @@ final class ReplicaTable {
 
   /** The replica, loaded if necessary. It may be unloaded as soon as the current task ends. */
   @Nullable ReplicaLoop find(ChunkHandle chunk) {
+    ReplicaLoop loaded = loaded(chunk);
+    if (loaded != null) {
+      return loaded;
+    }
     SealedReplica sealed = unloaded(chunk);
     if (sealed == null) {
       return loops.get(chunk);

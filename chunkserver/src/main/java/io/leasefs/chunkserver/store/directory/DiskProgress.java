@@ -4,8 +4,6 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.TransientDiskException;
 import java.io.IOException;
-import java.util.LinkedHashSet;
-import java.util.SequencedSet;
 import java.util.concurrent.Executor;
 
 /**
@@ -49,6 +47,10 @@ public final class DiskProgress {
     private boolean checked;
     private long hungChecks;
 
+    // Outstanding work forms a ring. A hash set would cost every write a new identity hash code.
+    private Work previous = this;
+    private Work next = this;
+
     private Work(Kind kind, long since) {
       this.kind = kind;
       this.since = since;
@@ -57,7 +59,10 @@ public final class DiskProgress {
     @Override
     public void close() {
       synchronized (DiskProgress.this) {
-        outstanding.remove(this);
+        previous.next = next;
+        next.previous = previous;
+        previous = this;
+        next = this;
         if (checked) {
           answered = true;
           hungForChecks = 0;
@@ -70,7 +75,7 @@ public final class DiskProgress {
   private final Clock clock;
 
   // Guarded by this.
-  private final SequencedSet<Work> outstanding = new LinkedHashSet<>();
+  private final Work ring = new Work(Kind.TASK, UNKNOWN); // Its next is the oldest work.
   private long progressAt = UNKNOWN;
   private long sampledAt = UNKNOWN;
   private long completedRequests;
@@ -123,10 +128,10 @@ public final class DiskProgress {
   public long stalledNanos() {
     long now = clock.nanos();
     synchronized (this) {
-      if (outstanding.isEmpty()) {
+      if (isIdle()) {
         return 0;
       }
-      Work oldest = outstanding.getFirst();
+      Work oldest = ring.next;
       if (oldest.since == UNKNOWN) {
         oldest.since = now;
       }
@@ -140,9 +145,9 @@ public final class DiskProgress {
 
   /** Returns for how many checks in a row a call has hung. To be called about every second. */
   public synchronized long checkForHang() {
-    long requests = outstanding.isEmpty() ? requestsAtCheck : disk.completedRequests();
+    long requests = isIdle() ? requestsAtCheck : disk.completedRequests();
     long longest = 0;
-    for (Work work : outstanding) {
+    for (Work work = ring.next; !work.equals(ring); work = work.next) {
       if (work.kind != Kind.TASK) {
         boolean progress = answered || (work.kind == Kind.CALL && requests != requestsAtCheck);
         work.hungChecks = progress || !work.checked ? 0 : work.hungChecks + 1;
@@ -163,7 +168,7 @@ public final class DiskProgress {
 
   /** Whether every call and task has ended. */
   public synchronized boolean isIdle() {
-    return outstanding.isEmpty();
+    return ring.next.equals(ring);
   }
 
   /** The number of calls that have failed, other than for a lack of resources. */
@@ -221,7 +226,10 @@ public final class DiskProgress {
   }
 
   private synchronized Work add(Work work) {
-    outstanding.add(work);
+    work.previous = ring.previous;
+    work.next = ring;
+    ring.previous.next = work;
+    ring.previous = work;
     return work;
   }
 }
