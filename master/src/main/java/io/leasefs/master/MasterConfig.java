@@ -83,6 +83,14 @@ record MasterConfig(
       ConfigKey.address(
               "listen.raft", "where to bind the Raft port, if not at the address in peers")
           .optional();
+  static final ConfigKey<Long> DIRECT_PORT =
+      ConfigKey.number(
+              "direct.port", "port on which busy clients bypass gRPC; 0 picks a free one", 0, 65_535)
+          .withDefault("0");
+  static final ConfigKey<Long> DIRECT_CONNECTIONS =
+      ConfigKey.number(
+              "direct.connections", "most connections on that port; 0 disables it", 0, 4_096)
+          .withDefault("1024");
   static final ConfigKey<Duration> ELECTION_TIMEOUT =
       ConfigKey.duration(
               "election.timeout",
@@ -147,6 +155,8 @@ record MasterConfig(
         TOKEN_TTL,
         PEERS,
         LISTEN_RAFT,
+        DIRECT_PORT,
+        DIRECT_CONNECTIONS,
         ELECTION_TIMEOUT,
         BACKUP_DIR,
         BACKUP_INTERVAL,

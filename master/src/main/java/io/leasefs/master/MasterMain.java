@@ -11,6 +11,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.data.DataLoops;
 import io.leasefs.common.security.Caller;
 import io.leasefs.master.cache.CacheMetrics;
 import io.leasefs.master.leader.HeapLimit;
@@ -37,6 +38,7 @@ import io.leasefs.server.admin.MasterPlugin;
 import io.leasefs.server.clock.SystemClock;
 import io.leasefs.server.config.Config;
 import io.leasefs.server.diagnostics.MasterDiagnostics;
+import io.leasefs.server.disk.DescriptorBudget;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLines;
 import io.leasefs.server.events.EventLog;
@@ -44,10 +46,12 @@ import io.leasefs.server.events.ReassignmentLog;
 import io.leasefs.server.metrics.ClientCertificateMetrics;
 import io.leasefs.server.metrics.ClusterMetrics;
 import io.leasefs.server.metrics.EventMetrics;
+import io.leasefs.server.rpc.DataServer;
 import io.leasefs.server.rpc.MasterGroupServer;
 import io.leasefs.server.rpc.MasterServer;
 import io.leasefs.server.rpc.RpcService;
 import io.leasefs.server.rpc.Servers;
+import io.leasefs.server.rpc.direct.DirectPort;
 import io.leasefs.server.security.TokenSigner;
 import io.leasefs.server.start.Advertised;
 import io.leasefs.server.start.ClusterFile;
@@ -335,13 +339,18 @@ public final class MasterMain {
 
   private static Endpoints listen(
       ServerProcess process,
-      Function<Function<Endpoints, ServerAddress>, RpcService> serviceOfSide) {
+      Function<Function<Endpoints, ServerAddress>, RpcService> serviceOfSide)
+      throws IOException {
     Config config = process.config();
+    DataLoops loops = new DataLoops("direct", NETWORK_THREADS);
+    process.onStop("direct connections", loops);
     Servers servers = new Servers("master", NETWORK_THREADS);
     process.onStop("listeners", () -> servers.closeGracefully(STOP_NANOS));
     process.instrument(servers);
     ServerAddress bound =
-        servers.listen(config.get(MasterConfig.LISTEN), serviceOfSide.apply(Endpoints::internal));
+        servers.listen(
+            config.get(MasterConfig.LISTEN),
+            withDirectPort(process, servers, loops, serviceOfSide.apply(Endpoints::internal)));
     Optional<ServerAddress> external = config.find(ServerKeys.LISTEN_EXTERNAL);
     Optional<Integer> externalPort = Optional.empty();
     if (external.isPresent()) {
@@ -350,6 +359,28 @@ public final class MasterMain {
               servers.listen(external.get(), serviceOfSide.apply(Endpoints::external)).port());
     }
     return Advertised.endpoints(config, MasterConfig.LISTEN, bound.port(), externalPort);
+  }
+
+  /** Opens the direct port unless it is disabled, and adds its offer to the service. */
+  private static RpcService withDirectPort(
+      ServerProcess process, Servers servers, DataLoops loops, RpcService service)
+      throws IOException {
+    Config config = process.config();
+    int connections =
+        Math.min(
+            config.get(MasterConfig.DIRECT_CONNECTIONS).intValue(),
+            DescriptorBudget.openFiles() / 4);
+    if (connections == 0) {
+      return service;
+    }
+    DirectPort direct =
+        DirectPort.forMaster(
+            new ServerAddress(
+                config.get(MasterConfig.LISTEN).host(),
+                config.get(MasterConfig.DIRECT_PORT).intValue()),
+            DataServer.forBatches(servers, service, loops, connections));
+    process.onStop("direct port", direct);
+    return direct.offeredBy(service);
   }
 
   /** Backups have their own thread, because their directory may be slow or hang. */

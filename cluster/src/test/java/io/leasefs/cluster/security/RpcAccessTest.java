@@ -92,6 +92,7 @@ class RpcAccessTest {
       ---m DiagnosticsService ProbeLinks
       uacm DirectReadService Offer
       uacm DirectReadService OfferData
+      ua-m DirectCallService OfferCalls
       ua-m BatchService Calls
       uacm Health Check Watch
       ua-m ServerReflection ServerReflectionInfo

@@ -14,6 +14,7 @@ import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
 import io.leasefs.common.rpc.channel.BatchSender;
 import io.leasefs.common.rpc.codec.Methods;
+import io.leasefs.common.rpc.data.DataConnection;
 import io.leasefs.proto.v1.BatchServiceGrpc;
 import io.leasefs.proto.v1.CallBatch;
 import io.leasefs.proto.v1.CallProto;
@@ -24,6 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +40,9 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
   /** Leaves room for the envelope in the 16 MiB that a client accepts. */
   private static final int MAX_RESPONSE_BYTES = (16 << 20) - 64;
 
+  /** A larger reply is always written by the network thread. */
+  private static final int MAX_LONE_BYTES = 16 << 10;
+
   private final Map<String, ServerMethodDefinition<?, ?>> methods;
   private final List<ServerStreamTracer.Factory> tracers;
   private final Attributes attributes;
@@ -44,7 +50,11 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
   private final BatchSender<ReplyProto> replies;
   private final Map<Long, Call<?, ?>> running = new ConcurrentHashMap<>();
 
+  /** Counts the calls of all streams of this listener. */
+  private final AtomicLong arrivals;
+
   private BatchServer(
+      AtomicLong arrivals,
       Map<String, ServerMethodDefinition<?, ?>> methods,
       List<ServerStreamTracer.Factory> tracers,
       Attributes attributes,
@@ -54,10 +64,16 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
     this.tracers = tracers;
     this.attributes = attributes;
     this.headers = headers;
-    this.replies =
-        new BatchSender<>(
-            Runnable::run,
-            batch -> stream.send(ReplyBatch.newBuilder().addAllReplies(batch).build()));
+    this.arrivals = arrivals;
+    Consumer<List<ReplyProto>> send =
+        batch -> stream.send(ReplyBatch.newBuilder().addAllReplies(batch).build());
+    DataConnection direct = attributes.get(DataConnection.OF_CALL);
+    if (direct == null) {
+      replies = BatchSender.overGrpc(Runnable::run, send);
+    } else {
+      direct.sendLargeReplies();
+      replies = BatchSender.over(direct, send);
+    }
   }
 
   /** Returns a batch service for the methods that may be batched, if there are any. */
@@ -73,6 +89,7 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
     if (methods.isEmpty()) {
       return Optional.empty();
     }
+    AtomicLong arrivals = new AtomicLong();
     return Optional.of(
         ServerServiceDefinition.builder(BatchServiceGrpc.getServiceDescriptor())
             .addMethod(
@@ -82,7 +99,7 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
                             "Calls",
                             stream ->
                                 new BatchServer(
-                                    methods, tracers, call.getAttributes(), headers, stream))
+                                    arrivals, methods, tracers, call.getAttributes(), headers, stream))
                         .startCall(call, headers))
             .build());
   }
@@ -98,7 +115,7 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
       if (call.getCancel()) {
         cancel(call.getId());
       } else if (method == null) {
-        fail(call.getId(), Status.UNIMPLEMENTED, new Metadata());
+        replies.add(failure(call.getId(), Status.UNIMPLEMENTED, new Metadata()));
       } else if (running.size() >= Methods.MAX_BATCHED_CALLS || running.containsKey(call.getId())) {
         throw new IllegalArgumentException("too many unanswered calls, or a repeated call id");
       } else {
@@ -114,9 +131,9 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
     }
   }
 
-  private void fail(long id, Status status, Metadata trailers) {
+  private static ReplyProto failure(long id, Status status, Metadata trailers) {
     ByteString error = StatusProto.fromStatusAndTrailers(status, trailers).toByteString();
-    replies.add(ReplyProto.newBuilder().setId(id).setError(error).build());
+    return ReplyProto.newBuilder().setId(id).setError(error).build();
   }
 
   @Override
@@ -131,6 +148,7 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
 
   private final class Call<Q, R> extends ServerCall<Q, R> {
     private final long id;
+    private final long arrival = arrivals.incrementAndGet();
     private final ServerMethodDefinition<Q, R> method;
     private final List<ServerStreamTracer> traces = new ArrayList<>(1);
     private @Nullable Listener<Q> listener;
@@ -182,14 +200,23 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
         trace.outboundWireSize(response.size());
         trace.streamClosed(status);
       }
-      if (!status.isOk()) {
-        fail(id, status, trailers);
-      } else if (response.size() > MAX_RESPONSE_BYTES) {
-        fail(
-            id, Status.RESOURCE_EXHAUSTED.withDescription("the response exceeds 16 MiB"), trailers);
+      // The thread that applies the log may be here. A busy master cannot spare it for writing.
+      if (arrival == arrivals.get() && response.size() <= MAX_LONE_BYTES) {
+        replies.addLone(reply(status, trailers));
       } else {
-        replies.add(ReplyProto.newBuilder().setId(id).setResponse(response).build());
+        replies.add(reply(status, trailers));
       }
+    }
+
+    private ReplyProto reply(Status status, Metadata trailers) {
+      if (!status.isOk()) {
+        return failure(id, status, trailers);
+      }
+      if (response.size() > MAX_RESPONSE_BYTES) {
+        return failure(
+            id, Status.RESOURCE_EXHAUSTED.withDescription("the response exceeds 16 MiB"), trailers);
+      }
+      return ReplyProto.newBuilder().setId(id).setResponse(response).build();
     }
 
     @Override

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
@@ -30,9 +31,6 @@ import org.jspecify.annotations.Nullable;
  * authorization, audit and metrics. Clients beyond the connection limit use gRPC. Thread-safe.
  */
 public final class DataServer {
-  /** Marks the calls that arrive over the data protocol. */
-  static final Attributes.Key<Boolean> DIRECT = Attributes.Key.create("direct");
-
   private final Servers servers;
   private final DataLoops loops;
   private final Map<String, ServerMethodDefinition<?, ?>> methods;
@@ -48,13 +46,46 @@ public final class DataServer {
    * @param maxConnections is lowered if there is too little memory
    */
   public DataServer(Servers servers, RpcService service, DataLoops loops, int maxConnections) {
+    this(servers, service.services(), DataServer::dataMethods, loops, maxConnections);
+  }
+
+  /** Creates a server for a master, which serves only the stream of batched calls. */
+  public static DataServer forBatches(
+      Servers servers, RpcService service, DataLoops loops, int maxConnections) {
+    return new DataServer(
+        servers, service.services(), DataServer::batchMethod, loops, maxConnections);
+  }
+
+  /** Chooses the methods to serve, each behind the access checks of the listeners. */
+  private interface Selection {
+    Stream<ServerMethodDefinition<?, ?>> of(Servers servers, List<ServerServiceDefinition> all);
+  }
+
+  private static Stream<ServerMethodDefinition<?, ?>> dataMethods(
+      Servers servers, List<ServerServiceDefinition> all) {
+    return all.stream()
+        .flatMap(service -> servers.restricted(service).getMethods().stream())
+        .filter(method -> DataMessages.carries(method.getMethodDescriptor()));
+  }
+
+  private static Stream<ServerMethodDefinition<?, ?>> batchMethod(
+      Servers servers, List<ServerServiceDefinition> all) {
+    return BatchServer.of(all.stream().map(servers::restricted).toList(), servers.tracers(all))
+        .stream()
+        .flatMap(service -> servers.restricted(service).getMethods().stream());
+  }
+
+  private DataServer(
+      Servers servers,
+      List<ServerServiceDefinition> definitions,
+      Selection served,
+      DataLoops loops,
+      int maxConnections) {
     this.servers = servers;
     this.loops = loops;
-    List<ServerServiceDefinition> definitions = service.services();
     methods =
-        definitions.stream()
-            .flatMap(definition -> servers.restricted(definition).getMethods().stream())
-            .filter(method -> DataMessages.carries(method.getMethodDescriptor()))
+        served
+            .of(servers, definitions)
             .collect(
                 Collectors.toMap(
                     method -> method.getMethodDescriptor().getFullMethodName(), method -> method));
@@ -75,6 +106,11 @@ public final class DataServer {
   /** Returns the number of open connections. */
   public int connections() {
     return maxConnections - slots.availablePermits();
+  }
+
+  /** Whether another connection would be accepted. */
+  public boolean hasRoom() {
+    return slots.availablePermits() > 0;
   }
 
   /** Takes over a socket whose preface has been read. Blocks for the handshake. */
@@ -102,7 +138,7 @@ public final class DataServer {
       connection.admit(token);
       Attributes.Builder transport =
           Attributes.newBuilder()
-              .set(DIRECT, true)
+              .set(DataConnection.OF_CALL, connection)
               .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, socket.getRemoteAddress());
       if (engine != null) {
         transport.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, engine.getSession());

@@ -6,6 +6,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.leasefs.common.rpc.codec.Envelope;
 import io.leasefs.common.rpc.codec.StatusMapper;
+import io.leasefs.common.rpc.data.DataConnection;
 import io.leasefs.common.rpc.data.PayloadPool;
 import io.leasefs.common.rpc.table.UnaryReply;
 import java.util.function.Function;
@@ -91,7 +92,7 @@ final class ServerStream<Q, R> extends ServerCall.Listener<Q> {
 
   /** Whether the stream uses the data protocol instead of gRPC. */
   boolean isDirect() {
-    return call.getAttributes().get(DataServer.DIRECT) != null;
+    return call.getAttributes().get(DataConnection.OF_CALL) != null;
   }
 
   /** False while the peer does not read what is sent. */

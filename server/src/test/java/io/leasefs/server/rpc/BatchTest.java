@@ -20,6 +20,7 @@ import io.leasefs.common.rpc.RemoteMaster;
 import io.leasefs.common.rpc.channel.Channels;
 import io.leasefs.common.rpc.codec.Methods;
 import java.lang.reflect.Proxy;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -32,11 +33,16 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
 class BatchTest {
-  private final Servers servers = new Servers("test-server", 1);
-  private final Channels channels = new Channels("test-client", 1);
-  private final LinkedBlockingQueue<CompletableFuture<?>> held = new LinkedBlockingQueue<>();
+  final Servers servers = new Servers("test-server", 1);
+  final Channels channels = new Channels("test-client", 1);
+  final LinkedBlockingQueue<CompletableFuture<?>> held = new LinkedBlockingQueue<>();
   private final AtomicInteger batched = new AtomicInteger();
   private final CompletableFuture<Long> token = new CompletableFuture<>();
+
+  ServerAddress at;
+
+  /** The name of the thread that received the last held call. */
+  volatile String heldBy = "";
 
   @AfterEach
   void stop() {
@@ -44,18 +50,32 @@ class BatchTest {
     servers.close();
   }
 
-  private RemoteMaster connect(int timeoutSeconds) {
+  RemoteMaster connect(int timeoutSeconds) {
     Object api =
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {MasterApi.class, AdminApi.class, ClusterApi.class},
             (proxy, method, arguments) ->
-                arguments[0] instanceof FilePath path ? stat(path) : acquire());
-    ServerAddress at =
+                switch (method.getName()) {
+                  case "stat" -> stat((FilePath) arguments[0]);
+                  case "list" ->
+                      stat((FilePath) arguments[0])
+                          .thenApply(entry -> Collections.nCopies((int) arguments[2], entry));
+                  default -> acquire();
+                });
+    at =
         servers.listen(
             new ServerAddress("127.0.0.1", 0),
-            new MasterServer((MasterApi) api, (AdminApi) api, (ClusterApi) api));
+            served(new MasterServer((MasterApi) api, (AdminApi) api, (ClusterApi) api)));
     return new RemoteMaster(channels, at, TimeUnit.SECONDS.toNanos(timeoutSeconds));
+  }
+
+  RpcService served(RpcService master) {
+    return master;
+  }
+
+  void killMaster() {
+    servers.close();
   }
 
   /** Only a batched request gets the token. */
@@ -71,6 +91,7 @@ class BatchTest {
       batched.incrementAndGet();
       if (path.text().equals("/held")) {
         CompletableFuture<FileStatus> reply = new CompletableFuture<>();
+        heldBy = Thread.currentThread().getName();
         held.add(reply);
         return reply;
       }
@@ -84,7 +105,7 @@ class BatchTest {
   }
 
   /** Calls until one call goes over the stream, where it gets no reply. */
-  private CompletableFuture<?> hold(RemoteMaster master) throws InterruptedException {
+  CompletableFuture<?> hold(RemoteMaster master) throws InterruptedException {
     while (true) {
       for (int i = 0; i < 16; i++) {
         var _ = master.stat(FilePath.ROOT);
@@ -99,7 +120,7 @@ class BatchTest {
     }
   }
 
-  private static void assertFails(CompletableFuture<?> call, ErrorCode code) {
+  static void assertFails(CompletableFuture<?> call, ErrorCode code) {
     assertThatThrownBy(call::get).cause().hasFieldOrPropertyWithValue("code", code);
   }
 
@@ -126,6 +147,19 @@ class BatchTest {
           });
     }
     assertThat(waiting).isNotDone();
+  }
+
+  @Test
+  void aReplyMayHaveSeveralMebibytes() throws Exception {
+    RemoteMaster master = connect(100);
+    FilePath path = new FilePath(("/" + "x".repeat(200)).repeat(15));
+    int before;
+    do {
+      held.clear();
+      var _ = hold(master);
+      before = batched.get();
+      assertThat(master.list(path, "", 1_000).get()).hasSize(1_000);
+    } while (batched.get() == before);
   }
 
   @Test
@@ -157,7 +191,7 @@ class BatchTest {
   @Test
   void lostConnectionFailsUnansweredCalls() throws Exception {
     CompletableFuture<?> call = hold(connect(100));
-    servers.close();
+    killMaster();
     assertFails(call, ErrorCode.UNREACHABLE);
   }
 }

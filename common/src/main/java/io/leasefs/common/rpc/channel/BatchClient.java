@@ -3,7 +3,6 @@ package io.leasefs.common.rpc.channel;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -12,7 +11,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.leasefs.common.rpc.codec.Methods;
 import io.leasefs.common.rpc.codec.StatusMapper;
-import io.leasefs.proto.v1.BatchServiceGrpc;
+import io.leasefs.common.rpc.data.DataConnection;
 import io.leasefs.proto.v1.CallBatch;
 import io.leasefs.proto.v1.CallProto;
 import io.leasefs.proto.v1.ReplyBatch;
@@ -44,7 +43,7 @@ final class BatchClient {
   private final RemoteCalls calls;
 
   // These and the fields of every CallStream are guarded by this.
-  private @Nullable CallStream current;
+  private volatile @Nullable CallStream current;
   private long burstStart = System.nanoTime();
   private int burstCalls;
 
@@ -72,10 +71,14 @@ final class BatchClient {
       return false;
     }
     long now = System.nanoTime();
+    CallStream open = current;
+    if (open != null) {
+      return open.add(new Pending<>(method, listener, now + timeoutNanos), message);
+    }
     CallStream opened;
     synchronized (this) {
       if (current != null) {
-        return current.add(new Pending<>(method, listener, now + timeoutNanos), message);
+        return false;
       }
       if (now - burstStart > TICK_NANOS) {
         burstStart = now;
@@ -100,11 +103,17 @@ final class BatchClient {
     /** Set once the server has accepted the stream. */
     private @Nullable BatchSender<CallProto> sender;
 
+    /** Whether the connection may serve a later stream: it is direct, and has given no trouble. */
+    private volatile boolean reusable;
+
+    /** Used only by {@link #send}, whose calls do not overlap. */
+    private boolean ended;
+
     private long lastId;
     private long lastIdAtTick = -1;
 
     void open() {
-      call = calls.call(BatchServiceGrpc.getCallsMethod(), CallOptions.DEFAULT);
+      call = calls.batchStream();
       call().start(this, new Metadata());
       call().request(Integer.MAX_VALUE);
       scheduleTick();
@@ -114,33 +123,65 @@ final class BatchClient {
       return Objects.requireNonNull(call);
     }
 
+    /** Sends outside the lock, which the reply needs. */
     boolean add(Pending<?> added, MessageLite request) {
-      if (sender == null || pending.size() >= Methods.MAX_BATCHED_CALLS) {
-        return false;
-      }
-      pending.put(++lastId, added);
-      sender.add(
+      CallProto.Builder next =
           CallProto.newBuilder()
-              .setId(lastId)
               .setMethod(Methods.name(added.method()))
-              .setRequest(request.toByteString())
-              .build());
+              .setRequest(request.toByteString());
+      BatchSender<CallProto> accepted;
+      boolean previousAnswered;
+      synchronized (BatchClient.this) {
+        accepted = sender;
+        if (accepted == null || !equals(current) || pending.size() >= Methods.MAX_BATCHED_CALLS) {
+          return false;
+        }
+        previousAnswered = !pending.containsKey(lastId);
+        pending.put(++lastId, added);
+        next.setId(lastId);
+      }
+      if (previousAnswered) {
+        accepted.addLone(next.build());
+      } else {
+        accepted.add(next.build());
+      }
       return true;
     }
 
     @Override
     public void onHeaders(Metadata headers) {
       synchronized (BatchClient.this) {
-        sender = new BatchSender<>(calls.channels().timers(), this::send);
+        sender = BatchSender.overGrpc(calls.channels().timers(), this::send);
+      }
+    }
+
+    /** A direct port sends no headers. Its offer has shown that the master accepts the stream. */
+    @Override
+    public void onReady() {
+      DataConnection direct = call().getAttributes().get(DataConnection.OF_CALL);
+      synchronized (BatchClient.this) {
+        if (direct != null && sender == null) {
+          direct.acceptLargeReplies();
+          reusable = true;
+          sender = BatchSender.over(direct, this::send);
+        }
       }
     }
 
     /** An empty call marks the end of the stream. */
     private void send(List<CallProto> batch) {
-      if (batch.get(batch.size() - 1).getId() == 0) {
-        call().cancel("no longer used", null);
-      } else {
+      if (ended) {
+        return; // These calls expired before their threads could send them.
+      }
+      for (CallProto each : batch) {
+        ended |= each.getId() == 0;
+      }
+      if (!ended) {
         call().sendMessage(CallBatch.newBuilder().addAllCalls(batch).build());
+      } else if (reusable) {
+        call().halfClose();
+      } else {
+        call().cancel("no longer used", null);
       }
     }
 
@@ -167,6 +208,7 @@ final class BatchClient {
             StatusProto.toStatusRuntimeException(com.google.rpc.Status.parseFrom(reply.getError()));
         Metadata trailers = Objects.requireNonNull(error.getTrailers());
         if (StatusMapper.suggestsWrongServer(error.getStatus(), trailers)) {
+          reusable = false;
           retire();
           calls.connection().resolveAgain();
         }
@@ -226,6 +268,7 @@ final class BatchClient {
         if (now - entry.getValue().deadline() < 0) {
           continue;
         }
+        reusable = false;
         expired.add(entry.getValue());
         Objects.requireNonNull(sender)
             .add(CallProto.newBuilder().setId(entry.getKey()).setCancel(true).build());

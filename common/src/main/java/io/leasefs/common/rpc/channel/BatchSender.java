@@ -2,6 +2,8 @@ package io.leasefs.common.rpc.channel;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.MessageLite;
+import io.leasefs.common.concurrent.SerialExecutor;
+import io.leasefs.common.rpc.data.DataConnection;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,17 +20,46 @@ public final class BatchSender<T extends MessageLite> {
   private static final int MAX_BATCH_BYTES = 256 << 10;
 
   private final Executor loop;
+
+  /** Runs a flush that has nothing to wait for. */
+  private final Executor soonest;
+
   private final Consumer<List<T>> send;
   private List<T> queued = new ArrayList<>();
 
-  /** Must be created in a callback of the stream, to learn which event loop carries it. */
-  public BatchSender(Executor fallback, Consumer<List<T>> send) {
-    Executor current = ThreadExecutorMap.currentExecutor();
-    this.loop = current != null ? current : MoreExecutors.newSequentialExecutor(fallback);
+  private BatchSender(Executor loop, Executor soonest, Consumer<List<T>> send) {
+    this.loop = loop;
+    this.soonest = soonest;
     this.send = send;
   }
 
+  /** Must be called in a callback of the stream, to learn which event loop carries it. */
+  public static <T extends MessageLite> BatchSender<T> overGrpc(
+      Executor fallback, Consumer<List<T>> send) {
+    Executor current = ThreadExecutorMap.currentExecutor();
+    Executor loop = current != null ? current : MoreExecutors.newSequentialExecutor(fallback);
+    return new BatchSender<>(loop, loop, send);
+  }
+
+  /** Any thread can write to a data connection, so a lone message need not wake its loop. */
+  public static <T extends MessageLite> BatchSender<T> over(
+      DataConnection connection, Consumer<List<T>> send) {
+    Executor inOrder = SerialExecutor.direct();
+    return new BatchSender<>(
+        flush -> connection.execute(() -> inOrder.execute(flush)), inOrder, send);
+  }
+
+  /** Adds a message that others may soon follow. */
   public void add(T message) {
+    queue(message, loop);
+  }
+
+  /** Adds a message that probably has no others to share a write with. */
+  public void addLone(T message) {
+    queue(message, soonest);
+  }
+
+  private void queue(T message, Executor flusher) {
     synchronized (this) {
       queued.add(message);
       if (queued.size() > 1) {
@@ -36,7 +67,7 @@ public final class BatchSender<T extends MessageLite> {
       }
     }
     try {
-      loop.execute(this::flush);
+      flusher.execute(this::flush);
     } catch (RejectedExecutionException closed) {
       // The stream ended with its event loop.
     }

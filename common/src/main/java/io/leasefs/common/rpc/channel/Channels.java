@@ -87,7 +87,7 @@ public final class Channels implements AutoCloseable {
   }
 
   /**
-   * Lets data calls use the chunkservers' direct ports. Call it after {@link #secure}. The caller
+   * Lets data and batches use the servers' direct ports. Call it after {@link #secure}. The caller
    * closes the loops.
    */
   public Channels withDataProtocol(DataLoops dataLoops) {
@@ -98,6 +98,11 @@ public final class Channels implements AutoCloseable {
   /** Returns null if this method can only be called over gRPC. */
   @Nullable DataClient dataClient(MethodDescriptor<?, ?> method) {
     return DataMessages.carries(method) ? data : null;
+  }
+
+  /** Returns null if these channels use only gRPC. */
+  @Nullable DataClient dataClient() {
+    return data;
   }
 
   public @Nullable Tls tls() {

@@ -20,6 +20,7 @@ import io.leasefs.common.rpc.tls.TlsFailures;
 import io.leasefs.proto.v1.BatchServiceGrpc;
 import io.leasefs.proto.v1.ChunkServiceGrpc;
 import io.leasefs.proto.v1.DiagnosticsServiceGrpc;
+import io.leasefs.proto.v1.DirectCallServiceGrpc;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,6 +43,7 @@ public final class Connection extends Channel {
   private static final Set<String> OPTIONAL_SERVICES =
       Set.of(
           BatchServiceGrpc.SERVICE_NAME,
+          DirectCallServiceGrpc.SERVICE_NAME,
           DirectReadServiceGrpc.SERVICE_NAME,
           DiagnosticsServiceGrpc.SERVICE_NAME);
 

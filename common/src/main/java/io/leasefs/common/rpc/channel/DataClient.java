@@ -13,6 +13,7 @@ import io.leasefs.common.rpc.data.DataLoops;
 import io.leasefs.common.rpc.data.DirectReadFormat;
 import io.leasefs.common.rpc.data.PayloadPool;
 import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.proto.v1.DirectCallServiceGrpc;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -31,7 +32,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the transport of each data call: a pooled connection to the chunkserver's direct port, or
+ * Chooses the transport of each data call: a pooled connection to the server's direct port, or
  * gRPC if the server offers none or the port cannot be reached. Thread-safe; never blocks.
  *
  * <p>Each new connection starts with a request for an offer. That gRPC call resolves the host name
@@ -128,7 +129,9 @@ public final class DataClient {
       BiConsumer<Status, Metadata> failed) {
     DirectOffer.request(
         calls,
-        DirectReadServiceGrpc.getOfferDataMethod(),
+        calls.isToMaster()
+            ? DirectCallServiceGrpc.getOfferCallsMethod()
+            : DirectReadServiceGrpc.getOfferDataMethod(),
         (offer, status, trailers) -> {
           if (offer != null) {
             connectors.newThread(() -> done.accept(dial(calls, slot, offer))).start();

@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc.channel;
 
+import io.grpc.Attributes;
 import io.grpc.ClientCall;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
@@ -236,6 +237,11 @@ final class DataClientConnection implements DataConnection.Listener, ConnectionP
           close();
         }
       }
+    }
+
+    @Override
+    public Attributes getAttributes() {
+      return Attributes.newBuilder().set(DataConnection.OF_CALL, connection).build();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc.channel;
 
+import io.grpc.Attributes;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -112,6 +113,12 @@ final class DeferredCall<Q, R> extends ClientCall<Q, R> {
     if (!fail(Status.CANCELLED.withDescription(message).withCause(cause), new Metadata())) {
       run(call -> call.cancel(message, cause));
     }
+  }
+
+  @Override
+  public Attributes getAttributes() {
+    ClientCall<Q, R> call = delegate;
+    return call == null ? Attributes.EMPTY : call.getAttributes();
   }
 
   @Override

@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where a chunkserver's direct port listens. The token identifies the process that made the offer.
+ * Where a server's direct port listens. The token identifies the process that made the offer.
  * Over TLS, the port must have a certificate for {@code host} and {@code peer}.
  */
 public record DirectOffer(
@@ -46,7 +46,7 @@ public record DirectOffer(
     void done(@Nullable DirectOffer offer, Status status, Metadata trailers);
   }
 
-  /** Asks a chunkserver over gRPC. */
+  /** Asks a server over gRPC. */
   public static void request(
       RemoteCalls calls,
       MethodDescriptor<DirectReadOfferRequest, DirectReadOffer> method,
@@ -69,7 +69,7 @@ public record DirectOffer(
                       new InetSocketAddress(dialed.getAddress(), offer.getPort()),
                       offer.getToken(),
                       calls.address().host(),
-                      offeringPeer(call));
+                      offeringPeer(call, calls.isToMaster() ? Role.MASTER : Role.CHUNKSERVER));
             }
           }
 
@@ -104,15 +104,15 @@ public record DirectOffer(
         : tls.socketClientEngine(peer, host, address.getPort(), ByteBufAllocator.DEFAULT);
   }
 
-  /** The direct port must belong to the chunkserver that answered this call. */
-  private static ExpectedPeer offeringPeer(ClientCall<?, ?> call) {
+  /** The direct port must belong to the server that answered this call. */
+  private static ExpectedPeer offeringPeer(ClientCall<?, ?> call, Role role) {
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     if (session == null) {
-      return ExpectedPeer.CHUNKSERVER;
+      return new ExpectedPeer(role, null);
     }
     try {
       Identity server = Identity.of((X509Certificate) session.getPeerCertificates()[0]);
-      return new ExpectedPeer(Role.CHUNKSERVER, server.name());
+      return new ExpectedPeer(role, server.name());
     } catch (SSLPeerUnverifiedException e) {
       throw new IllegalStateException("the handshake has verified the server", e);
     }

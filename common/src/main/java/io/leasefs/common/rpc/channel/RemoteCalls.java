@@ -12,6 +12,10 @@ import io.leasefs.common.rpc.codec.DataMessages;
 import io.leasefs.common.rpc.codec.Methods;
 import io.leasefs.common.rpc.codec.StatusMapper;
 import io.leasefs.common.rpc.tls.ExpectedPeer;
+import io.leasefs.common.security.Role;
+import io.leasefs.proto.v1.BatchServiceGrpc;
+import io.leasefs.proto.v1.CallBatch;
+import io.leasefs.proto.v1.ReplyBatch;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -56,6 +60,10 @@ public final class RemoteCalls {
 
   Callee callee() {
     return identity;
+  }
+
+  boolean isToMaster() {
+    return server.role() == Role.MASTER;
   }
 
   public ServerAddress address() {
@@ -148,6 +156,17 @@ public final class RemoteCalls {
   public <Q, R> ClientCall<Q, R> streamingCall(MethodDescriptor<Q, R> method, CallOptions options) {
     DataClient data = channels.dataClient(method);
     return data == null ? call(method, options) : data.stream(this, method, options);
+  }
+
+  /**
+   * Creates a stream of batched calls, on a master's direct port if possible. That port carries no
+   * headers, so a caller that acts for another user or accepts stale lookups stays with gRPC.
+   */
+  ClientCall<CallBatch, ReplyBatch> batchStream() {
+    DataClient data = isToMaster() && callee == null ? channels.dataClient() : null;
+    return data == null
+        ? call(BatchServiceGrpc.getCallsMethod(), CallOptions.DEFAULT)
+        : data.stream(this, BatchServiceGrpc.getCallsMethod(), CallOptions.DEFAULT);
   }
 
   /** Creates a gRPC call. */

@@ -2,6 +2,7 @@ package io.leasefs.common.rpc.data;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
+import io.grpc.Attributes;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.rpc.data.DataFormat.PacketType;
 import io.leasefs.common.rpc.tls.TlsChannel;
@@ -44,6 +45,9 @@ public final class DataConnection {
   private static final byte[] RECEIVING = {1};
   private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
+  /** The attribute of a call over the data protocol that gives its connection. */
+  public static final Attributes.Key<DataConnection> OF_CALL = Attributes.Key.create("direct");
+
   /** Called by the loop, one call at a time. Must not block. */
   public interface Listener extends PacketReader.Receiver {
     /** {@link #isWritable} has become true. */
@@ -71,6 +75,7 @@ public final class DataConnection {
   private boolean flushQueued;
   private volatile boolean sendable = true;
   private int ticksSinceSend;
+  private int maxSentBytes = DataFormat.MAX_PACKET_BYTES;
 
   // Confined to the loop after the handshake.
   private @Nullable Listener listener;
@@ -148,6 +153,16 @@ public final class DataConnection {
         });
   }
 
+  /** Lets a master send packets of up to 16 MiB. What it accepts stays as limited as before. */
+  public synchronized void sendLargeReplies() {
+    maxSentBytes = DataFormat.MAX_REPLY_BYTES;
+  }
+
+  /** Lets a client receive the packets of {@link #sendLargeReplies}. */
+  public void acceptLargeReplies() {
+    reader.acceptLargeReplies();
+  }
+
   /** Runs a task on the loop, in order with the listener's calls. */
   public void execute(Runnable task) {
     loop.execute(task);
@@ -194,8 +209,8 @@ public final class DataConnection {
     }
     ticksSinceSend = 0;
     try {
-      if (payload.remaining() > DataFormat.MAX_PACKET_BYTES - headerBytes) {
-        throw new ProtocolException("a message exceeds " + DataFormat.MAX_PACKET_BYTES + " bytes");
+      if (payload.remaining() > maxSentBytes - headerBytes) {
+        throw new ProtocolException("a message exceeds " + maxSentBytes + " bytes");
       }
       if (gathered.remaining() < DataFormat.PREFIX_BYTES) {
         write(EMPTY);
@@ -279,7 +294,7 @@ public final class DataConnection {
       guarded(this::drain);
     }
     if ((operations & SelectionKey.OP_READ) != 0) {
-      guarded(this::read);
+      queueRead();
     }
   }
 
@@ -311,20 +326,29 @@ public final class DataConnection {
   }
 
   private void resumeReading() {
-    readQueued = false;
     updateInterest();
+    queueRead();
+  }
+
+  private void queueRead() {
+    if (!readQueued) {
+      readQueued = true;
+      loop.queueRead(this);
+    }
+  }
+
+  /** Returns the number of bytes read. */
+  long takeReadTurn() {
+    readQueued = false;
+    long before = reader.bytesRead();
     guarded(this::read);
+    return reader.bytesRead() - before;
   }
 
   private void read(Listener to) throws IOException {
     switch (reader.read(to)) {
       case DRAINED -> {}
-      case YIELDED -> {
-        if (!readQueued) {
-          readQueued = true;
-          loop.execute(this::resumeReading);
-        }
-      }
+      case YIELDED -> queueRead();
       case PAUSED -> {
         paused.set(true);
         updateInterest();

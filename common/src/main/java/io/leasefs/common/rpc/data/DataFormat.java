@@ -21,6 +21,9 @@ public final class DataFormat {
   /** The limit on a packet's header and payload together. */
   public static final int MAX_PACKET_BYTES = Frame.MAX_PAYLOAD + (256 << 10);
 
+  /** The limit for a master's replies instead: the largest length that a header can have. */
+  static final int MAX_REPLY_BYTES = (1 << 24) - 1;
+
   /** The type of a packet. Only a {@link #MESSAGE} has a payload. */
   public enum PacketType {
     /** Starts a call. The header is the full gRPC method name, in ASCII. */

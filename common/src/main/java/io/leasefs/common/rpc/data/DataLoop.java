@@ -34,6 +34,9 @@ public final class DataLoop implements AutoCloseable {
   /** Jobs left after this time go to their pools, which run them in parallel. */
   private static final long BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
 
+  /** After reading this much, the loop runs its jobs before it reads another connection. */
+  private static final int READ_BYTES = 256 << 10;
+
   private record Job(Runnable task, Executor pool) {}
 
   private final String name;
@@ -51,7 +54,9 @@ public final class DataLoop implements AutoCloseable {
   private boolean stalled;
   private boolean stopped;
 
-  private long tickAt = System.nanoTime(); // Confined to the leader.
+  // Confined to the leader.
+  private final ArrayDeque<DataConnection> readable = new ArrayDeque<>();
+  private long tickAt = System.nanoTime();
 
   /** Starts a daemon thread. */
   public DataLoop(String name) {
@@ -138,7 +143,6 @@ public final class DataLoop implements AutoCloseable {
   /** Returns false when the loop has stopped or this thread has been replaced. */
   private boolean iterate() {
     boolean stopping;
-    boolean busy;
     List<Runnable> due = List.of();
     synchronized (lock) {
       stopping = stopped;
@@ -146,25 +150,44 @@ public final class DataLoop implements AutoCloseable {
         due = tasks;
         tasks = new ArrayList<>();
       }
-      busy = !due.isEmpty() || !jobs.isEmpty();
     }
     due.forEach(DataLoop::runLogged);
     if (stopping) {
       shutDown();
       return false;
     }
-    runLogged(() -> poll(busy));
+    runLogged(this::poll);
+    runLogged(this::readInTurn);
     return runJobs();
   }
 
-  private void poll(boolean busy) {
+  /** Gives a connection a turn to read. Only the leader may call it. */
+  void queueRead(DataConnection connection) {
+    readable.add(connection);
+  }
+
+  /** Stops after a large payload, so that its jobs find it in the CPU's cache. */
+  private void readInTurn() {
+    long bytes = 0;
+    for (int left = readable.size(); left > 0 && bytes < READ_BYTES; left--) {
+      bytes += readable.remove().takeReadTurn();
+    }
+  }
+
+  private boolean hasWork() {
+    synchronized (lock) {
+      return !readable.isEmpty() || !tasks.isEmpty() || !jobs.isEmpty();
+    }
+  }
+
+  private void poll() {
     try {
       long untilTick = tickAt - System.nanoTime();
       if (untilTick <= 0) {
         tickAt = System.nanoTime() + TICK_NANOS;
         connections().forEach(DataConnection::tick);
       }
-      if (busy || untilTick <= 0) {
+      if (untilTick <= 0 || hasWork()) {
         selector.selectNow(DataLoop::ready);
       } else {
         selector.select(DataLoop::ready, selector.keys().isEmpty() ? 0 : untilTick / 1_000_000 + 1);

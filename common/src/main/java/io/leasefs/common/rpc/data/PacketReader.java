@@ -62,6 +62,7 @@ public final class PacketReader {
 
   private boolean drained;
   private long bytesRead;
+  private volatile int maxPacketBytes = DataFormat.MAX_PACKET_BYTES;
 
   /**
    * Creates a reader.
@@ -109,7 +110,7 @@ public final class PacketReader {
     }
     PacketType next = TYPES.get(code - 1);
     if (payloadBytes < 0
-        || payloadBytes > DataFormat.MAX_PACKET_BYTES - headerBytes
+        || payloadBytes > maxPacketBytes - headerBytes
         || (payloadBytes > 0 && next != PacketType.MESSAGE)) {
       throw new ProtocolException(
           "invalid lengths " + headerBytes + " and " + payloadBytes + " in a " + next + " packet");
@@ -168,6 +169,10 @@ public final class PacketReader {
     }
     bytesRead += count;
     return count > 0;
+  }
+
+  void acceptLargeReplies() {
+    maxPacketBytes = DataFormat.MAX_REPLY_BYTES;
   }
 
   boolean isWithinPacket() {

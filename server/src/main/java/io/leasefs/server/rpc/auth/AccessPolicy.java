@@ -23,6 +23,7 @@ import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.BatchServiceGrpc;
 import io.leasefs.proto.v1.ChunkServiceGrpc;
 import io.leasefs.proto.v1.ClusterServiceGrpc;
+import io.leasefs.proto.v1.DirectCallServiceGrpc;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import java.util.HashMap;
 import java.util.Map;
@@ -56,6 +57,7 @@ public final class AccessPolicy {
     allow(ChunkServiceGrpc.getCopyMethod(), Access.CHUNKSERVERS);
     allow(DirectReadServiceGrpc.getOfferMethod(), Access.EVERYONE);
     allow(DirectReadServiceGrpc.getOfferDataMethod(), Access.EVERYONE);
+    allow(DirectCallServiceGrpc.getOfferCallsMethod(), Access.CLIENTS);
     // Each call in a batch is also checked by its own rule.
     allow(BatchServiceGrpc.getCallsMethod(), Access.CLIENTS);
     allow(HealthGrpc.getCheckMethod(), Access.EVERYONE);

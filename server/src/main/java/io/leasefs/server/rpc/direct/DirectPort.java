@@ -14,6 +14,7 @@ import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.data.DataFormat;
 import io.leasefs.common.rpc.data.DirectReadFormat;
+import io.leasefs.proto.v1.DirectCallServiceGrpc;
 import io.leasefs.proto.v1.DirectReadOffer;
 import io.leasefs.proto.v1.DirectReadOfferRequest;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
@@ -39,13 +40,14 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A chunkserver's port for data that bypasses gRPC. Clients learn the port and its token over gRPC,
+ * A server's port for traffic that bypasses gRPC. Clients learn the port and its token over gRPC,
  * and use gRPC if they are refused. With {@link DirectReadSecurity}, it accepts only mutual TLS.
  *
  * <p>A connection's first byte selects its protocol. The data protocol is handed to a {@link
@@ -63,7 +65,11 @@ public final class DirectPort implements AutoCloseable {
 
   private static final int SWEEP_MILLIS = 1_000;
 
-  private final DirectReads.Provider provider;
+  private static final int MAX_MASTER_HANDSHAKES = 32;
+
+  /** Null on a master. */
+  private final DirectReads.@Nullable Provider provider;
+
   private final int maxConnections;
   private final @Nullable DirectReadSecurity security;
   private final ServerSocketChannel listener;
@@ -86,7 +92,7 @@ public final class DirectPort implements AutoCloseable {
   public DirectPort(
       ServerAddress at,
       int maxConnections,
-      DirectReads.Provider provider,
+      DirectReads.@Nullable Provider provider,
       @Nullable DirectReadSecurity security)
       throws IOException {
     this.provider = provider;
@@ -96,19 +102,29 @@ public final class DirectPort implements AutoCloseable {
     new SecureRandom().nextBytes(token);
     // A read starts with the token, which must not look like the preface.
     token[0] &= Byte.MAX_VALUE;
+    InetSocketAddress address = new InetSocketAddress(at.host(), at.port());
+    if (address.isUnresolved()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, "cannot listen on " + at.host() + ": unknown host");
+    }
     listener = ServerSocketChannel.open();
     try {
-      listener.socket().bind(new InetSocketAddress(at.host(), at.port()), maxConnections);
+      listener.socket().bind(address, maxConnections);
       listener.socket().setSoTimeout(SWEEP_MILLIS);
     } catch (IOException e) {
       listener.close();
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          "cannot listen for direct reads on " + at + ": " + e.getMessage(),
+          "cannot listen on the direct port " + at + ": " + e.getMessage(),
           "choose another port, or stop what listens there",
           e);
     }
     threads.newThread(this::acceptAll).start();
+  }
+
+  /** Starts listening for a master, which has no chunks to read. */
+  public static DirectPort forMaster(ServerAddress at, DataServer batches) throws IOException {
+    return new DirectPort(at, MAX_MASTER_HANDSHAKES, null, null).serving(batches);
   }
 
   /** Returns how many bytes of chunks have been sent. */
@@ -128,11 +144,7 @@ public final class DirectPort implements AutoCloseable {
       @Override
       public List<ServerServiceDefinition> services() {
         List<ServerServiceDefinition> all = new ArrayList<>(endpoint.services());
-        all.add(
-            ServerServiceDefinition.builder(DirectReadServiceGrpc.getServiceDescriptor())
-                .addMethod(DirectReadServiceGrpc.getOfferMethod(), offers(true))
-                .addMethod(DirectReadServiceGrpc.getOfferDataMethod(), offers(data != null))
-                .build());
+        all.add(offerService());
         return all;
       }
 
@@ -143,12 +155,29 @@ public final class DirectPort implements AutoCloseable {
     };
   }
 
-  private ServerCallHandler<DirectReadOfferRequest, DirectReadOffer> offers(boolean available) {
+  /** The services differ, so that nobody takes a master's port for a chunkserver's. */
+  private ServerServiceDefinition offerService() {
+    DataServer server = data;
+    if (provider == null) {
+      return ServerServiceDefinition.builder(DirectCallServiceGrpc.getServiceDescriptor())
+          .addMethod(
+              DirectCallServiceGrpc.getOfferCallsMethod(),
+              offers(() -> server != null && server.hasRoom()))
+          .build();
+    }
+    return ServerServiceDefinition.builder(DirectReadServiceGrpc.getServiceDescriptor())
+        .addMethod(DirectReadServiceGrpc.getOfferMethod(), offers(() -> true))
+        .addMethod(DirectReadServiceGrpc.getOfferDataMethod(), offers(() -> server != null))
+        .build();
+  }
+
+  private ServerCallHandler<DirectReadOfferRequest, DirectReadOffer> offers(
+      BooleanSupplier available) {
     return (call, headers) ->
         ServerCalls.<DirectReadOfferRequest, DirectReadOffer>asyncUnaryCall(
                 (request, reply) -> {
                   reply.onNext(
-                      available
+                      available.getAsBoolean()
                           ? offer(call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))
                           : DirectReadOffer.getDefaultInstance());
                   reply.onCompleted();
@@ -244,8 +273,8 @@ public final class DirectPort implements AutoCloseable {
         if (first.get(0) == DataFormat.PREFACE && server != null) {
           server.accept(socket, token);
           handedOver = true;
-        } else {
-          serveReads(first.get(0));
+        } else if (provider != null) {
+          serveReads(first.get(0), provider);
         }
       } catch (IOException e) {
         log.debug("direct connection ended reason=\"{}\"", e.toString());
@@ -259,7 +288,7 @@ public final class DirectPort implements AutoCloseable {
       }
     }
 
-    private void serveReads(byte first) throws IOException {
+    private void serveReads(byte first, DirectReads.Provider chunks) throws IOException {
       try (DirectReadTransport transport =
           security == null
               ? new PlainReadTransport(socket, token)
@@ -274,7 +303,7 @@ public final class DirectPort implements AutoCloseable {
           DirectReadTransport.Request request = requests.next();
           serving = true;
           Reply reply = new Reply(transport, request.range(), requests.upcoming());
-          if (!request.allowed() || !provider.serve(request.range(), reply)) {
+          if (!request.allowed() || !chunks.serve(request.range(), reply)) {
             reply.refuse();
           }
         }
