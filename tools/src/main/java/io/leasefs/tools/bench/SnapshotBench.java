@@ -77,6 +77,7 @@ public final class SnapshotBench {
     fill("/warm-up", 0, Math.min(WARM_UP_FILES, sizes.getFirst()));
     for (int i = 0; i < WARM_UP_SNAPSHOTS; i++) {
       var _ = client.snapshots().create("/warm-up", "s" + i);
+      client.snapshots().delete("/warm-up", "s" + i);
     }
     int files = 0;
     double first = 0;
@@ -109,6 +110,8 @@ public final class SnapshotBench {
       report("  leases lost elsewhere", leases.size() - 1, "leases");
       require(
           client.usage("/tree/.snapshot/s" + files).files() == files, "the snapshot lacks files");
+      // Otherwise the next snapshot would copy only the files that have been added.
+      client.snapshots().delete("/tree", "s" + files);
       return millis;
     }
   }
