@@ -414,9 +414,7 @@ final class FileApplier {
 
   Value purge(PurgeFiles operation) {
     long purged = chunks.releaseDetached(Removals.STEP);
-    // Unused versions join the files to purge no faster than those are purged.
-    int listed = operation.files().size();
-    purged += namespace.shared.sweep(listed == 0 ? Removals.STEP : listed);
+    purged += namespace.shared.sweepBeforePurge(operation.files().size());
     for (FileId id : operation.files()) {
       Inode inode = namespace.findEntry(id);
       if (inode == null || namespace.placeOf(inode) != Place.DELETING) {

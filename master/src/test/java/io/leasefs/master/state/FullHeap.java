@@ -8,6 +8,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.SessionId;
@@ -44,6 +45,7 @@ final class FullHeap {
     ATTRIBUTES,
     LINKS,
     SNAPSHOTS,
+    SHARED_SNAPSHOTS,
     CLONES,
     CHANGED_CLONES,
     TRASH,
@@ -137,6 +139,16 @@ final class FullHeap {
       }
       case LINKS -> change(name, new PathChange.CreateSymlink(number + LONG));
       case SNAPSHOTS -> copy(CopyTree.Kind.SNAPSHOT, template(), "/t/.snapshot/" + number);
+      case SHARED_SNAPSHOTS -> {
+        if (number == 0) {
+          apply(new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST));
+        }
+        var touch = new PathChange.SetAttributes(Optional.empty(), Optional.empty(), Optional.of(1L));
+        for (int i = 0; i < TEMPLATE_FILES; i++) {
+          change(template() + "/" + i + LONG, touch);
+        }
+        add(Kind.SNAPSHOTS, number);
+      }
       case CLONES -> copy(CopyTree.Kind.CLONE, template(), name);
       case CHANGED_CLONES -> {
         copy(CopyTree.Kind.CLONE, template() + "/" + number % TEMPLATE_FILES + LONG, name);

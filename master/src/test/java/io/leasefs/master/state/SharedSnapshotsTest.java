@@ -16,6 +16,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
+import io.leasefs.master.log.OperationResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -61,6 +62,71 @@ class SharedSnapshotsTest extends SnapshotStateTest {
     assertThatThrownBy(() -> compare(bob, "sub")).hasMessageContaining("permission denied");
     ok(delete(alice, "/a/.snapshot/1"));
     assertThat(bob.access().mayRead(stored)).isFalse();
+  }
+
+  @Test
+  void guessedIdOfAStoredCopyGivesNoAccess() {
+    ok(alice.put("/a/sub/private/secret", 0644, 1), alice.chmod("/a/sub/private", 0700));
+    ok(alice.chmod("/a/sub/g", 0644), alice.snapshot("/a", "1"), alice.snapshot("/a", "2"));
+    long last = admin.stat("/a/.snapshot/2").id().value();
+    for (long id = 0; id <= last; id++) {
+      String secret = FilePath.ofId(new FileId(id)).text() + "/private/secret";
+      if (state.exists(path(secret))) {
+        assertThatThrownBy(() -> bob.access().check(path(secret), 0), secret)
+            .hasMessageContaining("permission denied");
+      }
+    }
+    FileId shown = admin.stat("/a/.snapshot/1/sub/g").id();
+    bob.access().checkLocate(shown);
+    assertThatThrownBy(() -> bob.access().checkLocate(state.references().storedId(shown)))
+        .hasMessageContaining("permission denied");
+  }
+
+  @Test
+  void shortPurgeDoesNotSlowTheFollowingOnes() {
+    MetadataState large = new MetadataState();
+    SmallFileLoad load = loadAtNewestLevel(large);
+    load.fill(3_000);
+    snapshot(load, "1", 10_000);
+    for (int i = 0; i < 990; i++) {
+      change(load, "/d0/" + i, new PathChange.CreateSymlink("target"));
+    }
+    snapshot(load, "2", 10_000);
+    load.apply(new Operation.DeleteSnapshot(load.call(), path("/.snapshot/1"), 0));
+    load.apply(new Operation.DeleteSnapshot(load.call(), path("/.snapshot/2"), 0));
+    for (int i = 0; i < 4; i++) {
+      load.apply(new Operation.PurgeFiles(large.purgeable(1_000)));
+    }
+    assertThat(large.hasLeftovers()).isFalse();
+  }
+
+  @Test
+  void endingAndRemovingVersionsCountsTheirChunks() {
+    MetadataState large = new MetadataState();
+    SmallFileLoad load = loadAtNewestLevel(large);
+    load.fill(2_000);
+    FilePath whole = SmallFileLoad.path(0);
+    for (int i = 1; i < 2_000; i++) {
+      load.apply(new Operation.Concat(load.call(), whole, List.of(SmallFileLoad.path(i)), 0, true));
+    }
+    for (int i = 0; i < 10; i++) {
+      load.apply(new CopyTree(load.call(), CopyTree.Kind.CLONE, whole, path("/d1/" + i), 1, 0));
+    }
+    snapshot(load, "1", 100_000);
+    change(load, "/d1", new PathChange.Delete(true, true, false));
+    var slice =
+        new Operation.StageCopy(
+            new CopyTree(
+                load.call(), CopyTree.Kind.SNAPSHOT, FilePath.ROOT, path("/.snapshot/2"), 100, 0));
+    int slices = 0;
+    while (((OperationResult.Counted) load.apply(slice)).count() > 0) {
+      slices++;
+    }
+    assertThat(slices).isEqualTo(10);
+    load.apply(new Operation.DropStagedCopy());
+    load.apply(new Operation.DeleteSnapshot(load.call(), path("/.snapshot/1"), 0));
+    assertThat(large.hasLeftovers()).isTrue();
+    large.invariant();
   }
 
   @Test
@@ -123,8 +189,7 @@ class SharedSnapshotsTest extends SnapshotStateTest {
   @Test
   void largeDirectoryCostsWhatChanged() {
     MetadataState large = new MetadataState();
-    var load = new SmallFileLoad(operation -> large.apply(large.nextOrdinal(0), 1, operation));
-    load.apply(new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST));
+    SmallFileLoad load = loadAtNewestLevel(large);
     snapshot(load, "empty", 10);
     for (int i = 0; i < 5_000; i++) {
       change(load, "/d/" + i, new PathChange.Mkdir(true, 0755));
@@ -149,6 +214,12 @@ class SharedSnapshotsTest extends SnapshotStateTest {
       load.apply(new Operation.PurgeFiles(large.purgeable(1_000)));
     }
     assertThat(large.inodeCount()).as("/, .snapshot, two roots and their versions").isEqualTo(6);
+  }
+
+  private static SmallFileLoad loadAtNewestLevel(MetadataState large) {
+    var load = new SmallFileLoad(operation -> large.apply(large.nextOrdinal(0), 1, operation));
+    load.apply(new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST));
+    return load;
   }
 
   private static List<String> differingNames(MetadataState in, String from) {

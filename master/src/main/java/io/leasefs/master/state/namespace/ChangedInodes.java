@@ -99,6 +99,7 @@ final class ChangedInodes {
         work++;
       } else {
         work += names.size() - 1 + size(namespace.usage(names.getFirst()));
+        work += old == null ? 0 : old.recountWork();
       }
       if (work > limit) {
         return true;
@@ -172,8 +173,10 @@ final class ChangedInodes {
   /** Ends an inode's open version, and gives it a new one if it is in the tree. */
   private int renew(long origin, UnlistedEntries.Totals unlisted, long ordinal) {
     InodeVersion old = history.open(origin);
+    int work = 0;
     if (old != null) {
       history.end(old, ordinal);
+      work = old.recountWork();
     }
     List<Inode> names = new ArrayList<>();
     for (Inode entry : liveEntries(origin)) {
@@ -189,14 +192,14 @@ final class ChangedInodes {
       if (history.nextOpenEntry(origin, START) != null) {
         scans.put(origin, START);
       }
-      return 1;
+      return work + 1;
     }
     Inode copy = addVersion(names, unlisted, ordinal);
     if (old == null && copy instanceof Inode.Directory) {
       scans.put(origin, START);
     }
     names.forEach(this::renewParentLater);
-    return names.size() + (copy instanceof Inode.File file ? file.chunks.size() : 0);
+    return work + names.size() + (copy instanceof Inode.File file ? file.chunks.size() : 0);
   }
 
   private void renewParentLater(Inode entry) {

@@ -148,9 +148,18 @@ public final class FileAccess {
 
   /** Readers and writers may locate a file's chunks and report their failures. */
   public void checkLocate(FileId file) {
-    if (!mayRead(file) && !mayOpenForWrite(file)) {
+    if (isInternal(file) || (!mayRead(file) && !mayOpenForWrite(file))) {
       throw denied(file);
     }
+  }
+
+  /**
+   * Users may not name a copy that snapshots share by its own id. Any of its snapshots would let
+   * them in, but the id leads to the newest.
+   */
+  private boolean isInternal(FileId id) {
+    Inode inode = unrestricted ? null : namespace.inodes.get(id.value());
+    return inode != null && namespace.shared.isStoredCopy(inode);
   }
 
   /**
@@ -162,7 +171,7 @@ public final class FileAccess {
   /** Follows a path as far as it exists, requiring search permission on the way. */
   Resolved resolve(FilePath path) {
     Inode anchor = path.anchor().map(namespace::find).orElse(null);
-    if (anchor != null && !mayAccess(anchor, 0)) {
+    if (anchor != null && (isInternal(new FileId(anchor.id)) || !mayAccess(anchor, 0))) {
       throw denied(new FileId(anchor.id));
     }
     if (anchor != null && namespace.links().hasSeveralNames(anchor)) {

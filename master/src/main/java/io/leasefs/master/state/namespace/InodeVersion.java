@@ -18,6 +18,8 @@ sealed class InodeVersion {
   /** The parent of the directory of which the snapshots are taken. */
   static final long NO_PARENT = -1;
 
+  private static final int CHUNKS_PER_WORK = 8;
+
   final SnapshotHistory history;
 
   /** Holds the attributes and refers to the chunks. It has neither a parent nor children. */
@@ -52,6 +54,11 @@ sealed class InodeVersion {
   /** The first name stands for the file wherever its names do not matter. */
   List<InodeVersion> names() {
     return links == null ? List.of(this) : links;
+  }
+
+  /** The work of adding up the chunks that it owns, when it ends and when it is removed. */
+  int recountWork() {
+    return copy instanceof Inode.File file ? file.chunks.size() / CHUNKS_PER_WORK : 0;
   }
 
   boolean isOpen() {

@@ -119,8 +119,13 @@ public final class SharedSnapshots {
     return !unswept.isEmpty();
   }
 
-  /** Hands some unused versions over for purging, and returns the work done. */
-  public int sweep(int limit) {
+  /**
+   * Hands unused versions over for purging, and returns the work done. They replace the files that
+   * this purge takes, and fill the queue up to one step.
+   */
+  public int sweepBeforePurge(int files) {
+    int room = Math.max(0, Removals.STEP - namespace.removals().pendingDeletion.size());
+    int limit = files == 0 ? Removals.STEP : files + room;
     return unswept.isEmpty() ? 0 : sweep(unswept.firstEntry().getValue(), limit);
   }
 

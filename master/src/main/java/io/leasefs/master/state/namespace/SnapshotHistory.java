@@ -253,7 +253,7 @@ final class SnapshotHistory {
         if (version.isOpen() && !isRetired()) {
           changes.versionRemoved(version.origin);
         }
-        work += version.names().size();
+        work += version.names().size() + version.recountWork();
       } else {
         unswept.remove(firstEnd);
         if (version != null && version.to < range.getValue()) {
