@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.common.api.MirrorApi.Role;
 import io.leasefs.common.api.MirrorApi.Round;
+import io.leasefs.common.api.MirrorApi.State;
 import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.List;
@@ -41,6 +42,19 @@ record Direction(Side source, Side standby) {
     return standby
         .step(new MirrorStep.TakeOver(Progress.NONE))
         .thenApply(_ -> new Direction(/* source= */ standby, /* standby= */ source));
+  }
+
+  /** Needs no new round, because users may first have to delete a file that makes rounds fail. */
+  CompletableFuture<Direction> endUnwantedLease() {
+    State state = source.state();
+    if (state.settings().maxLagNanos() > 0 || state.leaseNanos() == 0 || source.rounds() == 0) {
+      return completedFuture(this);
+    }
+    var grant = new MirrorStep.Grant(source.lastRound(), state.progress(), 0, List.of(), 0);
+    return standby
+        .step(new MirrorStep.Complete(standby.lastRound(), standby.state().progress(), 0))
+        .thenCompose(_ -> source.step(grant))
+        .thenApply(_ -> this);
   }
 
   private CompletableFuture<Void> thaw(Attempt attempt) {

@@ -172,6 +172,7 @@ public final class Mirror {
   private CompletableFuture<Rounds> connect(Attempt attempt, Site one, Site other, Pairing.IfNew ifNew) {
     return Pairing.find(one, other, ifNew, options.settings())
         .thenCompose(states -> admit(attempt, one, other, states, options.settingsAfter(states.settings())))
+        .thenCompose(Direction::endUnwantedLease)
         .thenApply(direction -> rounds(attempt, direction));
   }
 

@@ -278,6 +278,22 @@ class MirrorProceduresTest {
     assertThat(status(mainUser).state().leaseNanos()).isZero();
   }
 
+  @Test
+  void siteLeaseCanBeTurnedOffWhileRoundsFail() {
+    script.await(new Program(OPTIONS.withMaxLag(Duration.ofSeconds(60))).once());
+    limitStandby(FILE_BYTES);
+    put(mainUser, "too much");
+    script.main.pass(60 * SECOND);
+    assertReadOnly(mainUser);
+
+    Program command = new Program(OPTIONS.withMaxLag(Duration.ZERO));
+    assertThat(script.failureOf(command.once()).code()).isEqualTo(ErrorCode.QUOTA_EXCEEDED);
+
+    delete(mainUser, "too much");
+    script.await(new Program(OPTIONS).once());
+    assertHolds(drUser, "first");
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void unreadableFileStopsRoundsOnlyUntilItIsDeleted(boolean asService) {
