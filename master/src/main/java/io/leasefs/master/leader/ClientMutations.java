@@ -63,6 +63,7 @@ final class ClientMutations {
   private final HeapGuard heap;
   private final ChunkUpdates chunkUpdates;
   private final WritePauses writePauses;
+  private final LateReplies replies;
   private final CacheLeases caches;
   private final Reconfigurator reconfigurator;
   private final ChunkCloser closer;
@@ -81,6 +82,7 @@ final class ClientMutations {
       HeapGuard heap,
       ChunkUpdates chunkUpdates,
       WritePauses writePauses,
+      LateReplies replies,
       CacheLeases caches,
       Reconfigurator reconfigurator,
       ChunkCloser closer,
@@ -97,6 +99,7 @@ final class ClientMutations {
     this.heap = heap;
     this.chunkUpdates = chunkUpdates;
     this.writePauses = writePauses;
+    this.replies = replies;
     this.caches = caches;
     this.reconfigurator = reconfigurator;
     this.closer = closer;
@@ -105,7 +108,7 @@ final class ClientMutations {
     this.orphans = orphans;
   }
 
-  /** Logs one request. A repeated request gets its first result without building the operation. */
+  /** Logs one request. A repeated request gets its first result. */
   void mutate(
       RequestId id,
       Optional<Identity> caller,
@@ -120,7 +123,7 @@ final class ClientMutations {
             });
     if (known.isPresent()) {
       sessions.clientActive(id.client());
-      leaderCheck.answer(result, () -> result.complete(known.get()));
+      leaderCheck.answer(result, () -> replies.complete(result, known.get(), () -> operation.apply(call(id, caller))));
       return;
     }
     if (isOverloaded(id.client())) {
@@ -132,9 +135,7 @@ final class ClientMutations {
       return;
     }
     Request request = new Request(id.client(), id.sequence());
-    ClientCall call =
-        new ClientCall(
-            id, settings.clientTtlNanos(), term.number(), caller, true, features.upgradesRules());
+    ClientCall call = call(id, caller);
     Operation made;
     try {
       if (metadata.read(view -> view.client(id.client())).isEmpty()) {
@@ -187,12 +188,17 @@ final class ClientMutations {
               metadata.read(
                   view -> ExpiredOpenings.blocking(made, committed.result(), caller, view));
           if (expired.isEmpty()) {
-            Runnable reply = () -> result.complete(committed.result());
+            Runnable reply = () -> replies.complete(result, committed.result(), () -> made, committed.ordinal());
             seal(committed.toSeal(), () -> caches.allowances().reclaim(committed.result(), reply));
           } else {
             recover(expired, result, () -> mutate(id, caller, operation, result));
           }
         });
+  }
+
+  private ClientCall call(RequestId id, Optional<Identity> caller) {
+    return new ClientCall(
+        id, settings.clientTtlNanos(), term.number(), caller, true, features.upgradesRules());
   }
 
   /** Stores a definite refusal, so that every leader repeats it even after its cause has gone. */

@@ -308,6 +308,7 @@ public final class LeaderState {
             heap,
             chunkUpdates,
             writePauses,
+            new LateReplies(metadata, sites),
             caches,
             reconfigurator,
             closer,

@@ -77,6 +77,13 @@ public final class SiteLeases implements ProposalGate {
     return clock.nanos() - term.startNanos() < TICKET_WAIT_NANOS ? Phase.UNKNOWN : Phase.ENDED;
   }
 
+  /** Whether this is a source whose standby may have been promoted by now. */
+  public boolean hasEnded(MirrorEntry mirror) {
+    return !mirror.role().receives()
+        && mirror.lease().isInForce()
+        && timers.heldNanos(mirror.lease()).orElse(0L) <= 0;
+  }
+
   public boolean isWritable(MirrorEntry mirror) {
     return mirror.isWritable() && phase(mirror) == Phase.VALID;
   }

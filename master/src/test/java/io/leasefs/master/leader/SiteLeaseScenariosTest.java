@@ -19,6 +19,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.RequestId;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -54,6 +55,36 @@ class SiteLeaseScenariosTest {
 
     assertThat(world.refusal(change)).isIn(ErrorCode.TIMED_OUT, ErrorCode.PERMISSION);
     assertThat(world.state.exists(DATA.child("late"))).isFalse();
+  }
+
+  @Test
+  void aChangeThatCommitsAfterTheLeaseIsNotAcknowledgedUntilTheNextGrant() {
+    beginSource();
+    world.pass(45 * SECOND);
+    RequestId inside = user.request();
+    RequestId outside = mirror.request();
+    FilePath late = DATA.child("late");
+    FilePath elsewhere = new FilePath("/elsewhere");
+    world.log.loseQuorum();
+    world.log.alone = true;
+    var single = world.client.mkdir(inside, late, false, 0755);
+    var batch = new ScriptedMirror(world, 3).mkdir("/data/batched");
+    var unrelated = world.client.mkdir(outside, elsewhere, false, 0755);
+    world.pass(16 * SECOND);
+    world.log.regainQuorum();
+
+    assertThat(world.refusal(single)).isEqualTo(ErrorCode.OUTCOME_UNKNOWN);
+    assertThat(world.refusal(batch)).isEqualTo(ErrorCode.OUTCOME_UNKNOWN);
+    world.get(unrelated);
+    world.log.lead();
+    world.pass(SECOND);
+    assertThat(world.refusal(world.client.mkdir(inside, late, false, 0755)))
+        .isEqualTo(ErrorCode.OUTCOME_UNKNOWN);
+    world.get(world.client.mkdir(outside, elsewhere, false, 0755));
+    world.get(mirror.mkdir("/data"));
+
+    mirror.grant(mirror.tickets(), 0);
+    world.get(world.client.mkdir(inside, late, false, 0755));
   }
 
   @Test

@@ -78,6 +78,11 @@ public final class MirrorTable {
     };
   }
 
+  /** Like {@link #isChanged}, after the change has been applied. */
+  public boolean wasChanged(MirrorEntry mirror, Touch touch) {
+    return touch instanceof Touch.Creates it ? isWithin(it.path(), mirror) : isChanged(mirror, touch);
+  }
+
   private boolean isWithin(FilePath path, MirrorEntry mirror) {
     FilePath canonical = namespace.canonical(path);
     return canonical.anchor().isEmpty() && canonical.isWithin(mirror.directory());

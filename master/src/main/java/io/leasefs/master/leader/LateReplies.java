@@ -1,0 +1,93 @@
+package io.leasefs.master.leader;
+
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.Touch;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.ChangeRules;
+import io.leasefs.master.state.mirror.MirrorEntry;
+import io.leasefs.master.state.mirror.MirrorGuard;
+import io.leasefs.master.term.SiteLeases;
+import io.leasefs.master.term.StateReads;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * Withholds the success of a logged change once the site lease of its directory has ended, because
+ * the other site may have been promoted without it. Control loop only.
+ */
+final class LateReplies {
+  private final StateReads metadata;
+  private final SiteLeases sites;
+
+  LateReplies(StateReads metadata, SiteLeases sites) {
+    this.metadata = metadata;
+    this.sites = sites;
+  }
+
+  /**
+   * Completes the reply with the result, or has the client ask again.
+   *
+   * @param operation called only if a lease has ended
+   */
+  void complete(
+      CompletableFuture<OperationResult> reply,
+      OperationResult result,
+      Supplier<Operation> operation) {
+    complete(reply, result, operation, Long.MIN_VALUE);
+  }
+
+  /** As above, for a result whose place in the log is known. */
+  void complete(
+      CompletableFuture<OperationResult> reply,
+      OperationResult result,
+      Supplier<Operation> operation,
+      long ordinal) {
+    for (MirrorEntry mirror : sites.mirrors()) {
+      // What succeeds after a logged stop has changed nothing, like mkdir -p of an existing path.
+      boolean afterStop = mirror.isStopped() && ordinal > mirror.stoppedAt();
+      if (!afterStop && sites.hasEnded(mirror) && mayHaveChanged(mirror, operation, result)) {
+        reply.completeExceptionally(
+            LeaseFsException.at(
+                mirror.directory().text(),
+                ErrorCode.OUTCOME_UNKNOWN,
+                "its site lease ended before the change could be acknowledged"));
+        return;
+      }
+    }
+    reply.complete(result);
+  }
+
+  private boolean mayHaveChanged(
+      MirrorEntry mirror, Supplier<Operation> operation, OperationResult result) {
+    if (!result.isApplied()) {
+      return false;
+    }
+    try {
+      List<Touch> touches = applied(operation.get(), result.valueOrThrow());
+      return metadata.read(
+          view -> touches.stream().anyMatch(touch -> view.mirrors().wasChanged(mirror, touch)));
+    } catch (LeaseFsException noLongerAdmitted) {
+      return true;
+    }
+  }
+
+  private static List<Touch> applied(Operation operation, OperationResult.Value value) {
+    if (operation instanceof Operation.WriteFiles write
+        && value instanceof OperationResult.FilesWritten written) {
+      List<SmallFiles.Change> members = write.batch().members();
+      return IntStream.range(0, Math.min(members.size(), written.results().size()))
+          .filter(i -> written.results().get(i).isApplied())
+          .mapToObj(members::get)
+          .flatMap(member -> Touch.of(member).stream())
+          .toList();
+    }
+    return operation instanceof Operation.CopyTree copy
+        ? MirrorGuard.touches(copy)
+        : ChangeRules.touches(operation);
+  }
+}
