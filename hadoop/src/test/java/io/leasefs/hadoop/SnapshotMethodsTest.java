@@ -3,6 +3,12 @@ package io.leasefs.hadoop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.client.InternalAccess;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.meta.RoutedMirrors;
+import io.leasefs.common.api.MirrorApi;
+import io.leasefs.common.api.MirrorStep;
+import io.leasefs.common.model.FilePath;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import org.apache.hadoop.conf.Configuration;
@@ -15,6 +21,7 @@ import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.fs.Trash;
+import org.apache.hadoop.fs.permission.FsAction;
 import org.apache.hadoop.security.AccessControlException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,6 +32,29 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedCluster.class)
 class SnapshotMethodsTest {
   private final Path directory = new Path("/snapshots");
+
+  @Test
+  void standbyIsReadOnlyButTakesSnapshots() throws IOException {
+    FileSystem files = SharedCluster.fileSystem();
+    Path file = new Path("/standby/file");
+    files.create(file).close();
+    try (LeaseFs client = SharedCluster.connect()) {
+    var mirrors = new RoutedMirrors(InternalAccess.files(client).router());
+    var peer = new MirrorApi.Peer("main", new FilePath("/standby"));
+    var pair = new MirrorStep.Pair("pair", MirrorApi.Role.STANDBY, peer, new MirrorApi.Settings(0, 0));
+    MirrorApi.State standby = LeaseFs.join(mirrors.pair(peer.directory(), pair)).state();
+    try {
+      assertThatThrownBy(() -> files.access(file, FsAction.WRITE)).isInstanceOf(AccessControlException.class);
+      assertThatThrownBy(() -> files.create(file).close()).isInstanceOf(AccessControlException.class);
+      assertThatThrownBy(() -> files.delete(file, false)).isInstanceOf(AccessControlException.class);
+      files.createSnapshot(file.getParent(), "own");
+      files.deleteSnapshot(file.getParent(), "own");
+    } finally {
+      LeaseFs.join(mirrors.end(standby));
+    }
+    }
+    assertThat(files.delete(file.getParent(), true)).isTrue();
+  }
 
   @Test
   void snapshotHoldsTheFlushedBytesOfAnOpenFile() throws IOException {

@@ -11,8 +11,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.meta.RoutedMirrors;
+import io.leasefs.common.api.MirrorApi;
+import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.SnapshotSchedule;
@@ -168,6 +173,25 @@ class LifecycleTest {
         .containsExactly(
             fs.stat(root + "/moved").details().changedMillis(),
             fs.stat(root + "/tagged").modifiedMillis());
+  }
+
+  @Test
+  void nothingIsDeletedOnAStandby() {
+    put(bucket, "logs/a", new byte[1]);
+    try (LeaseFs client = TestGateways.cluster.connect()) {
+    var mirrors = new RoutedMirrors(InternalAccess.files(client).router());
+    var peer = new MirrorApi.Peer("main", new FilePath(root));
+    var pair = new MirrorStep.Pair("pair", MirrorApi.Role.STANDBY, peer, new MirrorApi.Settings(0, 0));
+    MirrorApi.State standby = LeaseFs.join(mirrors.pair(peer.directory(), pair)).state();
+    try {
+      assertThat(pass(AFTER_A_DAY).step(FAR_FUTURE).objects()).isZero();
+      TestGateways.assertFails("AccessDenied", () -> s3.deleteObject(it -> it.bucket(bucket).key("logs/a")));
+      s3.createBucket(it -> it.bucket(bucket)); // Tools do this to make sure that it exists.
+    } finally {
+      LeaseFs.join(mirrors.end(standby));
+    }
+    }
+    assertThat(pass(AFTER_A_DAY).step(FAR_FUTURE).objects()).isOne();
   }
 
   @Test

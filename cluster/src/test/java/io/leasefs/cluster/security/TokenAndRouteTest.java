@@ -6,15 +6,19 @@ import com.google.gson.JsonParser;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.edge.RemoteNetwork;
+import io.leasefs.client.meta.RoutedMirrors;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.ChunkTokens.Access;
 import io.leasefs.common.api.ChunkTokens.Request;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.MirrorApi;
+import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
@@ -22,6 +26,7 @@ import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
@@ -282,6 +287,20 @@ class TokenAndRouteTest {
       open.write(new byte[1], 0, 1);
       open.flush();
       assertThat(upload(user, "/tight/fits", "x".repeat(600_000))).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void theConsoleRefusesAnUploadToAStandby() throws Exception {
+    admin.mkdir("/standby", false, 0777);
+    var mirrors = new RoutedMirrors(InternalAccess.files(admin).router());
+    var peer = new MirrorApi.Peer("main", new FilePath("/standby"));
+    var pair = new MirrorStep.Pair("pair", MirrorApi.Role.STANDBY, peer, new MirrorApi.Settings(0, 0));
+    MirrorApi.State standby = LeaseFs.join(mirrors.pair(peer.directory(), pair)).state();
+    try (HttpClient user = https(issue("carol", Role.USER))) {
+      assertThat(upload(user, "/standby/file", "x")).isEqualTo(403);
+    } finally {
+      LeaseFs.join(mirrors.end(standby));
     }
   }
 

@@ -159,6 +159,13 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
 
   @Override
   public void checkAccess(long inode, int access) {
+    checkPermissions(inode, access);
+    if (!secure && (access & FileMode.WRITE) != 0 && mirrors.mayContain(inodes.get(inode).path)) {
+      lookups.checkAccess(inodes.get(inode), access);
+    }
+  }
+
+  private void checkPermissions(long inode, int access) {
     if (secure && access != 0) {
       lookups.checkAccess(inodes.get(inode), access);
       if ((access & FileMode.EXECUTE) != 0) {
@@ -227,7 +234,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
 
   @Override
   public Opened open(long number, OpenFlags flags) {
-    checkAccess(number, DirectoryEntries.accessOf(flags));
+    checkPermissions(number, DirectoryEntries.accessOf(flags));
     Inode inode = inodes.get(number);
     FileStatus status = lookups.status(inode);
     if (flags.write() && !inode.isUnlinked()) {

@@ -576,7 +576,13 @@ public final class ClientService implements MasterApi {
         : requests
             .lookUp(
                 new Scope(path, false),
-                Requests.checked(access -> access.check(path, bits), view -> view.lookUp(path)))
+                Requests.checked(access -> access.check(path, bits),
+                    view -> {
+                      if ((bits & FileMode.WRITE) != 0) {
+                        view.checkMirrorAllowsWrite(path);
+                      }
+                      return view.lookUp(path);
+                    }))
             .thenAccept(_ -> {});
   }
 

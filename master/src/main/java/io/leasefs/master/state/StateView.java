@@ -573,6 +573,11 @@ public abstract sealed class StateView permits MetadataState {
     return mirrorGuard.refusalOfWriters(file);
   }
 
+  /** Throws if a mirror has made this file or directory read-only. */
+  public void checkMirrorAllowsWrite(FilePath path) {
+    mirrorGuard.checkWriteAccess(path);
+  }
+
   /** Stripes and their members. The result must not be kept beyond the read. */
   public StripeReads stripes() {
     return new StripeReads(this);

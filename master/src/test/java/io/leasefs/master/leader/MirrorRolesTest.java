@@ -18,6 +18,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.log.Operation;
@@ -60,6 +61,46 @@ class MirrorRolesTest {
     world.get(world.client.delete(other.request(), new FilePath("/link"), false, false));
     world.get(world.client.createSnapshot(other.request(), DATA, "own"));
     world.get(world.client.deleteSnapshot(other.request(), DATA, "own"));
+  }
+
+  @Test
+  void aStandbyIsNotReportedAsWritable() {
+    mirror.pair(Role.SOURCE, UNLEASED);
+    world.get(world.client.checkAccess(DATA, FileMode.WRITE));
+    mirror.take(DEMOTE);
+
+    assertReadOnly(world.client.checkAccess(DATA, FileMode.WRITE));
+    world.get(world.client.checkAccess(DATA, FileMode.READ));
+    world.get(world.client.checkAccess(FilePath.ROOT, FileMode.WRITE));
+    assertThat(world.refusal(world.client.checkAccess(DATA.child("missing"), FileMode.WRITE)))
+        .isEqualTo(ErrorCode.NOT_FOUND);
+  }
+
+  @Test
+  void aRefusalShowsNoPathById() {
+    mirror.pair(Role.STANDBY, UNLEASED);
+    var refused = other.mkdir(FilePath.ofId(world.state.lookUp(DATA)).child("d").text());
+
+    assertReadOnly(refused);
+    assertThat(refused.exceptionNow()).hasMessageStartingWith("/data/d: is read-only");
+  }
+
+  @Test
+  void aSourceRefusesPathsThatLeaveNoRoomForItsSnapshots() {
+    mirror.pair(Role.SOURCE, UNLEASED);
+    String deep = ("/" + "n".repeat(197)).repeat(20);
+    FilePath longer = DATA.child("abc");
+    world.get(other.mkdir("/data/ab" + deep));
+    world.get(other.mkdir("/out" + deep));
+    world.get(other.mkdir("/data/xyz"));
+
+    assertTooLong(other.mkdir(longer + deep));
+    assertTooLong(other.change("/data/ab", new PathChange.Rename(longer, false)));
+    assertTooLong(other.change("/out", new PathChange.Rename(DATA, PathChange.Rename.Mode.INTO_DIRECTORY)));
+    assertTooLong(other.change("/data/xyz", new PathChange.Exchange(DATA.child("ab"))));
+    assertTooLong(world.client.cloneTree(other.request(), DATA.child("ab"), longer, SnapshotApi.CloneMode.CREATE));
+    world.get(other.change("/out", new PathChange.Rename(DATA.child("in"), false)));
+    world.get(world.client.createSnapshot(mirror.request(), DATA, "mirror-1000000-0123456789ab"));
   }
 
   @Test
@@ -211,6 +252,10 @@ class MirrorRolesTest {
 
   private void assertRestored(CompletableFuture<?> change) {
     assertThat(mirror.reasonOf(change)).isEqualTo(ErrorReason.MIRROR_RESTORED);
+  }
+
+  private void assertTooLong(CompletableFuture<?> change) {
+    assertThat(world.refusal(change)).isEqualTo(ErrorCode.INVALID_PATH);
   }
 
   private void assertInUse(CompletableFuture<?> change) {

@@ -2,6 +2,7 @@ package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileMode;
@@ -25,10 +26,21 @@ final class Lookups {
   /** Whether a path exists and grants the caller these {@link FileMode} bits. */
   static boolean permits(LeaseFs fs, String path, int access) {
     return Tolerated.run(
-        () -> fs.checkAccess(path, access),
+        () -> checkPermissions(fs, path, access),
         ErrorCode.PERMISSION,
         ErrorCode.NOT_FOUND,
         ErrorCode.NOT_A_DIRECTORY);
+  }
+
+  /** A standby is read-only for everyone, which says nothing about whose directory it is. */
+  private static void checkPermissions(LeaseFs fs, String path, int access) {
+    try {
+      fs.checkAccess(path, access);
+    } catch (LeaseFsException failure) {
+      if (failure.reason() != ErrorReason.READ_ONLY_MIRROR) {
+        throw failure;
+      }
+    }
   }
 
   static <T> Optional<T> ifPresent(Supplier<T> lookup) {

@@ -14,10 +14,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.jimfs.Configuration;
 import com.google.common.jimfs.Jimfs;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.meta.RoutedMirrors;
+import io.leasefs.common.api.MirrorApi;
+import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.testkit.LeaseFsExtension;
 import io.leasefs.testkit.MiniCluster;
@@ -225,6 +230,23 @@ class FileSystemProviderTest {
 
     assertThatThrownBy(() -> Files.writeString(old, "x")).isInstanceOf(AccessDeniedException.class);
     assertThat(Files.readString(Files.copy(old, file, REPLACE_EXISTING))).isEqualTo("old");
+  }
+
+  @Test
+  void standbyIsReadOnly(LeaseFs client) throws IOException {
+    Path file = Files.writeString(directory.resolve("file"), "old");
+    var mirrors = new RoutedMirrors(InternalAccess.files(client).router());
+    var peer = new MirrorApi.Peer("main", new FilePath(directory.toString()));
+    var pair = new MirrorStep.Pair("pair", MirrorApi.Role.STANDBY, peer, new MirrorApi.Settings(0, 0));
+    MirrorApi.State standby = LeaseFs.join(mirrors.pair(peer.directory(), pair)).state();
+    try {
+      assertThat(Files.isWritable(file)).isFalse();
+      assertThatThrownBy(() -> Files.writeString(file, "x")).isInstanceOf(AccessDeniedException.class);
+      assertThatThrownBy(() -> Files.delete(file)).isInstanceOf(AccessDeniedException.class);
+      assertThat(Files.readString(file)).isEqualTo("old");
+    } finally {
+      LeaseFs.join(mirrors.end(standby));
+    }
   }
 
   @Test

@@ -17,10 +17,12 @@ import java.util.Optional;
 public final class MirrorGuard {
   private final Namespace namespace;
   private final MirrorTable mirrors;
+  private final PathHeadroom headroom;
 
   public MirrorGuard(Namespace namespace, MirrorTable mirrors) {
     this.namespace = namespace;
     this.mirrors = mirrors;
+    this.headroom = new PathHeadroom(namespace, mirrors);
   }
 
   /** What a clone or restore changes. A snapshot changes nothing that a mirror copies. */
@@ -37,6 +39,23 @@ public final class MirrorGuard {
     Optional<LeaseFsException> refusal = refusal(touches, call);
     if (refusal.isPresent()) {
       throw refusal.get();
+    }
+    for (Touch touch : touches) {
+      if (touch instanceof Touch.Creates it) {
+        headroom.checkNew(it.path());
+      } else if (touch instanceof Touch.Replaces it) {
+        headroom.checkNew(it.path());
+      }
+    }
+  }
+
+  /** Throws if ordinary clients may not change this file or directory. */
+  public void checkWriteAccess(FilePath path) {
+    Touch touch = new Touch.Modifies(path);
+    for (MirrorEntry mirror : mirrors.all()) {
+      if (!mirror.isWritable() && mirrors.isChanged(mirror, touch)) {
+        throw readOnly(mirror, touch);
+      }
     }
   }
 
@@ -73,8 +92,9 @@ public final class MirrorGuard {
     }
   }
 
-  /** Throws if the change would move, replace or delete a mirrored directory. */
+  /** Throws if the change would move, replace or delete a mirrored directory, or make a path in one too long. */
   public void checkStays(FilePath path, PathChange change) {
+    headroom.checkMove(path, change);
     if (change instanceof PathChange.Delete) {
       checkNoneWithin(path);
     } else if (change instanceof PathChange.Exchange exchange) {
@@ -93,6 +113,9 @@ public final class MirrorGuard {
     if (copy.kind() == Operation.CopyTree.Kind.SCHEDULED_SNAPSHOT && mirrors.isMidRound(copy.source())) {
       throw LeaseFsException.at(
           copy.source().text(), ErrorCode.FILE_IN_USE, "its mirror is in the middle of a round");
+    }
+    if (!copy.kind().isSnapshot()) {
+      headroom.checkArrival(copy.source(), copy.target());
     }
     if (copy.kind().isSnapshot()) {
       checkNewSnapshot(copy.target(), copy.call());
@@ -152,7 +175,7 @@ public final class MirrorGuard {
     return mirror.admission().admits(call.id().client(), call.user());
   }
 
-  private static LeaseFsException refusalOf(MirrorEntry mirror, Touch touch, ClientCall call) {
+  private LeaseFsException refusalOf(MirrorEntry mirror, Touch touch, ClientCall call) {
     if (mirror.admission().hasFenced(call.id().client())) {
       return MirrorRules.takenOver(mirror.directory());
     }
@@ -164,7 +187,7 @@ public final class MirrorGuard {
     return readOnly(mirror, touch);
   }
 
-  private static LeaseFsException readOnly(MirrorEntry mirror, Touch touch) {
+  private LeaseFsException readOnly(MirrorEntry mirror, Touch touch) {
     ErrorReason reason = ErrorReason.READ_ONLY_MIRROR;
     String why =
         switch (mirror.role()) {
@@ -178,7 +201,7 @@ public final class MirrorGuard {
     return switch (touch) {
       case Touch.OfPath named ->
           LeaseFsException.at(
-              named.path().text(), ErrorCode.PERMISSION, reason, "is read-only, because " + why);
+              namespace.canonical(named.path()).text(), ErrorCode.PERMISSION, reason, "is read-only, because " + why);
       case Touch.OfFile named ->
           new LeaseFsException(
               ErrorCode.PERMISSION, reason, "file " + named.file() + reason.text() + why);
