@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -132,8 +133,8 @@ final class ScriptedTree {
   }
 
   /** All entries by path, with the root under the empty one. */
-  TreeMap<String, FileStatus> entries() {
-    TreeMap<String, FileStatus> entries = new TreeMap<>();
+  NavigableMap<String, FileStatus> entries() {
+    NavigableMap<String, FileStatus> entries = new TreeMap<>();
     collect("", stat(""), entries);
     return entries;
   }

@@ -38,8 +38,7 @@ final class MirrorService implements MirrorApi {
   public CompletableFuture<Long> changeMirror(RequestId id, Transition transition) {
     Optional<Identity> caller = Caller.current();
     if (transition.step() instanceof MirrorStep.Save save && !save.progress().value().isEmpty()) {
-      return loop.ask(leader -> leader.schedules().takeDueWithin(transition.directory()))
-          .thenCompose(taken -> taken)
+      return loop.<Void>later((leader, taken) -> { var _ = leader.schedules().takeDueWithin(transition.directory()).thenAccept(taken::complete); })
           .thenCompose(_ -> log(id, caller, transition));
     }
     return log(id, caller, transition);

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class Steps {
   private final Executor serial = SerialExecutor.direct();
   private final ClientEdges edges;
-  private final Set<CompletableFuture<Void>> pauses = new LinkedHashSet<>();
+  private final Set<Runnable> pauseCancellers = new LinkedHashSet<>();
   private @Nullable LeaseFsException stopped;
 
   Steps(ClientEdges edges) {
@@ -90,12 +90,13 @@ final class Steps {
 
   CompletableFuture<Void> pause(long nanos) {
     var over = new CompletableFuture<Void>();
-    pauses.add(over);
+    Runnable cancel = () -> over.completeExceptionally(cancelled());
+    pauseCancellers.add(cancel);
     Scheduler.Cancellable timer = edges.scheduler().after(nanos, () -> over.complete(null));
     return call(() -> over)
         .whenComplete(
             (_, _) -> {
-              pauses.remove(over);
+              pauseCancellers.remove(cancel);
               timer.cancel();
             });
   }
@@ -108,7 +109,7 @@ final class Steps {
   void stop(LeaseFsException cause) {
     if (stopped == null) {
       stopped = cause;
-      List.copyOf(pauses).forEach(pause -> pause.completeExceptionally(cancelled()));
+      List.copyOf(pauseCancellers).forEach(Runnable::run);
     }
   }
 

@@ -89,7 +89,7 @@ final class ChangedInodes {
     if (affected == null) {
       return true;
     }
-    long work = affected.size() - marked.size();
+    long work = (long) affected.size() - marked.size();
     for (long origin : marked) {
       InodeVersion old = history.open(origin);
       List<Inode> names = namesInTree(origin);

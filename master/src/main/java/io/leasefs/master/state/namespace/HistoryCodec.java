@@ -147,9 +147,8 @@ final class HistoryCodec {
   /** As in a running master, versions share a name with each other and with the live link. */
   private static byte[] sharedName(
       Namespace namespace, SharedValues values, long directory, byte[] name) {
-    return namespace.inodes.get(directory) instanceof Inode.Directory live
-            && live.children.get(name) instanceof Inode entry
-        ? entry.name
+    Inode entry = namespace.inodes.get(directory) instanceof Inode.Directory live ? live.children.get(name) : null;
+    return entry != null ? entry.name
         : values.names.share(name);
   }
 
