@@ -9,7 +9,8 @@ import java.util.Optional;
  *     the path that it had in the first state.
  * @param formerPath present if it was renamed: its path in the first state
  */
-public record SnapshotChange(Kind kind, String path, boolean directory, Optional<String> formerPath) {
+public record SnapshotChange(
+    Kind kind, String path, boolean directory, Optional<String> formerPath) {
   /** What has happened to the entry. One that was renamed and modified has two changes. */
   public enum Kind {
     CREATED,

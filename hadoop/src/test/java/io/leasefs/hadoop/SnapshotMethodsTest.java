@@ -39,19 +39,23 @@ class SnapshotMethodsTest {
     Path file = new Path("/standby/file");
     files.create(file).close();
     try (LeaseFs client = SharedCluster.connect()) {
-    var mirrors = new RoutedMirrors(InternalAccess.files(client).router());
-    var peer = new MirrorApi.Peer("main", new FilePath("/standby"));
-    var pair = new MirrorStep.Pair("pair", MirrorApi.Role.STANDBY, peer, new MirrorApi.Settings(0, 0));
-    MirrorApi.State standby = LeaseFs.join(mirrors.pair(peer.directory(), pair)).state();
-    try {
-      assertThatThrownBy(() -> files.access(file, FsAction.WRITE)).isInstanceOf(AccessControlException.class);
-      assertThatThrownBy(() -> files.create(file).close()).isInstanceOf(AccessControlException.class);
-      assertThatThrownBy(() -> files.delete(file, false)).isInstanceOf(AccessControlException.class);
-      files.createSnapshot(file.getParent(), "own");
-      files.deleteSnapshot(file.getParent(), "own");
-    } finally {
-      LeaseFs.join(mirrors.end(standby));
-    }
+      var mirrors = new RoutedMirrors(InternalAccess.files(client).router());
+      var peer = new MirrorApi.Peer("main", new FilePath("/standby"));
+      var pair =
+          new MirrorStep.Pair("pair", MirrorApi.Role.STANDBY, peer, new MirrorApi.Settings(0, 0));
+      MirrorApi.State standby = LeaseFs.join(mirrors.pair(peer.directory(), pair)).state();
+      try {
+        assertThatThrownBy(() -> files.access(file, FsAction.WRITE))
+            .isInstanceOf(AccessControlException.class);
+        assertThatThrownBy(() -> files.create(file).close())
+            .isInstanceOf(AccessControlException.class);
+        assertThatThrownBy(() -> files.delete(file, false))
+            .isInstanceOf(AccessControlException.class);
+        files.createSnapshot(file.getParent(), "own");
+        files.deleteSnapshot(file.getParent(), "own");
+      } finally {
+        LeaseFs.join(mirrors.end(standby));
+      }
     }
     assertThat(files.delete(file.getParent(), true)).isTrue();
   }

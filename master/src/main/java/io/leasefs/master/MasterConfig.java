@@ -85,7 +85,10 @@ record MasterConfig(
           .optional();
   static final ConfigKey<Long> DIRECT_PORT =
       ConfigKey.number(
-              "direct.port", "port on which busy clients bypass gRPC; 0 picks a free one", 0, 65_535)
+              "direct.port",
+              "port on which busy clients bypass gRPC; 0 picks a free one",
+              0,
+              65_535)
           .withDefault("0");
   static final ConfigKey<Long> DIRECT_CONNECTIONS =
       ConfigKey.number(

@@ -338,8 +338,7 @@ public final class MasterMain {
   }
 
   private static Endpoints listen(
-      ServerProcess process,
-      Function<Function<Endpoints, ServerAddress>, RpcService> serviceOfSide)
+      ServerProcess process, Function<Function<Endpoints, ServerAddress>, RpcService> serviceOfSide)
       throws IOException {
     Config config = process.config();
     DataLoops loops = new DataLoops("direct", NETWORK_THREADS);

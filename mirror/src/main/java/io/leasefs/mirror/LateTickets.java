@@ -51,13 +51,15 @@ final class LateTickets {
 
   private Optional<MirrorStep> grant(Side source, List<Ticket> tickets) {
     List<Long> holders = source.status().ticketHolders();
-    List<Ticket> missing = tickets.stream().filter(one -> !holders.contains(one.process())).toList();
+    List<Ticket> missing =
+        tickets.stream().filter(one -> !holders.contains(one.process())).toList();
     Progress progress = source.state().progress();
     return running(source)
         .filter(_ -> !missing.isEmpty())
         .map(
             held ->
-                new MirrorStep.Grant(held.round, progress, held.lengthNanos, missing, age(held, source)));
+                new MirrorStep.Grant(
+                    held.round, progress, held.lengthNanos, missing, age(held, source)));
   }
 
   private Optional<Lease> running(Side source) {

@@ -120,7 +120,8 @@ public final class Mirror {
   public void stop() {
     stopped = true;
     current.ifPresent(
-        attempt -> attempt.abort(new LeaseFsException(ErrorCode.INTERNAL, "the mirror was stopped")));
+        attempt ->
+            attempt.abort(new LeaseFsException(ErrorCode.INTERNAL, "the mirror was stopped")));
   }
 
   private Attempt begin(Site site) {
@@ -153,7 +154,8 @@ public final class Mirror {
       return failedFuture(failure);
     }
     // Connecting is cheap, and a returning source should be found soon. A round may be expensive.
-    pauseFactor = connected && reporter.isFailing() ? Math.min(2 * pauseFactor, MAX_PAUSE_FACTOR) : 1;
+    pauseFactor =
+        connected && reporter.isFailing() ? Math.min(2 * pauseFactor, MAX_PAUSE_FACTOR) : 1;
     long first = options.retryPause().toNanos();
     long pause = Math.clamp(options.interval().toNanos(), first, first * pauseFactor);
     reporter.failed(failure);
@@ -164,14 +166,19 @@ public final class Mirror {
   private CompletableFuture<Void> once(Site one, Site other, Pairing.IfNew ifNew) {
     Attempt attempt = begin(one);
     Supplier<CompletableFuture<Void>> work =
-        () -> connect(attempt, one, other, ifNew).thenCompose(Rounds::catchUp).thenCompose(_ -> reportEnd(attempt));
+        () ->
+            connect(attempt, one, other, ifNew)
+                .thenCompose(Rounds::catchUp)
+                .thenCompose(_ -> reportEnd(attempt));
     return MirrorLock.holding(attempt, one, other, MirrorLock.Use.SINGLE_ROUND, work)
         .whenComplete((_, _) -> stop());
   }
 
-  private CompletableFuture<Rounds> connect(Attempt attempt, Site one, Site other, Pairing.IfNew ifNew) {
+  private CompletableFuture<Rounds> connect(
+      Attempt attempt, Site one, Site other, Pairing.IfNew ifNew) {
     return Pairing.find(one, other, ifNew, options.settings())
-        .thenCompose(states -> admit(attempt, one, other, states, options.settingsAfter(states.settings())))
+        .thenCompose(
+            states -> admit(attempt, one, other, states, options.settingsAfter(states.settings())))
         .thenCompose(Direction::endUnwantedLease)
         .thenApply(direction -> rounds(attempt, direction));
   }
@@ -205,7 +212,8 @@ public final class Mirror {
         .thenCompose(_ -> reportEnd(attempt))
         .exceptionallyCompose(
             failure -> {
-              attempt.notice("the first round back failed: " + Futures.failureOf(failure).getMessage());
+              attempt.notice(
+                  "the first round back failed: " + Futures.failureOf(failure).getMessage());
               return Async.done();
             });
   }
@@ -216,7 +224,9 @@ public final class Mirror {
         reporter.report(last.source(), attempt), reporter.report(last.standby(), attempt));
   }
 
-  /** Also starts the background tasks: one for each request, so that a dead side delays no other. */
+  /**
+   * Also starts the background tasks: one for each request, so that a dead side delays no other.
+   */
   private Rounds rounds(Attempt attempt, Direction direction) {
     admitted = Optional.of(direction);
     whileAdmitted(direction, () -> reporter.report(direction.source(), attempt));

@@ -55,7 +55,8 @@ final class MirrorLock {
         .thenCombine(other.identity(), (a, b) -> ORDER.compare(a, b) < 0 ? one : other)
         .thenApply(site -> new MirrorLock(attempt, site, use))
         .thenCompose(
-            lock -> Async.andFinally(lock.acquire().thenCompose(_ -> work.get()), lock.locks::close));
+            lock ->
+                Async.andFinally(lock.acquire().thenCompose(_ -> work.get()), lock.locks::close));
   }
 
   private CompletableFuture<Void> acquire() {

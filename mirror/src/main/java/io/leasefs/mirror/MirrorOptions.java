@@ -36,7 +36,8 @@ public record MirrorOptions(
   }
 
   public MirrorOptions withMaxLag(Duration value) {
-    return new MirrorOptions(interval, Optional.of(value), bytesPerSecond, lockTtl, retryPause, owner);
+    return new MirrorOptions(
+        interval, Optional.of(value), bytesPerSecond, lockTtl, retryPause, owner);
   }
 
   public MirrorOptions withBytesPerSecond(long value) {

@@ -30,7 +30,10 @@ final class MirrorSnapshots {
   }
 
   String newName(long round) {
-    return "mirror-" + round + "-" + HexFormat.of().toHexDigits(site.edges().random().nextLong(), 12);
+    return "mirror-"
+        + round
+        + "-"
+        + HexFormat.of().toHexDigits(site.edges().random().nextLong(), 12);
   }
 
   CompletableFuture<Void> create(String name) {
@@ -73,7 +76,8 @@ final class MirrorSnapshots {
   /** A snapshot that someone has locked stays until a later round. */
   private CompletableFuture<Void> delete(String name) {
     return Async.tolerate(
-        site.router().change(site.label(), (master, id) -> master.deleteSnapshot(id, directory, name)),
+        site.router()
+            .change(site.label(), (master, id) -> master.deleteSnapshot(id, directory, name)),
         ErrorCode.NOT_FOUND,
         ErrorCode.PERMISSION);
   }

@@ -62,7 +62,8 @@ final class Pairing {
   private static CompletableFuture<Found> look(Site site) {
     return site.identity()
         .thenCombine(
-            site.status(), (identity, status) -> new Found(site, identity, status.map(Status::state)));
+            site.status(),
+            (identity, status) -> new Found(site, identity, status.map(Status::state)));
   }
 
   private static CompletableFuture<States> match(
@@ -72,7 +73,8 @@ final class Pairing {
     other.state.ifPresent(state -> checkPeer(other.site, state, one));
     if (one.state.isPresent() && other.state.isPresent()) {
       if (!one.state.get().pair().equals(other.state.get().pair())) {
-        throw invalid(one.site + " and " + other.site + " belong to different mirrors", START_AGAIN);
+        throw invalid(
+            one.site + " and " + other.site + " belong to different mirrors", START_AGAIN);
       }
       return completedFuture(new States(one.state.get(), other.state.get()));
     }
@@ -166,7 +168,8 @@ final class Pairing {
     CompletableFuture<States> both =
         standby
             .router()
-            .change(standby.label(), (master, id) -> master.mkdir(id, standby.directory(), true, 0755))
+            .change(
+                standby.label(), (master, id) -> master.mkdir(id, standby.directory(), true, 0755))
             .thenCompose(_ -> standby.mirrors().pair(standby.directory(), step))
             .thenApply(status -> new States(paired, status.state()));
     return both.exceptionallyCompose(

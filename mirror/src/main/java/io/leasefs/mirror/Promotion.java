@@ -53,7 +53,9 @@ final class Promotion {
     return Side.admit(site, state, state.settings())
         .thenCompose(
             side ->
-                (side.state().role() == Role.FROZEN ? side.step(new MirrorStep.Thaw()) : promote(side))
+                (side.state().role() == Role.FROZEN
+                        ? side.step(new MirrorStep.Thaw())
+                        : promote(side))
                     .thenApply(_ -> side.state()));
   }
 
@@ -72,7 +74,8 @@ final class Promotion {
   private CompletableFuture<Void> awaitLease(Side side) {
     long seconds = Math.ceilDiv(side.status().remainingNanos(), 1_000_000_000L);
     if (seconds > 0) {
-      attempt.tell(new MirrorEvent.Waiting("the old source's site lease, which ends in " + seconds + " s"));
+      attempt.tell(
+          new MirrorEvent.Waiting("the old source's site lease, which ends in " + seconds + " s"));
     }
     return side.await(attempt, status -> status.remainingNanos() == 0);
   }

@@ -50,7 +50,8 @@ final class Rollback {
       return Async.done(); // The first copy accepts any content, and reuses what it can.
     }
     String present = site.snapshots().newName(standby.rounds());
-    var progress = new StandbyProgress(StandbyProgress.Stage.ROLLING_BACK, Phase.DETACH, present, 0);
+    var progress =
+        new StandbyProgress(StandbyProgress.Stage.ROLLING_BACK, Phase.DETACH, present, 0);
     return standby
         .snapshot(present, before.pinning(present))
         .thenCompose(_ -> standby.save(progress.pinning(present)))
@@ -61,11 +62,15 @@ final class Rollback {
     String present = progress.snapshot();
     var job =
         new TreeTransfer.Job(
-            site.directory(), Optional.of(present), standby.lastRound().snapshot(), site.directory());
+            site.directory(),
+            Optional.of(present),
+            standby.lastRound().snapshot(),
+            site.directory());
     TreeTransfer transfer = TreeTransfer.within(site.files(), job);
     return attempt
         .await(
-            transfer.run(progress.phase(), next -> standby.save(progress.at(next).pinning(present))),
+            transfer.run(
+                progress.phase(), next -> standby.save(progress.at(next).pinning(present))),
             transfer::cancel)
         .thenCompose(_ -> standby.save(Progress.NONE))
         .thenCompose(_ -> standby.deleteUnusedSnapshots());

@@ -79,7 +79,8 @@ final class Rounds {
       return Async.done();
     }
     if (stalls.givesUp(progress.snapshot(), attempt.now())) {
-      attempt.notice("round " + number() + " makes no progress; starting it again from a new snapshot");
+      attempt.notice(
+          "round " + number() + " makes no progress; starting it again from a new snapshot");
       return Async.done();
     }
     return standby
@@ -106,7 +107,8 @@ final class Rounds {
   private CompletableFuture<Void> snapshotAndSend(Start start) {
     String name = source.site.snapshots().newName(number());
     long takenMillis = source.site.edges().clock().wallMillis();
-    var progress = new StandbyProgress(StandbyProgress.Stage.COPYING, Phase.DETACH, name, takenMillis);
+    var progress =
+        new StandbyProgress(StandbyProgress.Stage.COPYING, Phase.DETACH, name, takenMillis);
     return source
         .snapshot(name, new Progress("", List.of(name)))
         .thenCompose(_ -> standby.save(progress.pinning()))

@@ -32,8 +32,8 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
   }
 
   /**
-   * Makes the directory an ordinary one, and deletes the mirror's snapshots. If a standby holds part
-   * of a round, the snapshot of its last complete round is kept, and its path returned.
+   * Makes the directory an ordinary one, and deletes the mirror's snapshots. If a standby holds
+   * part of a round, the snapshot of its last complete round is kept, and its path returned.
    */
   public CompletableFuture<Optional<FilePath>> end() {
     return logEnd(MAX_ADMISSIONS)

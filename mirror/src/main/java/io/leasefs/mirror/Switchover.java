@@ -35,7 +35,9 @@ final class Switchover {
 
   private CompletableFuture<Void> demote() {
     State frozen = source.state();
-    return source.step(new MirrorStep.Demote(frozen.epoch() + 1, frozen.lastRound(), StandbyProgress.SWITCHED.pinning()));
+    return source.step(
+        new MirrorStep.Demote(
+            frozen.epoch() + 1, frozen.lastRound(), StandbyProgress.SWITCHED.pinning()));
   }
 
   /** Takes a new token first, so that a delayed demotion cannot follow new writes. */

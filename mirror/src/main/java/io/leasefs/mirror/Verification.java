@@ -32,7 +32,11 @@ public final class Verification {
   private final Consumer<TreeComparison.Mismatch> found;
 
   Verification(
-      Attempt attempt, Site one, Site other, boolean readData, Consumer<TreeComparison.Mismatch> found) {
+      Attempt attempt,
+      Site one,
+      Site other,
+      boolean readData,
+      Consumer<TreeComparison.Mismatch> found) {
     this.attempt = attempt;
     this.one = one;
     this.other = other;
@@ -52,7 +56,8 @@ public final class Verification {
           "try again after the mirror's next round");
     }
     return Pairing.find(one, other, Pairing.IfNew.REFUSE, attempt.options.settings())
-        .thenCompose(states -> tryRound(lastRound(one, states.first()), lastRound(other, states.second())))
+        .thenCompose(
+            states -> tryRound(lastRound(one, states.first()), lastRound(other, states.second())))
         .thenCompose(
             result ->
                 result.isPresent()
@@ -87,7 +92,8 @@ public final class Verification {
             .claim(name, "", attempt.options.lockSettings(), 0)
             .granted()
             .thenCompose(
-                token -> site.state().thenApply(now -> token != 0 && lastRound(site, now).equals(round)))
+                token ->
+                    site.state().thenApply(now -> token != 0 && lastRound(site, now).equals(round)))
             .thenCompose(held -> held ? work.get() : completedFuture(Optional.empty()));
     return Async.andFinally(result, locks::close);
   }

@@ -179,17 +179,19 @@ class LifecycleTest {
   void nothingIsDeletedOnAStandby() {
     put(bucket, "logs/a", new byte[1]);
     try (LeaseFs client = TestGateways.cluster.connect()) {
-    var mirrors = new RoutedMirrors(InternalAccess.files(client).router());
-    var peer = new MirrorApi.Peer("main", new FilePath(root));
-    var pair = new MirrorStep.Pair("pair", MirrorApi.Role.STANDBY, peer, new MirrorApi.Settings(0, 0));
-    MirrorApi.State standby = LeaseFs.join(mirrors.pair(peer.directory(), pair)).state();
-    try {
-      assertThat(pass(AFTER_A_DAY).step(FAR_FUTURE).objects()).isZero();
-      TestGateways.assertFails("AccessDenied", () -> s3.deleteObject(it -> it.bucket(bucket).key("logs/a")));
-      s3.createBucket(it -> it.bucket(bucket)); // Tools do this to make sure that it exists.
-    } finally {
-      LeaseFs.join(mirrors.end(standby));
-    }
+      var mirrors = new RoutedMirrors(InternalAccess.files(client).router());
+      var peer = new MirrorApi.Peer("main", new FilePath(root));
+      var pair =
+          new MirrorStep.Pair("pair", MirrorApi.Role.STANDBY, peer, new MirrorApi.Settings(0, 0));
+      MirrorApi.State standby = LeaseFs.join(mirrors.pair(peer.directory(), pair)).state();
+      try {
+        assertThat(pass(AFTER_A_DAY).step(FAR_FUTURE).objects()).isZero();
+        TestGateways.assertFails(
+            "AccessDenied", () -> s3.deleteObject(it -> it.bucket(bucket).key("logs/a")));
+        s3.createBucket(it -> it.bucket(bucket)); // Tools do this to make sure that it exists.
+      } finally {
+        LeaseFs.join(mirrors.end(standby));
+      }
     }
     assertThat(pass(AFTER_A_DAY).step(FAR_FUTURE).objects()).isOne();
   }

@@ -181,7 +181,8 @@ public final class Simulation {
             + world.network().messages()
             + " faults="
             + chaos.counts());
-    Map<String, Integer> faults = scenario.mirror.map(MirrorScenario::counts).orElseGet(TreeMap::new);
+    Map<String, Integer> faults =
+        scenario.mirror.map(MirrorScenario::counts).orElseGet(TreeMap::new);
     chaos.counts().forEach((kind, count) -> faults.merge(kind.name(), count, Integer::sum));
     Optional<Violation> violation = Optional.ofNullable(loop.violation());
     return new Outcome(

@@ -38,7 +38,8 @@ class MirrorProceduresTest {
   private static final long SECOND = Script.SECOND;
   private static final FilePath DATA = FilePath.parse("/data");
   private static final int FILE_BYTES = 10_000;
-  private static final MirrorOptions OPTIONS = MirrorOptions.DEFAULT.withInterval(Duration.ofSeconds(2));
+  private static final MirrorOptions OPTIONS =
+      MirrorOptions.DEFAULT.withInterval(Duration.ofSeconds(2));
 
   @AutoClose private final TwoSiteScript script = new TwoSiteScript(1);
   private final PlainClient mainUser = script.client(script.main);
@@ -86,7 +87,9 @@ class MirrorProceduresTest {
     }
 
     long bytesSent() {
-      return told(MirrorEvent.RoundCompleted.class).stream().mapToLong(round -> round.totals().bytesSent()).sum();
+      return told(MirrorEvent.RoundCompleted.class).stream()
+          .mapToLong(round -> round.totals().bytesSent())
+          .sum();
     }
 
     void kill() {
@@ -134,7 +137,8 @@ class MirrorProceduresTest {
   void fullStandbyPilesUpNoSnapshotsAndRecoversWhenTheFileIsDeleted() {
     Program service = service(OPTIONS);
     limitStandby(2 * FILE_BYTES);
-    script.await(mainUser.put(DATA.child("huge"), ByteBuffer.wrap("x".repeat(50_000).getBytes(UTF_8))));
+    script.await(
+        mainUser.put(DATA.child("huge"), ByteBuffer.wrap("x".repeat(50_000).getBytes(UTF_8))));
     service.await(10, MirrorEvent.Retrying.class);
     assertThat(snapshots(mainUser)).hasSizeLessThanOrEqualTo(2);
     assertThat(snapshots(drUser)).hasSizeLessThanOrEqualTo(2);
@@ -197,7 +201,8 @@ class MirrorProceduresTest {
       put(fromMain ? mainUser : drUser, written.getLast());
       Program command = new Program(OPTIONS.withLockTtl(Duration.ofSeconds(1)));
       var switched =
-          command.mirror.switchOver(fromMain ? command.main : command.dr, fromMain ? command.dr : command.main);
+          command.mirror.switchOver(
+              fromMain ? command.main : command.dr, fromMain ? command.dr : command.main);
       int last = steps[0] + limit;
       script.main.until(60 * SECOND, "the step", () -> steps[0] >= last || switched.isDone());
       assertThat(switched).isNotCompletedExceptionally();
@@ -319,7 +324,8 @@ class MirrorProceduresTest {
     var running = service.run();
     service.awaitRounds();
     Script site = ofSource ? script.main : script.dr;
-    var backup = new MasterBackup(site.world.state(), site.world.checks().newestTerm(), site.loop.steps());
+    var backup =
+        new MasterBackup(site.world.state(), site.world.checks().newestTerm(), site.loop.steps());
     put(mainUser, "after the backup");
     service.awaitRounds();
 
@@ -334,7 +340,9 @@ class MirrorProceduresTest {
     Program command = new Program(OPTIONS);
     script.await(command.main.end());
     script.await(command.dr.end());
-    script.await(command.mirror.replace(ofSource ? command.dr : command.main, ofSource ? command.main : command.dr));
+    script.await(
+        command.mirror.replace(
+            ofSource ? command.dr : command.main, ofSource ? command.main : command.dr));
     assertHolds(script.client(site), "first", "after the backup");
     assertThat(command.bytesSent()).isEqualTo(FILE_BYTES);
   }
@@ -382,7 +390,8 @@ class MirrorProceduresTest {
 
     assertThat(script.await(verified).totals().mismatches()).isZero();
     service.awaitRounds();
-    assertThat(snapshots(mainUser)).noneMatch(one -> one.name().startsWith("mirror-" + round + "-"));
+    assertThat(snapshots(mainUser))
+        .noneMatch(one -> one.name().startsWith("mirror-" + round + "-"));
   }
 
   private Program service(MirrorOptions options) {
@@ -429,16 +438,19 @@ class MirrorProceduresTest {
   }
 
   private void assertReadOnly(PlainClient user) {
-    assertThat(script.failureOf(user.mkdirs(DATA.child("refused"))).reason()).isEqualTo(ErrorReason.READ_ONLY_MIRROR);
+    assertThat(script.failureOf(user.mkdirs(DATA.child("refused"))).reason())
+        .isEqualTo(ErrorReason.READ_ONLY_MIRROR);
   }
 
   private List<String> names(PlainClient user, FilePath directory) {
-    List<FileStatus> entries = script.await(user.stack.router.ask("list", master -> master.list(directory, "", 1_000)));
+    List<FileStatus> entries =
+        script.await(user.stack.router.ask("list", master -> master.list(directory, "", 1_000)));
     return entries.stream().map(entry -> entry.path().name()).toList();
   }
 
   private List<SnapshotStatus> snapshots(PlainClient user) {
-    return script.await(user.stack.router.ask("list", master -> master.listSnapshots(DATA, false, "", 100)));
+    return script.await(
+        user.stack.router.ask("list", master -> master.listSnapshots(DATA, false, "", 100)));
   }
 
   private Status status(PlainClient user) {

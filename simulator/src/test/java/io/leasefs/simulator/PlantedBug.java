@@ -35,8 +35,8 @@ import javax.tools.ToolProvider;
  * no planted bug rots unseen.
  *
  * <p>Its file: lines {@code rule:} (section of the protocol), {@code bug:} (what is wrong),
- * optionally {@code workload:} or {@code mode:}, then, once or more, {@code in:} (the
- * class), {@code was:} and {@code is:}, each of these two followed by lines of source.
+ * optionally {@code workload:} or {@code mode:}, then, once or more, {@code in:} (the class),
+ * {@code was:} and {@code is:}, each of these two followed by lines of source.
  *
  * @param name of the file
  * @param rule the section of the protocol that is broken
@@ -200,13 +200,7 @@ record PlantedBug(
   <T> Optional<T> inPlace(Path folder, Function<LongFunction<Optional<String>>, Optional<T>> search)
       throws Exception {
     return HotSwap.run(
-        compiled(folder),
-        () ->
-            search.apply(
-                seed ->
-                    run(seed)
-                        .violation()
-                        .map(Object::toString)));
+        compiled(folder), () -> search.apply(seed -> run(seed).violation().map(Object::toString)));
   }
 
   private Outcome run(long seed) {
@@ -231,9 +225,7 @@ record PlantedBug(
     try {
       Class<?> simulation =
           Class.forName(
-              mode.entryPoint.getName(),
-              true,
-              new Planted(classes, locations(), touched()));
+              mode.entryPoint.getName(), true, new Planted(classes, locations(), touched()));
       return seed -> {
         try {
           Object outcome =

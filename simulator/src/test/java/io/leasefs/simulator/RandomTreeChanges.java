@@ -128,7 +128,10 @@ final class RandomTreeChanges {
 
   private String freeName() {
     String name =
-        any(FileStatus::isDirectory).filter(_ -> random.nextInt(4) > 0).map(it -> it + "/").orElse("");
+        any(FileStatus::isDirectory)
+            .filter(_ -> random.nextInt(4) > 0)
+            .map(it -> it + "/")
+            .orElse("");
     do {
       name += (char) ('a' + random.nextInt(3));
     } while (entries.containsKey(name));

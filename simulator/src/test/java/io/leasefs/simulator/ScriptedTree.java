@@ -22,9 +22,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Random;
-import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -113,7 +113,8 @@ final class ScriptedTree {
   }
 
   void setMode(String name, int mode) {
-    change(name, new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty()));
+    change(
+        name, new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty()));
   }
 
   FileStatus stat(String name) {

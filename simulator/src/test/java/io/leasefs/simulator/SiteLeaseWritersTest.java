@@ -29,13 +29,16 @@ class SiteLeaseWritersTest {
   private static final long LEASE = 12 * SECOND;
 
   @AutoClose private final Script script = Script.withThreeMasters(1, 3);
-  private final PlainClient client = new PlainClient(script.world, script.clientHost(3).begin(this));
+  private final PlainClient client =
+      new PlainClient(script.world, script.clientHost(3).begin(this));
   private final RoutedMirrors mirrors = new RoutedMirrors(client.stack.router);
   private long endNanos;
 
   @BeforeEach
   void grantTheLease() {
-    var pair = new MirrorStep.Pair("pair", Role.SOURCE, new Peer("dr", FilePath.ROOT), new Settings(SECOND, LEASE));
+    var pair =
+        new MirrorStep.Pair(
+            "pair", Role.SOURCE, new Peer("dr", FilePath.ROOT), new Settings(SECOND, LEASE));
     State paired = await(mirrors.pair(FilePath.ROOT, pair)).state();
     List<Ticket> tickets = await(mirrors.tickets());
     endNanos = script.loop.now() + LEASE;
@@ -91,8 +94,11 @@ class SiteLeaseWritersTest {
     expired.complete(null);
     script.until(5 * SECOND, "an answer", edit::isDone);
 
-    assertThat(Futures.failureOf(edit.exceptionNow()).reason()).isEqualTo(ErrorReason.READ_ONLY_MIRROR);
-    await(client.stack.router.change("snapshot", (master, id) -> master.createSnapshot(id, FilePath.ROOT, "s")));
+    assertThat(Futures.failureOf(edit.exceptionNow()).reason())
+        .isEqualTo(ErrorReason.READ_ONLY_MIRROR);
+    await(
+        client.stack.router.change(
+            "snapshot", (master, id) -> master.createSnapshot(id, FilePath.ROOT, "s")));
     assertThat(await(client.read(Script.FILE)).get()).isEqualTo((byte) 1);
   }
 

@@ -42,7 +42,8 @@ class SnapshotLockFailoverTest {
     return send((master, id) -> master.deleteSnapshot(id, FilePath.ROOT, "s"));
   }
 
-  private <T> CompletableFuture<T> send(BiFunction<MasterApi, RequestId, CompletableFuture<T>> call) {
+  private <T> CompletableFuture<T> send(
+      BiFunction<MasterApi, RequestId, CompletableFuture<T>> call) {
     CompletableFuture<T> reply = client.router.change("a request", call);
     script.until(10 * SECOND, "the reply", reply::isDone);
     return reply;

@@ -95,7 +95,8 @@ final class TransferScript implements AutoCloseable {
       Run run = start();
       sites.await(run.result);
       run.loggedRequests =
-          sites.await(run.router.change("count", (_, next) -> completedFuture(next.sequence() - 1)));
+          sites.await(
+              run.router.change("count", (_, next) -> completedFuture(next.sequence() - 1)));
       sites.sites.kill(run.process.host());
       return run;
     }
@@ -161,7 +162,8 @@ final class TransferScript implements AutoCloseable {
 
     void cancel() {
       transfer.cancel();
-      Optional<Throwable> failure = sites.await(result.handle((_, why) -> Optional.ofNullable(why)));
+      Optional<Throwable> failure =
+          sites.await(result.handle((_, why) -> Optional.ofNullable(why)));
       failure.ifPresent(why -> assertThat(why).hasMessageContaining("cancelled"));
       kill();
     }

@@ -35,11 +35,15 @@ final class EndCommand extends SitesCommand {
     if (mirrored.isEmpty()) {
       throw named.getFirst().notMirrored();
     }
-    named.stream().filter(site -> !mirrored.contains(site)).forEach(site -> warn(site + ": is not mirrored"));
-    confirm("end the mirror of " + String.join(" and ", mirrored.stream().map(Site::label).toList()));
+    named.stream()
+        .filter(site -> !mirrored.contains(site))
+        .forEach(site -> warn(site + ": is not mirrored"));
+    confirm(
+        "end the mirror of " + String.join(" and ", mirrored.stream().map(Site::label).toList()));
     for (Site site : mirrored) {
       Optional<String> kept = perform(MirrorOptions.DEFAULT, _ -> site.end()).map(FilePath::text);
-      String remark = kept.map(path -> "; it differs from its last complete round, " + path).orElse("");
+      String remark =
+          kept.map(path -> "; it differs from its last complete round, " + path).orElse("");
       out()
           .event(
               Json.object("ended", site.label(), "lastCompleteRound", kept.orElse(null)),

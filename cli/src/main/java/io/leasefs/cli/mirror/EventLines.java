@@ -29,7 +29,9 @@ final class EventLines {
       case MirrorEvent.Kept kept ->
           "saved the former content of " + kept.site() + " as its snapshot " + kept.snapshot();
       case MirrorEvent.Retrying retry ->
-          retry.failure().getMessage() + "; trying again in " + Quantities.duration(retry.pauseNanos());
+          retry.failure().getMessage()
+              + "; trying again in "
+              + Quantities.duration(retry.pauseNanos());
       case MirrorEvent.Waiting waiting -> "waiting for " + waiting.what();
       case MirrorEvent.Notice notice -> notice.text();
     };
@@ -56,9 +58,16 @@ final class EventLines {
                   "deleted", round.totals().deleted(),
                   "millis", round.nanos() / 1_000_000);
           case MirrorEvent.Kept kept ->
-              Json.object("event", "kept", "standby", kept.site().label(), "snapshot", kept.snapshot());
+              Json.object(
+                  "event", "kept", "standby", kept.site().label(), "snapshot", kept.snapshot());
           case MirrorEvent.Retrying retry ->
-              Json.object("event", "retrying", "code", retry.failure().code().name(), "hint", retry.failure().hint());
+              Json.object(
+                  "event",
+                  "retrying",
+                  "code",
+                  retry.failure().code().name(),
+                  "hint",
+                  retry.failure().hint());
           case MirrorEvent.Waiting _ -> Json.object("event", "waiting");
           case MirrorEvent.Notice _ -> Json.object("event", "notice");
         };

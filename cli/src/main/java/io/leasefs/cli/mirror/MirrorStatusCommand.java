@@ -51,7 +51,9 @@ final class MirrorStatusCommand extends SitesCommand {
       throw site.notMirrored();
     }
     Listing listing =
-        out().listing("PATH", "ROLE", "WRITABLE", ">ROUND", ">LAG", ">LEFT", "LEASE", "+PEER", "STATE");
+        out()
+            .listing(
+                "PATH", "ROLE", "WRITABLE", ">ROUND", ">LAG", ">LEFT", "LEASE", "+PEER", "STATE");
     mirrors.forEach(status -> add(listing, status));
     listing.finish();
     return ExitCode.DONE;

@@ -32,7 +32,8 @@ final class PromoteCommand extends SitesCommand {
 
   @Option(
       names = "--force",
-      description = "Also if the standby was restored from a backup, or its site lease is not in force yet.")
+      description =
+          "Also if the standby was restored from a backup, or its site lease is not in force yet.")
   private boolean force;
 
   @Override
@@ -42,18 +43,28 @@ final class PromoteCommand extends SitesCommand {
     boolean wasStandby = before.state().role().receives();
     if (wasStandby && before.state().lastRound().isPresent()) {
       confirm(
-          "promote " + site + " without the source's changes of the last "
+          "promote "
+              + site
+              + " without the source's changes of the last "
               + Quantities.duration(before.lagMillis() * 1_000_000));
     }
     Optional<Round> round =
-        perform(MirrorOptions.DEFAULT, mirror -> mirror.promote(site, force)).lastRound().filter(_ -> wasStandby);
+        perform(MirrorOptions.DEFAULT, mirror -> mirror.promote(site, force))
+            .lastRound()
+            .filter(_ -> wasStandby);
     if (wasStandby && before.state().leaseNanos() == 0) {
       note("leasefs: warning: there was no site lease, so the old source may still accept writes");
     }
     Optional<String> asOf = round.map(last -> Quantities.instant(last.takenMillis()));
     out()
         .answer(
-            Json.object("source", site.label(), "round", round.map(Round::number).orElse(null), "asOf", asOf.orElse(null)),
+            Json.object(
+                "source",
+                site.label(),
+                "round",
+                round.map(Round::number).orElse(null),
+                "asOf",
+                asOf.orElse(null)),
             Printable.of(site + " is the source" + asOf.map(time -> ", as of " + time).orElse("")));
     return ExitCode.DONE;
   }

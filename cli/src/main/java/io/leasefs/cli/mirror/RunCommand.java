@@ -39,17 +39,24 @@ final class RunCommand extends SitesCommand {
   @Parameters(index = "0", paramLabel = "SOURCE", description = "/PATH or CONTEXT:/PATH.")
   private String source = "";
 
-  @Parameters(index = "1", paramLabel = "STANDBY", description = "Its copy; at first missing or empty.")
+  @Parameters(
+      index = "1",
+      paramLabel = "STANDBY",
+      description = "Its copy; at first missing or empty.")
   private String standby = "";
 
-  @Option(names = "--every", paramLabel = "DURATION", description = "The interval of rounds, at least 1s. Default: 1m.")
+  @Option(
+      names = "--every",
+      paramLabel = "DURATION",
+      description = "The interval of rounds, at least 1s. Default: 1m.")
   private String every = "1m";
 
   @Option(
       names = "--max-lag",
       paramLabel = "DURATION",
-      description = "Make the source read-only before the standby is this far behind; 0 for never."
- + " Default: as in the last run, or 0.")
+      description =
+          "Make the source read-only before the standby is this far behind; 0 for never."
+              + " Default: as in the last run, or 0.")
   private @Nullable String maxLag;
 
   @Option(
@@ -63,7 +70,8 @@ final class RunCommand extends SitesCommand {
 
   @Option(
       names = "--replace",
-      description = "With --once: accept a new standby that is not empty, and save its content as a snapshot.")
+      description =
+          "With --once: accept a new standby that is not empty, and save its content as a snapshot.")
   private boolean replace;
 
   private String lastFailure = "";
@@ -72,7 +80,8 @@ final class RunCommand extends SitesCommand {
   int runOnSites() throws InterruptedException {
     MirrorOptions options = mirrorOptions();
     if (replace && !once) {
-      throw usageError("--replace needs --once, so that a restarted service cannot overwrite a directory");
+      throw usageError(
+          "--replace needs --once, so that a restarted service cannot overwrite a directory");
     }
     Site from = site(source);
     Site to = site(standby);
@@ -90,16 +99,19 @@ final class RunCommand extends SitesCommand {
     if (interval.toSeconds() < 1 || interval.compareTo(LONGEST) > 0) {
       throw usageError("--every " + every + ": must be from 1s to 30d");
     }
-    MirrorOptions options = MirrorOptions.DEFAULT
-        .withInterval(interval)
-        .withBytesPerSecond(parse("--bwlimit", bandwidth, Quantities::parseSize))
-        .withOwner(ProcessHandle.current().pid() + "@" + hostName());
+    MirrorOptions options =
+        MirrorOptions.DEFAULT
+            .withInterval(interval)
+            .withBytesPerSecond(parse("--bwlimit", bandwidth, Quantities::parseSize))
+            .withOwner(ProcessHandle.current().pid() + "@" + hostName());
     if (maxLag == null) {
       return options;
     }
     Duration lag = Duration.ofNanos(parse("--max-lag", maxLag, Quantities::parseDuration));
-    if (!lag.isZero() && (lag.compareTo(interval.multipliedBy(3)) < 0 || lag.compareTo(LONGEST) > 0)) {
-      throw usageError("--max-lag " + maxLag + ": must be from three times --every (" + every + ") to 30d");
+    if (!lag.isZero()
+        && (lag.compareTo(interval.multipliedBy(3)) < 0 || lag.compareTo(LONGEST) > 0)) {
+      throw usageError(
+          "--max-lag " + maxLag + ": must be from three times --every (" + every + ") to 30d");
     }
     return options.withMaxLag(lag);
   }

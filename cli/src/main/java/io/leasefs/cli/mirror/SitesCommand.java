@@ -70,7 +70,8 @@ abstract class SitesCommand extends BaseCommand {
     FilePath directory = FilePath.parse(typed.substring(colon + 1));
     Settings cluster = colon < 0 ? settings() : settings().ofContext(typed.substring(0, colon));
     LeaseFs client =
-        LeaseFs.connect(cluster.commandConfig().withShortLived(false), cluster.masterWait(this::note));
+        LeaseFs.connect(
+            cluster.commandConfig().withShortLived(false), cluster.masterWait(this::note));
     clients.add(client);
     return new Site(typed, ClientFiles.of(client), directory);
   }
@@ -91,7 +92,10 @@ abstract class SitesCommand extends BaseCommand {
     } finally {
       mirror.stop();
       boolean _ =
-          result.handle((_, _) -> true).completeOnTimeout(false, STOP_SECONDS, TimeUnit.SECONDS).join();
+          result
+              .handle((_, _) -> true)
+              .completeOnTimeout(false, STOP_SECONDS, TimeUnit.SECONDS)
+              .join();
     }
   }
 

@@ -22,17 +22,24 @@ import picocli.CommandLine.Parameters;
           leasefs mirror switch dr:/data /data
         """)
 final class SwitchCommand extends SitesCommand {
-  @Parameters(index = "0", paramLabel = "SOURCE", description = "The present source, as /PATH or CONTEXT:/PATH.")
+  @Parameters(
+      index = "0",
+      paramLabel = "SOURCE",
+      description = "The present source, as /PATH or CONTEXT:/PATH.")
   private String source = "";
 
-  @Parameters(index = "1", paramLabel = "STANDBY", description = "The side that is to be the source.")
+  @Parameters(
+      index = "1",
+      paramLabel = "STANDBY",
+      description = "The side that is to be the source.")
   private String standby = "";
 
   @Override
   int runOnSites() throws InterruptedException {
     Site from = site(source);
     Site to = site(standby);
-    perform(MirrorOptions.DEFAULT.withOwner("mirror switch"), mirror -> mirror.switchOver(from, to));
+    perform(
+        MirrorOptions.DEFAULT.withOwner("mirror switch"), mirror -> mirror.switchOver(from, to));
     out()
         .answer(
             Json.object("source", to.label(), "standby", from.label()),

@@ -42,7 +42,8 @@ final class VerifyCommand extends SitesCommand {
   @Option(names = "--read", description = "Also read all data on both sides.")
   private boolean read;
 
-  private final BlockingQueue<TreeComparison.Mismatch> listed = new LinkedBlockingQueue<>(MAX_LISTED);
+  private final BlockingQueue<TreeComparison.Mismatch> listed =
+      new LinkedBlockingQueue<>(MAX_LISTED);
 
   @Override
   int runOnSites() throws InterruptedException {
@@ -65,7 +66,9 @@ final class VerifyCommand extends SitesCommand {
         "bytes", result.totals().bytes(),
         "differenceCount", result.totals().mismatches(),
         "differences",
-            listed.stream().map(one -> Json.object("path", one.path(), "kind", one.kind().name())).toList());
+            listed.stream()
+                .map(one -> Json.object("path", one.path(), "kind", one.kind().name()))
+                .toList());
   }
 
   private String text(Verification.Result result) {
@@ -79,7 +82,9 @@ final class VerifyCommand extends SitesCommand {
                 Quantities.count(totals.mismatches(), "difference", "differences"),
                 Quantities.count(totals.entries(), "entry", "entries"),
                 Quantities.human(totals.bytes()),
-                totals.mismatches() > MAX_LISTED ? "; the first " + MAX_LISTED + " are listed" : ""));
+                totals.mismatches() > MAX_LISTED
+                    ? "; the first " + MAX_LISTED + " are listed"
+                    : ""));
     return String.join("\n", lines);
   }
 }

@@ -46,7 +46,8 @@ class MirrorCommandsTest {
         .contains("\"event\":\"roundCompleted\"", "\"bytesSent\":2,");
     assertThat(run("mirror status dr:/b -o jsonl").mustBe(0).out())
         .contains("\"role\":\"standby\"", "\"writable\":false", "\"round\":1,", "\"bytesLeft\":0,");
-    assertThat(run("mirror verify /a dr:/b --read -o jsonl").mustBe(0).out()).contains("\"differences\":[]");
+    assertThat(run("mirror verify /a dr:/b --read -o jsonl").mustBe(0).out())
+        .contains("\"differences\":[]");
     for (int i = 0; i < 2; i++) {
       assertThat(run("mirror switch /a dr:/b -o jsonl").mustBe(0).outLines())
           .containsExactly("{\"source\":\"dr:/b\",\"standby\":\"/a\"}");
@@ -88,7 +89,8 @@ class MirrorCommandsTest {
     run("mirror run /in/file /out").mustFail(4, "/in/file");
     run("touch /plain").mustBe(0);
     run("mirror run /in /plain --once --replace --yes").mustFail(4, "/plain");
-    for (String command : List.of("status /in", "verify /in /out", "switch /in /out", "promote /in", "end /in")) {
+    for (String command :
+        List.of("status /in", "verify /in /out", "switch /in /out", "promote /in", "end /in")) {
       run("mirror " + command).mustFail(3, "/in: is not mirrored");
     }
     run("stat /out").mustFail(3, "/out");
@@ -96,7 +98,15 @@ class MirrorCommandsTest {
 
   @Test
   void contextIgnoresTheVariablesOfTheCurrentCluster() {
-    shell = new Shell(Map.of("HOME", home.toString(), "LEASEFS_MASTER", "nonsense", "LEASEFS_TLS_CA", "none.pem"));
+    shell =
+        new Shell(
+            Map.of(
+                "HOME",
+                home.toString(),
+                "LEASEFS_MASTER",
+                "nonsense",
+                "LEASEFS_TLS_CA",
+                "none.pem"));
     run("mirror status dr:/").mustBe(0);
     run("mirror status /").mustFail(2, "nonsense");
   }

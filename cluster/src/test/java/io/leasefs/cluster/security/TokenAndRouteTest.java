@@ -295,7 +295,8 @@ class TokenAndRouteTest {
     admin.mkdir("/standby", false, 0777);
     var mirrors = new RoutedMirrors(InternalAccess.files(admin).router());
     var peer = new MirrorApi.Peer("main", new FilePath("/standby"));
-    var pair = new MirrorStep.Pair("pair", MirrorApi.Role.STANDBY, peer, new MirrorApi.Settings(0, 0));
+    var pair =
+        new MirrorStep.Pair("pair", MirrorApi.Role.STANDBY, peer, new MirrorApi.Settings(0, 0));
     MirrorApi.State standby = LeaseFs.join(mirrors.pair(peer.directory(), pair)).state();
     try (HttpClient user = https(issue("carol", Role.USER))) {
       assertThat(upload(user, "/standby/file", "x")).isEqualTo(403);

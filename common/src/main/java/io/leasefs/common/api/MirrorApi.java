@@ -118,8 +118,8 @@ public interface MirrorApi {
    * A mirrored directory as the leader sees it.
    *
    * @param writable whether ordinary clients may write now
-   * @param draining whether a standby's former writers may still have open chunks. Meanwhile
-   *     the mirror's own writes, and steps that depend on this, are told to retry.
+   * @param draining whether a standby's former writers may still have open chunks. Meanwhile the
+   *     mirror's own writes, and steps that depend on this, are told to retry.
    * @param remainingNanos on a source with a site lease, the time until it turns read-only; on a
    *     standby, the time until it can be promoted; otherwise 0
    * @param ticketHolders the master processes for which a source has logged a ticket

@@ -70,8 +70,8 @@ public sealed interface MirrorStep {
    * sends the next {@link Restrict}. That gives a restarted master the rest of the lease, and needs
    * neither a new round nor the standby.
    *
-   * @param leaseNanos as in the round's {@link Complete}; 0 turns the lease off, provided that
-   *     the settings ask for none
+   * @param leaseNanos as in the round's {@link Complete}; 0 turns the lease off, provided that the
+   *     settings ask for none
    * @param lateNanos 0 for tickets from before the round's snapshot. For later ones, the time on
    *     the mirror's clock from before that snapshot until after the tickets have arrived.
    */
@@ -84,8 +84,8 @@ public sealed interface MirrorStep {
   }
 
   /**
-   * Turns SOURCE or FROZEN into FROZEN, after recalling the delegations. A snapshot
-   * that is taken afterwards has every acknowledged write.
+   * Turns SOURCE or FROZEN into FROZEN, after recalling the delegations. A snapshot that is taken
+   * afterwards has every acknowledged write.
    */
   record Freeze() implements MirrorStep {}
 

@@ -19,7 +19,8 @@ class ReadOnlyMirrorsTest {
   private static final FilePath STANDBY = new FilePath("/standby");
 
   private long now;
-  private CompletableFuture<List<Status>> reply = CompletableFuture.completedFuture(List.of(standby()));
+  private CompletableFuture<List<Status>> reply =
+      CompletableFuture.completedFuture(List.of(standby()));
   private final ReadOnlyMirrors mirrors = new ReadOnlyMirrors(() -> reply, () -> now);
 
   @Test
@@ -40,8 +41,18 @@ class ReadOnlyMirrorsTest {
 
   private static Status standby() {
     State state =
-        new State(STANDBY, "pair", new Peer("main", STANDBY), Role.STANDBY, 1, 1, new Settings(1, 0),
-            Optional.empty(), Progress.NONE, 0, false);
+        new State(
+            STANDBY,
+            "pair",
+            new Peer("main", STANDBY),
+            Role.STANDBY,
+            1,
+            1,
+            new Settings(1, 0),
+            Optional.empty(),
+            Progress.NONE,
+            0,
+            false);
     return new Status(state, false, false, 0, List.of(), 0, Optional.empty(), 0);
   }
 }

@@ -123,7 +123,9 @@ final class ClientMutations {
             });
     if (known.isPresent()) {
       sessions.clientActive(id.client());
-      leaderCheck.answer(result, () -> replies.complete(result, known.get(), () -> operation.apply(call(id, caller))));
+      leaderCheck.answer(
+          result,
+          () -> replies.complete(result, known.get(), () -> operation.apply(call(id, caller))));
       return;
     }
     if (isOverloaded(id.client())) {
@@ -188,7 +190,8 @@ final class ClientMutations {
               metadata.read(
                   view -> ExpiredOpenings.blocking(made, committed.result(), caller, view));
           if (expired.isEmpty()) {
-            Runnable reply = () -> replies.complete(result, committed.result(), () -> made, committed.ordinal());
+            Runnable reply =
+                () -> replies.complete(result, committed.result(), () -> made, committed.ordinal());
             seal(committed.toSeal(), () -> caches.allowances().reclaim(committed.result(), reply));
           } else {
             recover(expired, result, () -> mutate(id, caller, operation, result));

@@ -70,7 +70,10 @@ public final class MirrorArguments {
         checkRound(promote.round());
         checkProgress(promote.progress());
       }
-      case MirrorStep.Freeze _, MirrorStep.Thaw _, MirrorStep.BeginPromotion _, MirrorStep.End _ -> {}
+      case MirrorStep.Freeze _,
+          MirrorStep.Thaw _,
+          MirrorStep.BeginPromotion _,
+          MirrorStep.End _ -> {}
     }
   }
 

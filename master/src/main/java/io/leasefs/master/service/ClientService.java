@@ -576,7 +576,8 @@ public final class ClientService implements MasterApi {
         : requests
             .lookUp(
                 new Scope(path, false),
-                Requests.checked(access -> access.check(path, bits),
+                Requests.checked(
+                    access -> access.check(path, bits),
                     view -> {
                       if ((bits & FileMode.WRITE) != 0) {
                         view.checkMirrorAllowsWrite(path);

@@ -38,13 +38,21 @@ final class MirrorService implements MirrorApi {
   public CompletableFuture<Long> changeMirror(RequestId id, Transition transition) {
     Optional<Identity> caller = Caller.current();
     if (transition.step() instanceof MirrorStep.Save save && !save.progress().value().isEmpty()) {
-      return loop.<Void>later((leader, taken) -> { var _ = leader.schedules().takeDueWithin(transition.directory()).thenAccept(taken::complete); })
+      return loop.<Void>later(
+              (leader, taken) -> {
+                var _ =
+                    leader
+                        .schedules()
+                        .takeDueWithin(transition.directory())
+                        .thenAccept(taken::complete);
+              })
           .thenCompose(_ -> log(id, caller, transition));
     }
     return log(id, caller, transition);
   }
 
-  private CompletableFuture<Long> log(RequestId id, Optional<Identity> caller, Transition transition) {
+  private CompletableFuture<Long> log(
+      RequestId id, Optional<Identity> caller, Transition transition) {
     return loop.mutate(
         id,
         caller,
@@ -83,7 +91,9 @@ final class MirrorService implements MirrorApi {
       throw LeaseFsException.at(
           mirror.directory().text(),
           ErrorCode.BUSY,
-          "the source may write for another " + Math.ceilDiv(remainingNanos, 1_000_000_000L) + " s");
+          "the source may write for another "
+              + Math.ceilDiv(remainingNanos, 1_000_000_000L)
+              + " s");
     }
   }
 
@@ -104,7 +114,8 @@ final class MirrorService implements MirrorApi {
   @Override
   public CompletableFuture<Void> reportMirror(FilePath directory, long token, Report report) {
     Report bounded =
-        new Report(Math.max(0, report.bytesLeft()), Ascii.truncate(report.error(), MAX_TEXT, "..."));
+        new Report(
+            Math.max(0, report.bytesLeft()), Ascii.truncate(report.error(), MAX_TEXT, "..."));
     return loop.later(
         (leader, reply) -> {
           MirrorEntry mirror =

@@ -29,7 +29,8 @@ import org.junit.jupiter.api.Test;
 
 /** What each role of a mirrored directory allows. */
 class MirrorRolesTest {
-  private static final MirrorStep DEMOTE = new MirrorStep.Demote(2, Optional.of(ROUND), Progress.NONE);
+  private static final MirrorStep DEMOTE =
+      new MirrorStep.Demote(2, Optional.of(ROUND), Progress.NONE);
 
   private final World world = World.with("a", "b", "c");
   private final ScriptedMirror mirror = new ScriptedMirror(world, 1);
@@ -49,12 +50,16 @@ class MirrorRolesTest {
     assertReadOnly(other.change("/data/f", new PathChange.Delete(false, false, false)));
     assertReadOnly(other.change("/data/gone", new PathChange.Restore()));
     assertReadOnly(other.change("/data/f", new PathChange.Rename(new FilePath("/g"), false)));
-    assertReadOnly(other.change("/outside", new PathChange.Rename(DATA, PathChange.Rename.Mode.INTO_DIRECTORY)));
+    assertReadOnly(
+        other.change(
+            "/outside", new PathChange.Rename(DATA, PathChange.Rename.Mode.INTO_DIRECTORY)));
     assertReadOnly(other.change("/outside", new PathChange.Exchange(file)));
     assertReadOnly(other.change("/link2", new PathChange.CreateLink(file)));
     assertReadOnly(world.client.openForWrite(other.request(), new FilePath("/link"), 0));
     assertReadOnly(world.client.restoreSnapshot(other.request(), DATA, "round"));
-    assertReadOnly(world.client.cloneTree(other.request(), file, DATA.child("g"), SnapshotApi.CloneMode.CREATE));
+    assertReadOnly(
+        world.client.cloneTree(
+            other.request(), file, DATA.child("g"), SnapshotApi.CloneMode.CREATE));
 
     world.get(mirror.mkdir("/data/d"));
     world.get(other.mkdir("/data/d"));
@@ -96,9 +101,12 @@ class MirrorRolesTest {
 
     assertTooLong(other.mkdir(longer + deep));
     assertTooLong(other.change("/data/ab", new PathChange.Rename(longer, false)));
-    assertTooLong(other.change("/out", new PathChange.Rename(DATA, PathChange.Rename.Mode.INTO_DIRECTORY)));
+    assertTooLong(
+        other.change("/out", new PathChange.Rename(DATA, PathChange.Rename.Mode.INTO_DIRECTORY)));
     assertTooLong(other.change("/data/xyz", new PathChange.Exchange(DATA.child("ab"))));
-    assertTooLong(world.client.cloneTree(other.request(), DATA.child("ab"), longer, SnapshotApi.CloneMode.CREATE));
+    assertTooLong(
+        world.client.cloneTree(
+            other.request(), DATA.child("ab"), longer, SnapshotApi.CloneMode.CREATE));
     world.get(other.change("/out", new PathChange.Rename(DATA.child("in"), false)));
     world.get(world.client.createSnapshot(mirror.request(), DATA, "mirror-1000000-0123456789ab"));
   }
@@ -119,7 +127,8 @@ class MirrorRolesTest {
       assertThat(world.refusal(mirror.tryPair(new FilePath(path), Role.SOURCE, UNLEASED)))
           .isEqualTo(ErrorCode.ALREADY_EXISTS);
     }
-    world.get(other.change("/x", new PathChange.Rename(parent, PathChange.Rename.Mode.INTO_DIRECTORY)));
+    world.get(
+        other.change("/x", new PathChange.Rename(parent, PathChange.Rename.Mode.INTO_DIRECTORY)));
   }
 
   @Test
@@ -154,7 +163,9 @@ class MirrorRolesTest {
     world.pass(3 * SECOND);
 
     FilePath taken = world.get(world.client.listSnapshots(DATA, false, "", 10)).getFirst().path();
-    assertThat(world.state.list(taken, "", 10)).map(one -> one.path().name()).containsExactly("a", "b");
+    assertThat(world.state.list(taken, "", 10))
+        .map(one -> one.path().name())
+        .containsExactly("a", "b");
   }
 
   @Test
@@ -212,7 +223,8 @@ class MirrorRolesTest {
     restore();
 
     assertReadOnly(other.mkdir("/data/d"));
-    assertRestored(mirror.attempt(new MirrorStep.Grant(ROUND, Progress.NONE, MAX_LAG, mirror.tickets(), 0)));
+    assertRestored(
+        mirror.attempt(new MirrorStep.Grant(ROUND, Progress.NONE, MAX_LAG, mirror.tickets(), 0)));
     mirror.take(new MirrorStep.End());
     world.get(other.mkdir("/data/d"));
   }

@@ -118,12 +118,14 @@ class SiteLeaseScenariosTest {
   void theFirstRenewalAfterAPauseRecallsDelegations() {
     beginSource();
     world.pass(48 * SECOND);
-    Caching.Session session = world.get(world.client.openDelegationSession(world.clientId, "mount")).leases();
+    Caching.Session session =
+        world.get(world.client.openDelegationSession(world.clientId, "mount")).leases();
     assertThat(world.get(world.client.delegate(session, FilePath.ROOT)).leased()).isFalse();
     assertThat(world.get(world.client.delegate(session, DATA)).leased()).isTrue();
 
     world.stall(3 * SECOND);
-    assertThat(world.get(world.client.renewCacheSession(session, 0)).revoked()).containsExactly(DATA);
+    assertThat(world.get(world.client.renewCacheSession(session, 0)).revoked())
+        .containsExactly(DATA);
     world.get(world.client.closeCacheSession(session));
     world.pass(SECOND);
     assertThat(world.refusal(user.mkdir("/data/d"))).isEqualTo(ErrorCode.PERMISSION);

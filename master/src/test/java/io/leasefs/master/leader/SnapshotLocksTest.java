@@ -49,7 +49,8 @@ class SnapshotLocksTest {
 
     assertLocked(ErrorCode.PERMISSION, delete("t"));
     assertLocked(ErrorCode.NOT_EMPTY, client.delete(world.request(), TOP, true, true));
-    assertThat(world.refusal(client.delete(world.request(), SnapshotApi.path(DIR, "t"), true, true)))
+    assertThat(
+            world.refusal(client.delete(world.request(), SnapshotApi.path(DIR, "t"), true, true)))
         .isEqualTo(ErrorCode.PERMISSION);
 
     world.pass(3 * SECOND);

@@ -42,13 +42,16 @@ final class RandomMirrors {
     long token = mirror.map(one -> one.admission().token()).orElse(1L);
     String name = snapshot.name().length() == 1 ? snapshot.name() : "a";
     MirrorStep step =
-        mirror.isEmpty() && random.nextBoolean() ? pair() : step(new Round(wall, name, wall + 1), epoch);
+        mirror.isEmpty() && random.nextBoolean()
+            ? pair()
+            : step(new Round(wall, name, wall + 1), epoch);
     return new Operation.ChangeMirror(call, new Transition(directory, epoch, token, step), wall);
   }
 
   private MirrorStep pair() {
     Role role = random.nextBoolean() ? Role.SOURCE : Role.STANDBY;
-    return new MirrorStep.Pair("pair", role, new Peer("dr", new FilePath("/b")), new Settings(5, 70));
+    return new MirrorStep.Pair(
+        "pair", role, new Peer("dr", new FilePath("/b")), new Settings(5, 70));
   }
 
   private MirrorStep step(Round round, long epoch) {

@@ -143,7 +143,8 @@ final class FullHeap {
         if (number == 0) {
           apply(new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST));
         }
-        var touch = new PathChange.SetAttributes(Optional.empty(), Optional.empty(), Optional.of(1L));
+        var touch =
+            new PathChange.SetAttributes(Optional.empty(), Optional.empty(), Optional.of(1L));
         for (int i = 0; i < TEMPLATE_FILES; i++) {
           change(template() + "/" + i + LONG, touch);
         }

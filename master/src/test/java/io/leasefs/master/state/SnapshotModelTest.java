@@ -245,7 +245,10 @@ class SnapshotModelTest {
             side.counterpart().map(one -> relative(pathOf(from), one.path()));
         assertThat(earlier.map(before::get).map(Entry::id))
             .isEqualTo(
-                before.values().stream().map(Entry::id).filter(id -> id == side.origin()).findAny());
+                before.values().stream()
+                    .map(Entry::id)
+                    .filter(id -> id == side.origin())
+                    .findAny());
         if (side.status().isDirectory()) {
           tree.putAll(rebuild(from, to, earlier.orElse("nowhere"), name));
         }

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Creates, places and updates entries from the top down. After {@link DetachPhase}, whatever is at a
- * path of the new snapshot belongs there.
+ * Creates, places and updates entries from the top down. After {@link DetachPhase}, whatever is at
+ * a path of the new snapshot belongs there.
  */
 final class BuildPhase {
   private final Transfer transfer;

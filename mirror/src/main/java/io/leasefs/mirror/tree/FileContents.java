@@ -135,8 +135,7 @@ final class FileContents {
     return isSmall(wanted)
         ? source.sealedChunks(wanted.path()).thenCompose(chunks -> sendSmall(chunks, share))
         : openFiles.with(
-            1,
-            () -> source.sealedChunks(wanted.path()).thenCompose(all -> sendLarge(all, share)));
+            1, () -> source.sealedChunks(wanted.path()).thenCompose(all -> sendLarge(all, share)));
   }
 
   private CompletableFuture<FileStatus> sendSmall(ChunkMap wanted, Counters.Share share) {

@@ -83,13 +83,13 @@ final class FilePlacer {
   }
 
   private CompletableFuture<Void> inTurn(long origin, Supplier<CompletableFuture<Void>> task) {
-    CompletableFuture<Void> mine = running.getOrDefault(origin, done()).thenCompose(_ -> task.get());
+    CompletableFuture<Void> mine =
+        running.getOrDefault(origin, done()).thenCompose(_ -> task.get());
     running.put(origin, mine);
     return mine.whenComplete((_, _) -> running.remove(origin, mine));
   }
 
-  private CompletableFuture<Void> placeLink(
-      Side entry, FilePath path, Counters.Share share) {
+  private CompletableFuture<Void> placeLink(Side entry, FilePath path, Counters.Share share) {
     return linkFrom(staging.linked(entry.status()), entry, path)
         .thenCompose(built -> built ? done() : placeLinkOfOldFile(entry, path, share));
   }

@@ -197,7 +197,8 @@ final class RangeCopy {
               Futures.pass(source.read(reader, piece), read);
               return started.thenCompose(_ -> ended);
             });
-    Futures.onDone(moved, _ -> share.sent(piece.end() - piece.start()), read::completeExceptionally);
+    Futures.onDone(
+        moved, _ -> share.sent(piece.end() - piece.start()), read::completeExceptionally);
     written = CompletableFuture.allOf(written, moved);
     if (++pieces % PIECES_PER_SAVE == 0) {
       written = written.thenCompose(_ -> saveOffset(piece.end()));
@@ -220,8 +221,6 @@ final class RangeCopy {
         new SmallFiles.Create(
             progress, false, 1, copy.chunkBytes(), copy.durability(), Staging.PRIVATE_MODE);
     Xattrs value = Xattrs.NONE.with(OFFSET_XATTR, Longs.toByteArray(offset));
-    return target
-        .call(files -> files.put(file, ByteBuffer.allocate(0), value))
-        .thenAccept(_ -> {});
+    return target.call(files -> files.put(file, ByteBuffer.allocate(0), value)).thenAccept(_ -> {});
   }
 }

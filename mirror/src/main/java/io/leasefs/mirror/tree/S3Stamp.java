@@ -29,8 +29,8 @@ final class S3Stamp {
   }
 
   /**
-   * The attributes that the copy needs. For a copy without attributes this assumes that it has never
-   * had any, because the first one sets the version to 0.
+   * The attributes that the copy needs. For a copy without attributes this assumes that it has
+   * never had any, because the first one sets the version to 0.
    */
   static Xattrs xattrsFor(FileStatus original, FileStatus copy) {
     long version = copy.details().xattrs().isEmpty() ? 0 : copy.details().contentVersion();

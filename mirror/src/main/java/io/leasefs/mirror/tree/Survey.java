@@ -28,7 +28,9 @@ final class Survey {
   }
 
   private CompletableFuture<Void> countBelow(FilePath directory) {
-    return transfer.walk().visit(transfer.changesInNew(directory), Change::isDirectory, this::count);
+    return transfer
+        .walk()
+        .visit(transfer.changesInNew(directory), Change::isDirectory, this::count);
   }
 
   private CompletableFuture<Void> count(Change change) {

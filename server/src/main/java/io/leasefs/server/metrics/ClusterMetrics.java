@@ -268,11 +268,14 @@ public final class ClusterMetrics {
         "remaining.bytes",
         "bytes that the present round is known to have left",
         one -> one.report().map(MirrorApi.Report::bytesLeft).orElse(0L));
-    perMirror("report.age.seconds", "time since the mirror reported", one -> one.silentNanos() / 1e9);
+    perMirror(
+        "report.age.seconds", "time since the mirror reported", one -> one.silentNanos() / 1e9);
     perMirror("writable", "1 if clients may write", one -> one.writable() ? 1 : 0);
     perMirror("lease.seconds", "length of the site lease", one -> one.state().leaseNanos() / 1e9);
     perMirror(
-        "lease.remaining.seconds", "time left of the site lease", one -> one.remainingNanos() / 1e9);
+        "lease.remaining.seconds",
+        "time left of the site lease",
+        one -> one.remainingNanos() / 1e9);
   }
 
   private void perMirror(

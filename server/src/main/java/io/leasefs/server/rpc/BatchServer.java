@@ -99,7 +99,12 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
                             "Calls",
                             stream ->
                                 new BatchServer(
-                                    arrivals, methods, tracers, call.getAttributes(), headers, stream))
+                                    arrivals,
+                                    methods,
+                                    tracers,
+                                    call.getAttributes(),
+                                    headers,
+                                    stream))
                         .startCall(call, headers))
             .build());
   }

@@ -34,7 +34,11 @@ final class Epoch {
   /** Whether that was a promotion, and not a switch. */
   boolean promoted;
 
-  Epoch(MirroredDirectory source, MirroredDirectory standby, long startNanos, Optional<TreeImage> tree) {
+  Epoch(
+      MirroredDirectory source,
+      MirroredDirectory standby,
+      long startNanos,
+      Optional<TreeImage> tree) {
     this.source = source;
     this.standby = standby;
     this.startNanos = startNanos;

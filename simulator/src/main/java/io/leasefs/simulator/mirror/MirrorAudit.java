@@ -39,33 +39,45 @@ final class MirrorAudit {
   CompletableFuture<?> run(MirroredDirectory standby) {
     FilePath round = standby.world().state().read(view -> lastRound(view, standby));
     List<CompletableFuture<?>> checks = new ArrayList<>();
-    standby.world().state().read(view -> TreeImage.of(view, round)).entries()
-        .forEach((name, entry) -> {
-          if (entry.isFile()) {
-            checks.add(read(standby, round, name).thenAccept(bytes -> compare(name, bytes, entry)));
-          }
-        });
+    standby
+        .world()
+        .state()
+        .read(view -> TreeImage.of(view, round))
+        .entries()
+        .forEach(
+            (name, entry) -> {
+              if (entry.isFile()) {
+                checks.add(
+                    read(standby, round, name).thenAccept(bytes -> compare(name, bytes, entry)));
+              }
+            });
     rules.writes().forEach(write -> checks.add(find(write, standby, round)));
     return CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new));
   }
 
   private static FilePath lastRound(StateView view, MirroredDirectory side) {
-    return SnapshotApi.path(side.path(), view.mirrors().find(side.path()).flatMap(MirrorEntry::lastRound).orElseThrow().snapshot());
+    return SnapshotApi.path(
+        side.path(),
+        view.mirrors().find(side.path()).flatMap(MirrorEntry::lastRound).orElseThrow().snapshot());
   }
 
   private void compare(String name, ByteBuffer bytes, TreeImage.Entry entry) {
-    if (bytes.remaining() != entry.length() || !OptionalInt.of(Crc32c.of(bytes.duplicate())).equals(entry.checksum())) {
+    if (bytes.remaining() != entry.length()
+        || !OptionalInt.of(Crc32c.of(bytes.duplicate())).equals(entry.checksum())) {
       loop.violated(RoundRules.ROUND, "the standby's " + name + " does not read as " + entry);
     }
   }
 
-  private CompletableFuture<?> find(WriteRules.Write write, MirroredDirectory standby, FilePath round) {
+  private CompletableFuture<?> find(
+      WriteRules.Write write, MirroredDirectory standby, FilePath round) {
     CompletableFuture<Boolean> found = has(standby, round, write);
     if (loop.evaluates("MIRROR.left-behind", rules.mayBeLeftBehind(write))) {
       MirroredDirectory side = write.side();
       for (String name : side.world().state().read(side::snapshots)) {
         if (name.startsWith("before-mirror-")) {
-          found = found.thenCombine(has(side, SnapshotApi.path(side.path(), name), write), Boolean::logicalOr);
+          found =
+              found.thenCombine(
+                  has(side, SnapshotApi.path(side.path(), name), write), Boolean::logicalOr);
         }
       }
     }
@@ -78,8 +90,10 @@ final class MirrorAudit {
         });
   }
 
-  private CompletableFuture<Boolean> has(MirroredDirectory side, FilePath root, WriteRules.Write write) {
-    return read(side, root, write.file()).thenApply(bytes -> MarkWriter.marksIn(bytes).contains(write.mark()));
+  private CompletableFuture<Boolean> has(
+      MirroredDirectory side, FilePath root, WriteRules.Write write) {
+    return read(side, root, write.file())
+        .thenApply(bytes -> MarkWriter.marksIn(bytes).contains(write.mark()));
   }
 
   /** A missing file counts as empty. */

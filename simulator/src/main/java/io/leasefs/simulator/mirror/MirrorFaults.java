@@ -60,17 +60,24 @@ final class MirrorFaults {
 
   private void roundStarts(MirrorProcess process) {
     if (random.nextInt(4) == 0) {
-      long roundTrip = worlds.stream().map(SimulatedWorld::swarm).mapToLong(swarm -> swarm.wireNanos() + swarm.slowLogNanos()).sum();
+      long roundTrip =
+          worlds.stream()
+              .map(SimulatedWorld::swarm)
+              .mapToLong(swarm -> swarm.wireNanos() + swarm.slowLogNanos())
+              .sum();
       loop.post(random.nextLong(30 * roundTrip), "mirror fault", () -> inject(process));
     }
   }
 
   private void injectLater() {
     if (injected.size() < maxFaults) {
-      loop.post(random.nextLong(10 * ttlNanos), "mirror fault", () -> {
-        inject(pick(processes));
-        injectLater();
-      });
+      loop.post(
+          random.nextLong(10 * ttlNanos),
+          "mirror fault",
+          () -> {
+            inject(pick(processes));
+            injectLater();
+          });
     }
   }
 
@@ -103,7 +110,8 @@ final class MirrorFaults {
     fault.run();
     reverts.add(undo);
     long nanos = random.nextLong(random.nextInt(3) == 0 ? 8 * ttlNanos : 2 * ttlNanos);
-    loop.post(nanos > 7 * ttlNanos ? nanos + CLIENT_TIMEOUT_NANOS : nanos, "undo", () -> revert(undo));
+    loop.post(
+        nanos > 7 * ttlNanos ? nanos + CLIENT_TIMEOUT_NANOS : nanos, "undo", () -> revert(undo));
   }
 
   private void revert(Runnable undo) {

@@ -70,7 +70,11 @@ final class MirrorOperator {
               (events, process) ->
                   new Mirror(options, events)
                       .run(first.source.connect(process), first.standby.connect(process))
-                      .whenComplete((_, failure) -> loop.violated(MirrorScenario.PROGRESS, service.host + " gives up: " + failure)));
+                      .whenComplete(
+                          (_, failure) ->
+                              loop.violated(
+                                  MirrorScenario.PROGRESS,
+                                  service.host + " gives up: " + failure)));
     }
   }
 
@@ -125,28 +129,37 @@ final class MirrorOperator {
     return end(
         epoch,
         (events, process) ->
-            new Mirror(options, events).switchOver(epoch.source.connect(process), epoch.standby.connect(process)));
+            new Mirror(options, events)
+                .switchOver(epoch.source.connect(process), epoch.standby.connect(process)));
   }
 
   private CompletableFuture<Boolean> disaster(Epoch epoch) {
     SimulatedWorld lost = epoch.source.world();
     sites.cutOff(lost);
-    return promote(epoch).thenCompose(_ -> pause(3 * ttlNanos)).whenComplete((_, _) -> sites.reconnect(lost));
+    return promote(epoch)
+        .thenCompose(_ -> pause(3 * ttlNanos))
+        .whenComplete((_, _) -> sites.reconnect(lost));
   }
 
   /** Forcing never shortens the wait for a lease. It is needed if none is in force yet. */
   private CompletableFuture<Boolean> promote(Epoch epoch) {
     return end(
         epoch,
-        (events, process) -> new Mirror(options, events).promote(epoch.standby.connect(process), /* force= */ true));
+        (events, process) ->
+            new Mirror(options, events).promote(epoch.standby.connect(process), /* force= */ true));
   }
 
   private CompletableFuture<Boolean> end(Epoch epoch, MirrorProcess.Command command) {
-    return terminal.run(command).whenComplete((_, _) -> {
-      if (!rounds.epoch().source.equals(epoch.standby)) {
-        loop.violated(MirrorScenario.PROGRESS, "a command succeeds without changing the roles: " + rounds);
-      }
-    });
+    return terminal
+        .run(command)
+        .whenComplete(
+            (_, _) -> {
+              if (!rounds.epoch().source.equals(epoch.standby)) {
+                loop.violated(
+                    MirrorScenario.PROGRESS,
+                    "a command succeeds without changing the roles: " + rounds);
+              }
+            });
   }
 
   private CompletableFuture<Boolean> pause(long maxNanos) {

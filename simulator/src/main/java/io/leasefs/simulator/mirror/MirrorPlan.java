@@ -23,9 +23,22 @@ record MirrorPlan(Duration interval, Duration maxLag, int services, List<Step> s
   /** None of these loses data that a chunkserver has acknowledged. */
   private static final List<Fault> SITE_FAULTS =
       List.of(
-          Fault.KILL_CHUNKSERVER, Fault.KILL_MASTER, Fault.STEP_DOWN, Fault.FREEZE, Fault.SUSPEND,
-          Fault.PAUSE_INSIDE, Fault.WALL_STEP, Fault.CUT, Fault.ISOLATE, Fault.SPLIT, Fault.CLOG,
-          Fault.SLOW, Fault.DISK_FULL, Fault.GRANT_HELD, Fault.FRAME_LATE, Fault.AT_DECISION);
+          Fault.KILL_CHUNKSERVER,
+          Fault.KILL_MASTER,
+          Fault.STEP_DOWN,
+          Fault.FREEZE,
+          Fault.SUSPEND,
+          Fault.PAUSE_INSIDE,
+          Fault.WALL_STEP,
+          Fault.CUT,
+          Fault.ISOLATE,
+          Fault.SPLIT,
+          Fault.CLOG,
+          Fault.SLOW,
+          Fault.DISK_FULL,
+          Fault.GRANT_HELD,
+          Fault.FRAME_LATE,
+          Fault.AT_DECISION);
 
   /** What the operator does. */
   enum Step {
@@ -53,7 +66,8 @@ record MirrorPlan(Duration interval, Duration maxLag, int services, List<Step> s
   }
 
   static Duration drawMaxLag(Random random, long ttlNanos) {
-    return Duration.ofNanos(random.nextInt(4) == 0 ? 0 : random.nextLong(3 * ttlNanos, 6 * ttlNanos));
+    return Duration.ofNanos(
+        random.nextInt(4) == 0 ? 0 : random.nextLong(3 * ttlNanos, 6 * ttlNanos));
   }
 
   /** Draws a small cluster without clients of its own. Both sites assume the same clock drift. */

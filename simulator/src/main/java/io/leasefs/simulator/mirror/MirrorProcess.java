@@ -53,7 +53,10 @@ final class MirrorProcess {
   /** Kills the process, and repeats its command a little later. */
   void kill() {
     sites.kill(host);
-    loop.post(loop.random().nextLong(MAX_RESTART_NANOS), "mirror starts again", () -> job.ifPresent(this::start));
+    loop.post(
+        loop.random().nextLong(MAX_RESTART_NANOS),
+        "mirror starts again",
+        () -> job.ifPresent(this::start));
   }
 
   /** Sets what runs whenever this host begins to send a round. */
@@ -74,10 +77,12 @@ final class MirrorProcess {
     Futures.onDone(
         started.command.start(this::told, process),
         _ ->
-            exit(process, () -> {
-              stop();
-              started.done.complete(true);
-            }),
+            exit(
+                process,
+                () -> {
+                  stop();
+                  started.done.complete(true);
+                }),
         failure -> {
           failed(failure);
           exit(process, this::kill);

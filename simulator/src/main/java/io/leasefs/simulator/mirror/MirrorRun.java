@@ -57,7 +57,8 @@ public final class MirrorRun {
    * @param trace receives one line per event
    * @param maxFaults the limit for each cluster, and for the mirror
    */
-  public static Outcome run(long seed, @Nullable Consumer<String> trace, int maxFaults, long maxEvents) {
+  public static Outcome run(
+      long seed, @Nullable Consumer<String> trace, int maxFaults, long maxEvents) {
     EventLoop loop = new EventLoop(seed, trace);
     loop.cutAfter(maxEvents);
     try {

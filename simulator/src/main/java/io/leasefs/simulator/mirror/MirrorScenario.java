@@ -60,12 +60,16 @@ public final class MirrorScenario {
     Swarm own = first.swarm();
     Swarm other = MirrorPlan.drawSite(random, own.ttlNanos(), own.driftPpm());
     this.loop = loop;
-    this.second = new SimulatedWorld(loop, other, random.nextBoolean() ? 1 : 3, Sites.SECOND_PREFIX);
+    this.second =
+        new SimulatedWorld(loop, other, random.nextBoolean() ? 1 : 3, Sites.SECOND_PREFIX);
     this.sites = new Sites(first, second);
     this.plan = MirrorPlan.draw(random, own.ttlNanos(), maxSteps);
     var here = new MirroredDirectory(first, new FilePath("/mirrored"));
     var there = new MirroredDirectory(second, new FilePath("/dr/data"));
-    this.rounds = random.nextBoolean() ? new RoundRules(loop, here, there) : new RoundRules(loop, there, here);
+    this.rounds =
+        random.nextBoolean()
+            ? new RoundRules(loop, here, there)
+            : new RoundRules(loop, there, here);
     this.writes = new WriteRules(loop, rounds, own);
     this.writers = new Writers(loop, writes, random);
     this.operator = new MirrorOperator(loop, sites, plan, rounds, random);
@@ -156,8 +160,11 @@ public final class MirrorScenario {
 
   private CompletableFuture<?> prepare(Epoch first, SimulatedProcess process) {
     return new PlainClient(sites.both().getFirst(), process)
-        .stack.router.askAdmin("finalize", 0, AdminApi::finalizeUpgrade)
-        .thenCompose(_ -> new PlainClient(first.source.world(), process).mkdirs(first.source.path()));
+        .stack
+        .router
+        .askAdmin("finalize", 0, AdminApi::finalizeUpgrade)
+        .thenCompose(
+            _ -> new PlainClient(first.source.world(), process).mkdirs(first.source.path()));
   }
 
   private Optional<String> catchUp(Driver driver) {
@@ -179,7 +186,8 @@ public final class MirrorScenario {
   private CompletableFuture<?> audit(SimulatedProcess process) {
     Epoch last = rounds.epoch();
     Map<MirroredDirectory, PlainClient> clients =
-        Maps.toMap(List.of(last.source, last.standby), side -> new PlainClient(side.world(), process));
+        Maps.toMap(
+            List.of(last.source, last.standby), side -> new PlainClient(side.world(), process));
     return new MirrorAudit(loop, writes, clients).run(last.standby);
   }
 

@@ -13,7 +13,8 @@ import java.util.List;
 record MirroredDirectory(SimulatedWorld world, FilePath path) {
   /** Connects a mirror's process to it. */
   Site connect(SimulatedProcess process) {
-    return new Site(toString(), new ClientStack(world, process, world.swarm()).newClusterFiles(), path);
+    return new Site(
+        toString(), new ClientStack(world, process, world.swarm()).newClusterFiles(), path);
   }
 
   /** The names of its snapshots. */

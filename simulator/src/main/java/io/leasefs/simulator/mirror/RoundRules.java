@@ -18,8 +18,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Follows the logs of both clusters, and compares their trees whenever one says that they are equal:
- * at a complete round, at a switch and at a promotion.
+ * Follows the logs of both clusters, and compares their trees whenever one says that they are
+ * equal: at a complete round, at a switch and at a promotion.
  */
 final class RoundRules {
   static final String ROUND = "MIRROR.round";
@@ -87,13 +87,17 @@ final class RoundRules {
 
   /** Records the live tree, so that a wrong snapshot cannot hide a wrong round. */
   private void followSnapshots(MirroredDirectory side, StateView view) {
-    List<String> own = side.snapshots(view).stream().filter(name -> name.startsWith("mirror-")).toList();
+    List<String> own =
+        side.snapshots(view).stream().filter(name -> name.startsWith("mirror-")).toList();
     if (loop.evaluates(SNAPSHOTS, !own.isEmpty()) && own.size() > MAX_SNAPSHOTS) {
       loop.violated(SNAPSHOTS, side + " has the snapshots " + own);
     }
     if (side.equals(epoch().source)) {
       for (String name : own) {
-        epoch().snapshots.computeIfAbsent(name, _ -> new Epoch.Content(TreeImage.of(view, side.path()), loop.now()));
+        epoch()
+            .snapshots
+            .computeIfAbsent(
+                name, _ -> new Epoch.Content(TreeImage.of(view, side.path()), loop.now()));
       }
     }
   }
@@ -101,7 +105,9 @@ final class RoundRules {
   private void completed(MirroredDirectory side, State standby, StateView view) {
     Epoch epoch = epoch();
     Optional<Epoch.Content> sent =
-        requireNonNull(states.get(epoch.source)).progress().pinned().stream().findFirst().map(epoch.snapshots::get);
+        requireNonNull(states.get(epoch.source)).progress().pinned().stream()
+            .findFirst()
+            .map(epoch.snapshots::get);
     if (!side.equals(epoch.standby) || sent.isEmpty()) {
       loop.violated(ROUND, side + " completes a round that the source has not begun: " + this);
       return;
@@ -120,7 +126,8 @@ final class RoundRules {
     Epoch ended = epoch();
     String rule = promoted ? PROMOTE : SWITCH;
     Optional<TreeImage> expected = promoted ? ended.mirrored.map(Epoch.Content::tree) : demoted;
-    if (expected.isEmpty() || !(promoted || requireNonNull(states.get(ended.source)).role().receives())) {
+    if (expected.isEmpty()
+        || !(promoted || requireNonNull(states.get(ended.source)).role().receives())) {
       loop.violated(rule, side + " becomes the source too early: " + this);
       return;
     }
@@ -132,6 +139,8 @@ final class RoundRules {
 
   private void compare(String rule, FilePath copy, TreeImage actual, TreeImage expected) {
     loop.evaluated(rule);
-    actual.differenceFrom(expected).ifPresent(difference -> loop.violated(rule, "in " + copy + ", " + difference));
+    actual
+        .differenceFrom(expected)
+        .ifPresent(difference -> loop.violated(rule, "in " + copy + ", " + difference));
   }
 }

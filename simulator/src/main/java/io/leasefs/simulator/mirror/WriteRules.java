@@ -53,7 +53,9 @@ final class WriteRules {
   void delegated(MirroredDirectory side) {
     if (loop.evaluates("MIRROR.delegated", swarm.clocksInBound())) {
       brokenRule(side, loop.now())
-          .ifPresent(rule -> loop.violated(rule, "a mount has a delegation in " + side + " under " + rounds));
+          .ifPresent(
+              rule ->
+                  loop.violated(rule, "a mount has a delegation in " + side + " under " + rounds));
     }
   }
 
@@ -63,7 +65,9 @@ final class WriteRules {
     for (int i = 0; i < own.size(); i++) {
       Epoch epoch = own.get(i);
       long nextStart = i + 1 < own.size() ? own.get(i + 1).startNanos : Epoch.NEVER;
-      if (epoch.promoted && write.endNanos >= epoch.mirroredUntilNanos() && write.startNanos < nextStart) {
+      if (epoch.promoted
+          && write.endNanos >= epoch.mirroredUntilNanos()
+          && write.startNanos < nextStart) {
         return true;
       }
     }
@@ -81,7 +85,8 @@ final class WriteRules {
       return Optional.of(EXCLUSIVE);
     }
     // The lease is measured on the source's clocks, which may be slow.
-    long leaseEnd = epoch.mirroredUntilNanos() + (long) (epoch.leaseNanos / (1 - swarm.driftPpm() / 1e6));
+    long leaseEnd =
+        epoch.mirroredUntilNanos() + (long) (epoch.leaseNanos / (1 - swarm.driftPpm() / 1e6));
     return leased && startNanos > Math.max(leaseEnd, epoch.lastRoundCompletedNanos)
         ? Optional.of(LAG)
         : Optional.empty();

@@ -40,11 +40,13 @@ final class Writers {
     kills.add(() -> world.kill(host));
     long ttl = world.terms().ttlNanos();
     for (int i = 0; i < CHURNERS; i++) {
-      var churn = new TreeChurn(world, new PlainClient(world, process), side.path().child("tree"), random);
+      var churn =
+          new TreeChurn(world, new PlainClient(world, process), side.path().child("tree"), random);
       repeat(process, ttl / 2, churn::step);
     }
     for (MarkWriter.Kind kind : MarkWriter.Kind.values()) {
-      var writer = new MarkWriter(kind, new PlainClient(world, process), side.path().child(kind.name()));
+      var writer =
+          new MarkWriter(kind, new PlainClient(world, process), side.path().child(kind.name()));
       long maxPauseNanos =
           switch (kind) {
             case RECORD_APPEND, OVERWRITE -> ttl / 2;
@@ -69,14 +71,17 @@ final class Writers {
     return writer
         .write(mark)
         .thenApply(file -> file.text().substring(side.path().text().length()))
-        .thenAccept(file -> rules.acknowledged(new WriteRules.Write(side, file, mark, start, loop.now())));
+        .thenAccept(
+            file -> rules.acknowledged(new WriteRules.Write(side, file, mark, start, loop.now())));
   }
 
   /** Takes steps in bursts, and pauses for longer after a refusal by the mirror. */
-  private void repeat(SimulatedProcess process, long maxPauseNanos, Supplier<CompletableFuture<?>> step) {
+  private void repeat(
+      SimulatedProcess process, long maxPauseNanos, Supplier<CompletableFuture<?>> step) {
     LongConsumer pause =
         maxNanos -> {
-          var _ = process.after(random.nextLong(maxNanos), () -> repeat(process, maxPauseNanos, step));
+          var _ =
+              process.after(random.nextLong(maxNanos), () -> repeat(process, maxPauseNanos, step));
         };
     Futures.onDone(
         step.get(),

@@ -73,10 +73,13 @@ public final class MarkWriter {
   private CompletableFuture<LongFunction<CompletableFuture<FilePath>>> open(FilePath file) {
     return switch (kind) {
       case RECORD_APPEND ->
-          client.create(file).thenApply(log -> mark -> log.append(bytes(mark)).thenApply(_ -> file));
+          client
+              .create(file)
+              .thenApply(log -> mark -> log.append(bytes(mark)).thenApply(_ -> file));
       case OVERWRITE -> openEditor(file).thenApply(editor -> mark -> overwrite(editor, mark));
       case SMALL_FILE -> client.mkdirs(directory).thenApply(_ -> this::put);
-      case DELEGATED_FILE -> client.mkdirs(directory).thenApply(parent -> mark -> create(parent, mark));
+      case DELEGATED_FILE ->
+          client.mkdirs(directory).thenApply(parent -> mark -> create(parent, mark));
     };
   }
 
@@ -85,9 +88,16 @@ public final class MarkWriter {
     cells = 0;
     return client
         .mkdirs(directory)
-        .thenCompose(_ -> client.put(file, ByteBuffer.allocate(MARKS_PER_OVERWRITTEN_FILE * Long.BYTES)))
         .thenCompose(
-            _ -> AsyncEditor.open(stack.edges, stack.router.forSpareClient(), file, 0, ClientStack.TIMEOUT_NANOS));
+            _ -> client.put(file, ByteBuffer.allocate(MARKS_PER_OVERWRITTEN_FILE * Long.BYTES)))
+        .thenCompose(
+            _ ->
+                AsyncEditor.open(
+                    stack.edges,
+                    stack.router.forSpareClient(),
+                    file,
+                    0,
+                    ClientStack.TIMEOUT_NANOS));
   }
 
   private CompletableFuture<FilePath> overwrite(AsyncEditor editor, long mark) {

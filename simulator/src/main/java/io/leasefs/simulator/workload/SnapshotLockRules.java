@@ -51,7 +51,8 @@ public final class SnapshotLockRules implements Checks.LogObserver {
       loop.evaluated(NAME);
       if (!isLocked(view, lock.path)) {
         long early = (lock.endNanos - loop.now()) / 1_000_000;
-        loop.violated(NAME, operation + " ends the lock of " + lock.path + " " + early + " ms early");
+        loop.violated(
+            NAME, operation + " ends the lock of " + lock.path + " " + early + " ms early");
       }
     }
   }

@@ -52,10 +52,20 @@ public final class TreeChurn {
 
   /** Attempts one change. */
   public CompletableFuture<?> step() {
-    entries = world.state().read(view -> Stream.of(root, OUTSIDE).flatMap(top -> Trees.below(view, top).stream()).toList());
+    entries =
+        world
+            .state()
+            .read(
+                view ->
+                    Stream.of(root, OUTSIDE)
+                        .flatMap(top -> Trees.below(view, top).stream())
+                        .toList());
     List<FileStatus> files = entries.stream().filter(Trees::isFile).toList();
     if (files.isEmpty()) {
-      return client.mkdirs(OUTSIDE).thenCompose(_ -> client.mkdirs(root)).thenCompose(_ -> client.put(anyName(), newBytes()));
+      return client
+          .mkdirs(OUTSIDE)
+          .thenCompose(_ -> client.mkdirs(root))
+          .thenCompose(_ -> client.put(anyName(), newBytes()));
     }
     FileStatus file = pick(files);
     FilePath any = pick(entries).path();
@@ -91,9 +101,11 @@ public final class TreeChurn {
     int value = random.nextInt(8);
     return switch (random.nextInt(5)) {
       case 0 ->
-          new PathChange.SetAttributes(Optional.empty(), Optional.of(0700 + value), Optional.empty());
+          new PathChange.SetAttributes(
+              Optional.empty(), Optional.of(0700 + value), Optional.empty());
       case 1 -> new PathChange.SetOwner(Optional.of(name), Optional.of(pick(NAMES)));
-      case 2 -> new PathChange.SetXattr(Xattrs.NONE.with("user." + name, new byte[value]), true, true);
+      case 2 ->
+          new PathChange.SetXattr(Xattrs.NONE.with("user." + name, new byte[value]), true, true);
       case 3 -> new PathChange.RemoveXattr("user." + name);
       default ->
           new PathChange.SetTimes(
@@ -111,7 +123,9 @@ public final class TreeChurn {
       case 3, 4 -> open.resize(within, Resize.EXACTLY);
       case 5 -> open.resize(anywhere, Resize.EXACTLY);
       case 6 -> open.write(anywhere, newBytes());
-      case 7 -> open.freeChunks(new HoleChange.Punch(random.nextBoolean() ? 0 : within, file.lengthBytes()));
+      case 7 ->
+          open.freeChunks(
+              new HoleChange.Punch(random.nextBoolean() ? 0 : within, file.lengthBytes()));
       default -> open.write(within, newBytes());
     };
   }

@@ -55,15 +55,32 @@ class SmallOperationCostTest {
     LOGGER.setLevel(Level.OFF);
     Swarm swarm =
         new Swarm(
-            3, 1, 3, Durability.REPLICATED, 10 * SECOND, 60 * SECOND, 0, Set.of(), SECOND, 0, 0,
-            MILLI / 10, MILLI / 10, 1 << 12, true, true, 3, false);
+            3,
+            1,
+            3,
+            Durability.REPLICATED,
+            10 * SECOND,
+            60 * SECOND,
+            0,
+            Set.of(),
+            SECOND,
+            0,
+            0,
+            MILLI / 10,
+            MILLI / 10,
+            1 << 12,
+            true,
+            true,
+            3,
+            false);
     world = new SimulatedWorld(loop, swarm);
     world.startAll();
     runUntil(() -> world.liveServers() == 3);
     world
         .chunkServers()
         .nodes()
-        .forEach(node -> node.disk().setHook((_, _) -> diskCalls += ReplicaProbe.isLooking() ? 0 : 1));
+        .forEach(
+            node -> node.disk().setHook((_, _) -> diskCalls += ReplicaProbe.isLooking() ? 0 : 1));
     client = new ClientStack(world, world.clientHosts().getFirst().begin(this), swarm);
   }
 

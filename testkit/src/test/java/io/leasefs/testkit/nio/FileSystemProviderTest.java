@@ -237,11 +237,13 @@ class FileSystemProviderTest {
     Path file = Files.writeString(directory.resolve("file"), "old");
     var mirrors = new RoutedMirrors(InternalAccess.files(client).router());
     var peer = new MirrorApi.Peer("main", new FilePath(directory.toString()));
-    var pair = new MirrorStep.Pair("pair", MirrorApi.Role.STANDBY, peer, new MirrorApi.Settings(0, 0));
+    var pair =
+        new MirrorStep.Pair("pair", MirrorApi.Role.STANDBY, peer, new MirrorApi.Settings(0, 0));
     MirrorApi.State standby = LeaseFs.join(mirrors.pair(peer.directory(), pair)).state();
     try {
       assertThat(Files.isWritable(file)).isFalse();
-      assertThatThrownBy(() -> Files.writeString(file, "x")).isInstanceOf(AccessDeniedException.class);
+      assertThatThrownBy(() -> Files.writeString(file, "x"))
+          .isInstanceOf(AccessDeniedException.class);
       assertThatThrownBy(() -> Files.delete(file)).isInstanceOf(AccessDeniedException.class);
       assertThat(Files.readString(file)).isEqualTo("old");
     } finally {

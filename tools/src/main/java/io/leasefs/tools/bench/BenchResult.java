@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param operations the number of operations
  * @param bytes the payload transferred; 0 for metadata operations
  * @param nanos the elapsed time
- * @param cpuSeconds busy CPU seconds of the whole machine (client, servers and kernel), without
- *     JIT compilers; -1 if unknown
+ * @param cpuSeconds busy CPU seconds of the whole machine (client, servers and kernel), without JIT
+ *     compilers; -1 if unknown
  * @param clientHeapBytes heap allocated by all threads of this process
  * @param serverHeapBytes heap allocated by all chunkservers; -1 if unknown
  * @param copies the number of chunkservers that handled each payload byte

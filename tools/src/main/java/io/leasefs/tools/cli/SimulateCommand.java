@@ -154,7 +154,11 @@ public final class SimulateCommand extends BaseCommand {
     } else {
       runInParallel(first, last, sum);
     }
-    if (!liveness && !mirror && !trace() && faults == Integer.MAX_VALUE && events == Long.MAX_VALUE) {
+    if (!liveness
+        && !mirror
+        && !trace()
+        && faults == Integer.MAX_VALUE
+        && events == Long.MAX_VALUE) {
       sum.failures.forEach(this::shorten);
     }
     if (last > first) {

@@ -116,7 +116,8 @@ public final class SiteDemo {
   /** Shows the lease as each side sees it, and returns when the promotion ended. */
   private long promote() throws InterruptedException {
     stage.say("Promoting B, which cannot tell whether A is dead.");
-    CompletableFuture<Long> promotion = newMirror().promote(siteB).thenApply(_ -> System.nanoTime());
+    CompletableFuture<Long> promotion =
+        newMirror().promote(siteB).thenApply(_ -> System.nanoTime());
     long deadline = System.nanoTime() + PATIENCE.plus(options.maxLag().orElseThrow()).toNanos();
     do {
       if (System.nanoTime() - deadline > 0) {
@@ -127,7 +128,9 @@ public final class SiteDemo {
       stage.say(
           "  A is %s; B waits for %s."
               .formatted(
-                  a.writable() ? "writable for " + Quantities.duration(a.remainingNanos()) : "read-only",
+                  a.writable()
+                      ? "writable for " + Quantities.duration(a.remainingNanos())
+                      : "read-only",
                   Quantities.duration(b.remainingNanos())));
     } while (!ends(promotion, options.maxLag().orElseThrow().dividedBy(7)));
     stage.say("B is the source now.");
@@ -139,7 +142,8 @@ public final class SiteDemo {
     await(newMirror().runOnce(siteA, siteB), "mirroring back");
     checks.safety(
         SiteWriter.count(clientA, DIRECTORY + LOG) == copied, "A differs from B after a round");
-    String kept = keptSnapshot.map(name -> SnapshotApi.path(DIRECTORY, name)).orElse(DIRECTORY) + LOG;
+    String kept =
+        keptSnapshot.map(name -> SnapshotApi.path(DIRECTORY, name)).orElse(DIRECTORY) + LOG;
     int saved = SiteWriter.count(clientA, kept);
     checks.safety(saved >= acknowledged, "A has not kept the records that B lacks");
     stage.say("A has kept " + saved + " records in " + kept + ".");
@@ -164,7 +168,8 @@ public final class SiteDemo {
   }
 
   /** Whether the work ends in this time. Throws if it has failed. */
-  private static boolean ends(CompletableFuture<?> work, Duration limit) throws InterruptedException {
+  private static boolean ends(CompletableFuture<?> work, Duration limit)
+      throws InterruptedException {
     try {
       work.get(limit.toNanos(), TimeUnit.NANOSECONDS);
       return true;
@@ -188,7 +193,8 @@ public final class SiteDemo {
   private DemoResult result(List<Long> acknowledged, int copied, long promotedNanos) {
     long late = acknowledged.stream().filter(nanos -> nanos - promotedNanos >= 0).count();
     List<Long> missing = acknowledged.stream().skip(copied).toList();
-    long missingMillis = missing.isEmpty() ? 0 : (missing.getLast() - missing.getFirst()) / 1_000_000;
+    long missingMillis =
+        missing.isEmpty() ? 0 : (missing.getLast() - missing.getFirst()) / 1_000_000;
     long limitMillis = options.maxLag().orElseThrow().toMillis();
     checks.safety(copied > 0, "B has no records, or wrong ones");
     checks.safety(late == 0, "A acknowledged " + late + " records after the promotion");

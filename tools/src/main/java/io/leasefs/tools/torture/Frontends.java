@@ -107,10 +107,21 @@ public final class Frontends implements AutoCloseable {
     return new GuardedProcess("s3", command, address, Optional.empty(), log("s3"));
   }
 
-  /** Starts a mirror as an administrator, slow enough to be killed in a round. The caller ends it. */
+  /**
+   * Starts a mirror as an administrator, slow enough to be killed in a round. The caller ends it.
+   */
   GuardedProcess launchMirror(String source, String standby) throws IOException {
     ProcessBuilder command =
-        command(cluster.clientConfig(), "mirror", "run", source, standby, "--every", "3s", "--bwlimit", "1MiB");
+        command(
+            cluster.clientConfig(),
+            "mirror",
+            "run",
+            source,
+            standby,
+            "--every",
+            "3s",
+            "--bwlimit",
+            "1MiB");
     command.redirectOutput(ProcessBuilder.Redirect.appendTo(log("mirror").toFile()));
     return new GuardedProcess("mirror", command, standby, Optional.empty(), log("mirror"));
   }

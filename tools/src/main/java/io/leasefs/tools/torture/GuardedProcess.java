@@ -17,8 +17,9 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * One process of a mount, gateway or mirror, which cannot outlive this JVM. A shell beside it kills it and
- * removes its mount when this JVM ends in any way, also while the process is frozen. Thread-safe.
+ * One process of a mount, gateway or mirror, which cannot outlive this JVM. A shell beside it kills
+ * it and removes its mount when this JVM ends in any way, also while the process is frozen.
+ * Thread-safe.
  */
 final class GuardedProcess {
   /**

@@ -43,7 +43,9 @@ final class MirrorWorkload implements Workload, AutoCloseable {
 
   @Override
   public List<Step> steps() {
-    return List.of(new Step("mirror-round", this::changeCopiedFiles), new Step("mirror-kill", this::killInRound));
+    return List.of(
+        new Step("mirror-round", this::changeCopiedFiles),
+        new Step("mirror-kill", this::killInRound));
   }
 
   /** Call it after the faults and the last step. The mirror must catch up, and is then ended. */
@@ -69,7 +71,8 @@ final class MirrorWorkload implements Workload, AutoCloseable {
     process = Optional.empty();
   }
 
-  private void changeCopiedFiles(CheckedDirectory directory) throws IOException, InterruptedException {
+  private void changeCopiedFiles(CheckedDirectory directory)
+      throws IOException, InterruptedException {
     ensureRunning();
     String name = directory.newFile(FILE_BYTES);
     String deleted = directory.newFile(FILE_BYTES);
@@ -94,7 +97,9 @@ final class MirrorWorkload implements Workload, AutoCloseable {
     ensureRunning();
     String name = directory.newFile(2 * MIB);
     long written = System.currentTimeMillis();
-    await(state -> !state.progress().equals(MirrorApi.Progress.NONE) || hasRoundAfter(state, written));
+    await(
+        state ->
+            !state.progress().equals(MirrorApi.Progress.NONE) || hasRoundAfter(state, written));
     Thread.sleep(directory.random().nextInt(MAX_KILL_DELAY_MILLIS));
     close();
     launch();
@@ -126,7 +131,8 @@ final class MirrorWorkload implements Workload, AutoCloseable {
   }
 
   private void await(Predicate<MirrorApi.State> condition) throws InterruptedException {
-    if (!Waiting.until(ROUND_LIMIT, () -> standby().map(MirrorApi.Status::state).filter(condition).isPresent())) {
+    if (!Waiting.until(
+        ROUND_LIMIT, () -> standby().map(MirrorApi.Status::state).filter(condition).isPresent())) {
       throw new LeaseFsException(ErrorCode.TIMED_OUT, "still waiting for a round: " + standby());
     }
   }
@@ -142,7 +148,8 @@ final class MirrorWorkload implements Workload, AutoCloseable {
     Observer observer = new Observer(directory.client(), copy);
     Observation seen = Waiting.retry(() -> observer.observeWithoutTrash(expected.keySet()));
     seen.checkLengths();
-    Violation.unless(seen.contents().equals(expected), copy + " has " + seen.contents() + ", not " + expected);
+    Violation.unless(
+        seen.contents().equals(expected), copy + " has " + seen.contents() + ", not " + expected);
   }
 
   private String inStandby(String path) {

@@ -116,8 +116,7 @@ final class SnapshotWorkload implements Workload {
     CheckedDirectory.deleteSnapshot(admin, directory.root(), snapshot);
     Duration lasted = Duration.ofNanos(System.nanoTime() - began);
     Violation.unless(lasted.compareTo(LOCK) >= 0, "a lock of " + LOCK + " ended after " + lasted);
-    directory.record(
-        List.of(new Reply(new Operation.DeleteSnapshot(snapshot), Optional.empty())));
+    directory.record(List.of(new Reply(new Operation.DeleteSnapshot(snapshot), Optional.empty())));
   }
 
   private void cloneAndChange(CheckedDirectory directory) throws IOException, InterruptedException {

@@ -32,8 +32,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the transport of each data call: a pooled connection to the server's direct port, or
- * gRPC if the server offers none or the port cannot be reached. Thread-safe; never blocks.
+ * Chooses the transport of each data call: a pooled connection to the server's direct port, or gRPC
+ * if the server offers none or the port cannot be reached. Thread-safe; never blocks.
  *
  * <p>Each new connection starts with a request for an offer. That gRPC call resolves the host name
  * and checks the server's identity, and its token ties the connection to the same process.

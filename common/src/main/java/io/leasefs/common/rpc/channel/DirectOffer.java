@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where a server's direct port listens. The token identifies the process that made the offer.
- * Over TLS, the port must have a certificate for {@code host} and {@code peer}.
+ * Where a server's direct port listens. The token identifies the process that made the offer. Over
+ * TLS, the port must have a certificate for {@code host} and {@code peer}.
  */
 public record DirectOffer(
     InetSocketAddress address, ByteString token, String host, ExpectedPeer peer) {

@@ -29,14 +29,15 @@ public final class MirrorCodec {
   private MirrorCodec() {}
 
   public static MirrorStatusProto toProto(Status from) {
-    var to = MirrorStatusProto.newBuilder()
-        .setState(toProto(from.state()))
-        .setWritable(from.writable())
-        .setDraining(from.draining())
-        .setRemainingNanos(from.remainingNanos())
-        .addAllTicketHolders(from.ticketHolders())
-        .setLagMillis(from.lagMillis())
-        .setSilentNanos(from.silentNanos());
+    var to =
+        MirrorStatusProto.newBuilder()
+            .setState(toProto(from.state()))
+            .setWritable(from.writable())
+            .setDraining(from.draining())
+            .setRemainingNanos(from.remainingNanos())
+            .addAllTicketHolders(from.ticketHolders())
+            .setLagMillis(from.lagMillis())
+            .setSilentNanos(from.silentNanos());
     from.report().ifPresent(one -> to.setReport(toProto(one)));
     return to.build();
   }
@@ -54,17 +55,18 @@ public final class MirrorCodec {
   }
 
   static MirrorStateProto toProto(State from) {
-    var to = MirrorStateProto.newBuilder()
-        .setDirectory(from.directory().text())
-        .setPair(from.pair())
-        .setPeer(toProto(from.peer()))
-        .setRole(ROLES.toProto(from.role()))
-        .setEpoch(from.epoch())
-        .setToken(from.token())
-        .setSettings(toProto(from.settings()))
-        .setProgress(toProto(from.progress()))
-        .setLeaseNanos(from.leaseNanos())
-        .setRestored(from.restored());
+    var to =
+        MirrorStateProto.newBuilder()
+            .setDirectory(from.directory().text())
+            .setPair(from.pair())
+            .setPeer(toProto(from.peer()))
+            .setRole(ROLES.toProto(from.role()))
+            .setEpoch(from.epoch())
+            .setToken(from.token())
+            .setSettings(toProto(from.settings()))
+            .setProgress(toProto(from.progress()))
+            .setLeaseNanos(from.leaseNanos())
+            .setRestored(from.restored());
     from.lastRound().ifPresent(one -> to.setLastRound(toProto(one)));
     return to.build();
   }
@@ -92,22 +94,15 @@ public final class MirrorCodec {
   }
 
   public static Report toModel(MirrorReportProto from) {
-    return new Report(
-        from.getBytesLeft(),
-        from.getError());
+    return new Report(from.getBytesLeft(), from.getError());
   }
 
   public static MirrorTicketProto toProto(Ticket from) {
-    return MirrorTicketProto.newBuilder()
-        .setProcess(from.process())
-        .setNanos(from.nanos())
-        .build();
+    return MirrorTicketProto.newBuilder().setProcess(from.process()).setNanos(from.nanos()).build();
   }
 
   public static Ticket toModel(MirrorTicketProto from) {
-    return new Ticket(
-        from.getProcess(),
-        from.getNanos());
+    return new Ticket(from.getProcess(), from.getNanos());
   }
 
   static MirrorPeerProto toProto(Peer from) {
@@ -118,9 +113,7 @@ public final class MirrorCodec {
   }
 
   static Peer toModel(MirrorPeerProto from) {
-    return new Peer(
-        from.getClusterId(),
-        new FilePath(from.getDirectory()));
+    return new Peer(from.getClusterId(), new FilePath(from.getDirectory()));
   }
 
   static MirrorSettingsProto toProto(Settings from) {
@@ -131,9 +124,7 @@ public final class MirrorCodec {
   }
 
   static Settings toModel(MirrorSettingsProto from) {
-    return new Settings(
-        from.getIntervalNanos(),
-        from.getMaxLagNanos());
+    return new Settings(from.getIntervalNanos(), from.getMaxLagNanos());
   }
 
   static MirrorRoundProto toProto(Round from) {
@@ -145,10 +136,7 @@ public final class MirrorCodec {
   }
 
   static Round toModel(MirrorRoundProto from) {
-    return new Round(
-        from.getNumber(),
-        from.getSnapshot(),
-        from.getTakenMillis());
+    return new Round(from.getNumber(), from.getSnapshot(), from.getTakenMillis());
   }
 
   static MirrorProgressProto toProto(Progress from) {
@@ -159,8 +147,6 @@ public final class MirrorCodec {
   }
 
   static Progress toModel(MirrorProgressProto from) {
-    return new Progress(
-        from.getValue(),
-        from.getPinnedList());
+    return new Progress(from.getValue(), from.getPinnedList());
   }
 }

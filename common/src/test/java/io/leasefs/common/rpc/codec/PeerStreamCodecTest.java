@@ -35,7 +35,11 @@ class PeerStreamCodecTest {
     assertThat(sender.decode(receiver.encode(PROGRESS))).isEqualTo(PROGRESS);
     assertThat(
             List.of(
-                forward(1, "a"), forward(2, "a"), forward(1, "a"), forward(1, "b"), forward(1, "b")))
+                forward(1, "a"),
+                forward(2, "a"),
+                forward(1, "a"),
+                forward(1, "b"),
+                forward(1, "b")))
         .map(PeerStreamCodecTest::isWhole)
         .containsExactly(false, true, true, true, false);
   }
@@ -70,8 +74,19 @@ class PeerStreamCodecTest {
             List.of(new Member(new ServerId(server), new DiskId("d"), new ReplicaId(3))),
             serial - 1,
             new Mutation(
-                1, serial, MutationKind.APPEND, 0, file, new SessionId(9), serial, 1, 1, 0,
-                Checksums.of(payload, 1), payload, 1));
+                1,
+                serial,
+                MutationKind.APPEND,
+                0,
+                file,
+                new SessionId(9),
+                serial,
+                1,
+                1,
+                0,
+                Checksums.of(payload, 1),
+                payload,
+                1));
     Envelope<PeerHeaderProto> sent = sender.encode(message);
     assertThat(receiver.decode(sent)).isEqualTo(message);
     return sent.header();

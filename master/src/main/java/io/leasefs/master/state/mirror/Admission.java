@@ -15,7 +15,8 @@ import java.util.stream.Stream;
  * @param former the latest mirrors that were replaced while they could write. One of them may only
  *     be paused, and must not continue its round in a directory that has since been promoted.
  */
-public record Admission(long token, long client, String user, Settings settings, List<Long> former) {
+public record Admission(
+    long token, long client, String user, Settings settings, List<Long> former) {
   private static final int MAX_FORMER = 64;
 
   public Admission {

@@ -149,7 +149,9 @@ public final class MirrorApplier {
     }
     Inode.File file = namespace.requireFile(id);
     ChunkEntry last =
-        file.chunks.isEmpty() || file.chunks.getLast().isHole() ? null : chunks.get(file.chunks.getLast());
+        file.chunks.isEmpty() || file.chunks.getLast().isHole()
+            ? null
+            : chunks.get(file.chunks.getLast());
     if (last != null && last.isShareable()) {
       chunks.put(last.withContent(last.content(), true));
     }

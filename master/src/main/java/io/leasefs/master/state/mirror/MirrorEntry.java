@@ -26,7 +26,8 @@ public record MirrorEntry(
     boolean restored) {
 
   /** What never changes. That includes the path, because the directory cannot be moved. */
-  public record Pairing(FilePath directory, FileId inode, String pair, Peer peer, long wallMillis) {}
+  public record Pairing(
+      FilePath directory, FileId inode, String pair, Peer peer, long wallMillis) {}
 
   public FilePath directory() {
     return pairing.directory;
@@ -48,8 +49,17 @@ public record MirrorEntry(
 
   public State state() {
     return new State(
-        directory(), pairing.pair, pairing.peer, role, epoch, admission.token(),
-        admission.settings(), lastRound, progress, lease.lengthNanos(), restored);
+        directory(),
+        pairing.pair,
+        pairing.peer,
+        role,
+        epoch,
+        admission.token(),
+        admission.settings(),
+        lastRound,
+        progress,
+        lease.lengthNanos(),
+        restored);
   }
 
   boolean pins(String snapshot) {

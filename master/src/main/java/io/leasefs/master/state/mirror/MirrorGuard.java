@@ -92,7 +92,10 @@ public final class MirrorGuard {
     }
   }
 
-  /** Throws if the change would move, replace or delete a mirrored directory, or make a path in one too long. */
+  /**
+   * Throws if the change would move, replace or delete a mirrored directory, or make a path in one
+   * too long.
+   */
   public void checkStays(FilePath path, PathChange change) {
     headroom.checkMove(path, change);
     if (change instanceof PathChange.Delete) {
@@ -110,7 +113,8 @@ public final class MirrorGuard {
 
   public void checkCopy(Operation.CopyTree copy) {
     checkWritable(touches(copy), copy.call());
-    if (copy.kind() == Operation.CopyTree.Kind.SCHEDULED_SNAPSHOT && mirrors.isMidRound(copy.source())) {
+    if (copy.kind() == Operation.CopyTree.Kind.SCHEDULED_SNAPSHOT
+        && mirrors.isMidRound(copy.source())) {
       throw LeaseFsException.at(
           copy.source().text(), ErrorCode.FILE_IN_USE, "its mirror is in the middle of a round");
     }
@@ -201,7 +205,10 @@ public final class MirrorGuard {
     return switch (touch) {
       case Touch.OfPath named ->
           LeaseFsException.at(
-              namespace.canonical(named.path()).text(), ErrorCode.PERMISSION, reason, "is read-only, because " + why);
+              namespace.canonical(named.path()).text(),
+              ErrorCode.PERMISSION,
+              reason,
+              "is read-only, because " + why);
       case Touch.OfFile named ->
           new LeaseFsException(
               ErrorCode.PERMISSION, reason, "file " + named.file() + reason.text() + why);

@@ -85,7 +85,9 @@ public final class MirrorRules {
 
   /** Does nothing if the lease has been renewed since the leader found it expired. */
   MirrorEntry afterExpiry(long lease) {
-    return !mirror.role().receives() && mirror.lease().isInForce() && mirror.lease().ordinal() == lease
+    return !mirror.role().receives()
+            && mirror.lease().isInForce()
+            && mirror.lease().ordinal() == lease
         ? expire()
         : mirror;
   }
@@ -163,7 +165,10 @@ public final class MirrorRules {
   private MirrorEntry beginPromotion(MirrorStep.BeginPromotion step) {
     requireRole(mirror, Role.STANDBY, Role.PROMOTING);
     var _ = requireRound();
-    if (mirror.role() == Role.STANDBY && wantsLease() && !mirror.lease().isInForce() && !step.force()) {
+    if (mirror.role() == Role.STANDBY
+        && wantsLease()
+        && !mirror.lease().isInForce()
+        && !step.force()) {
       throw refusal("the site lease is not in force yet, so the other side may be writable");
     }
     return mirror.withRole(Role.PROMOTING, mirror.epoch());
@@ -194,7 +199,9 @@ public final class MirrorRules {
 
   /** Stops or resumes a source's writers, as its role and lease require. */
   private MirrorEntry source(MirrorEntry next) {
-    return next.role() == Role.FROZEN || next.lease().expired() ? stopped(next) : next.withStoppedAt(0);
+    return next.role() == Role.FROZEN || next.lease().expired()
+        ? stopped(next)
+        : next.withStoppedAt(0);
   }
 
   private MirrorEntry stopped(MirrorEntry next) {

@@ -52,7 +52,8 @@ public final class MirrorTable {
   public boolean isMidRound(FilePath path) {
     return entries.stream()
         .anyMatch(
-            one -> one.role().receives() && !one.progress().value().isEmpty() && isWithin(path, one));
+            one ->
+                one.role().receives() && !one.progress().value().isEmpty() && isWithin(path, one));
   }
 
   /** Whether the file has a name in the mirrored directory. */
@@ -80,7 +81,9 @@ public final class MirrorTable {
 
   /** Like {@link #isChanged}, after the change has been applied. */
   public boolean wasChanged(MirrorEntry mirror, Touch touch) {
-    return touch instanceof Touch.Creates it ? isWithin(it.path(), mirror) : isChanged(mirror, touch);
+    return touch instanceof Touch.Creates it
+        ? isWithin(it.path(), mirror)
+        : isChanged(mirror, touch);
   }
 
   private boolean isWithin(FilePath path, MirrorEntry mirror) {
@@ -97,7 +100,9 @@ public final class MirrorTable {
         .toList();
   }
 
-  /** If its replicas are lost, such a chunk is never sealed, and the mirror must delete its file. */
+  /**
+   * If its replicas are lost, such a chunk is never sealed, and the mirror must delete its file.
+   */
   private static boolean onlyAwaitsSeal(ChunkEntry chunk) {
     return chunk.lease().isEmpty() && chunk.pending().filter(ChunkEntry.Pending::seal).isPresent();
   }
@@ -138,7 +143,10 @@ public final class MirrorTable {
     return mirror
         .lastRound()
         .map(round -> SnapshotApi.path(mirror.directory(), round.snapshot()))
-        .filter(path -> !(files.find(path) instanceof Inode.Directory root && namespace.snapshots().isReadOnly(root)))
+        .filter(
+            path ->
+                !(files.find(path) instanceof Inode.Directory root
+                    && namespace.snapshots().isReadOnly(root)))
         .isPresent();
   }
 }

@@ -59,14 +59,17 @@ final class PathHeadroom {
     for (MirrorEntry mirror : mirrors.all()) {
       FilePath path = namespace.canonical(requested);
       if (mirror.role() == Role.SOURCE && path.isWithin(mirror.directory())) {
-        int longerOnStandby = bytes(mirror.pairing().peer().directory()) - bytes(mirror.directory());
+        int longerOnStandby =
+            bytes(mirror.pairing().peer().directory()) - bytes(mirror.directory());
         int reserved = RESERVED_BYTES + Math.max(0, longerOnStandby);
         int needed = bytes(path) + reserved;
         if (needed > FilePath.MAX_PATH_BYTES || !entriesFit.test(needed)) {
           throw LeaseFsException.at(
               mirror.directory().text(),
               ErrorCode.INVALID_PATH,
-              "is mirrored, so a path in it has at most " + (FilePath.MAX_PATH_BYTES - reserved) + " bytes");
+              "is mirrored, so a path in it has at most "
+                  + (FilePath.MAX_PATH_BYTES - reserved)
+                  + " bytes");
         }
       }
     }

@@ -231,7 +231,8 @@ final class ChangedInodes {
     } else {
       namespace.references().share((Inode.File) copy);
       for (Inode entry : names) {
-        versions.add(new InodeVersion(history, copy, live.id, parentOf(entry), entry.name, ordinal));
+        versions.add(
+            new InodeVersion(history, copy, live.id, parentOf(entry), entry.name, ordinal));
       }
     }
     versions.forEach(version -> version.slot = history.takeSlot());

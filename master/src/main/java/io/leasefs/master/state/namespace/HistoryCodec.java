@@ -119,7 +119,8 @@ final class HistoryCodec {
     Inode stored = namespace.known(copy);
     List<InodeVersion> names = new ArrayList<>();
     if (stored instanceof Inode.Directory) {
-      var version = new InodeVersion.OfDirectory(history, stored, origin, parent, stored.name, from);
+      var version =
+          new InodeVersion.OfDirectory(history, stored, origin, parent, stored.name, from);
       version.entries = (int) source.number();
       version.subdirectories = (int) source.number();
       names.add(version);
@@ -147,9 +148,11 @@ final class HistoryCodec {
   /** As in a running master, versions share a name with each other and with the live link. */
   private static byte[] sharedName(
       Namespace namespace, SharedValues values, long directory, byte[] name) {
-    Inode entry = namespace.inodes.get(directory) instanceof Inode.Directory live ? live.children.get(name) : null;
-    return entry != null ? entry.name
-        : values.names.share(name);
+    Inode entry =
+        namespace.inodes.get(directory) instanceof Inode.Directory live
+            ? live.children.get(name)
+            : null;
+    return entry != null ? entry.name : values.names.share(name);
   }
 
   private void writeTables(StateSink sink) {

@@ -267,7 +267,8 @@ public final class SharedSnapshots {
   // ---------------------------------------------------------------- inodes in snapshots
 
   @Nullable SnapshotView snapshotOf(long id) {
-    Map.Entry<Long, SnapshotView> found = SnapshotIds.includes(id) ? byFirstId.floorEntry(id) : null;
+    Map.Entry<Long, SnapshotView> found =
+        SnapshotIds.includes(id) ? byFirstId.floorEntry(id) : null;
     return found != null && id < found.getValue().endId() ? found.getValue() : byRoot.get(id);
   }
 

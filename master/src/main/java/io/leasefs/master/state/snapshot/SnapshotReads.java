@@ -106,7 +106,8 @@ public final class SnapshotReads {
             new FileReads(namespace, chunks),
             access,
             requireShared(directory, SnapshotApi.path(path, from)),
-            to.map(name -> requireShared(directory, SnapshotApi.path(path, name))).orElse(directory))
+            to.map(name -> requireShared(directory, SnapshotApi.path(path, name)))
+                .orElse(directory))
         .page(relative, after);
   }
 

@@ -46,7 +46,8 @@ final class SnapshotScenario {
     run.report("first snapshot: heap per file", firstBytes / run.count, "B");
     run.report("further snapshot: time", furtherMillis, "ms");
     run.report("further snapshot: heap", furtherBytes / 1000, "kB");
-    run.report("further snapshot: share of the first's time", 100 * furtherMillis / firstMillis, "%");
+    run.report(
+        "further snapshot: share of the first's time", 100 * furtherMillis / firstMillis, "%");
     run.report("further snapshot: share of the first's heap", 100 * furtherBytes / firstBytes, "%");
     run.report("comparing two snapshots", cpuMillis(this::compare), "ms");
     run.report(
