@@ -1,7 +1,6 @@
 package io.leasefs.simulator;
 
 import io.leasefs.simulator.liveness.LivenessRun;
-import io.leasefs.simulator.mirror.MirrorRun;
 import io.leasefs.simulator.workload.Workload;
 import java.io.IOException;
 import java.io.StringWriter;

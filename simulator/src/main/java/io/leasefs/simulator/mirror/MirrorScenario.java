@@ -145,12 +145,17 @@ public final class MirrorScenario {
     return counts;
   }
 
-  boolean hasTakenAllSteps() {
+  public boolean hasTakenAllSteps() {
     return steps.isDone() && rounds.epoch().rounds > 0;
   }
 
-  int acknowledged() {
+  public int acknowledged() {
     return writes.writes().size();
+  }
+
+  /** Draws the settings of a small cluster. */
+  public static Swarm drawSite(Random random, long ttlNanos, long driftPpm) {
+    return MirrorPlan.drawSite(random, ttlNanos, driftPpm);
   }
 
   @Override

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import com.google.common.collect.Sets;
+import io.leasefs.simulator.MirrorRun;
 import io.leasefs.simulator.Outcome;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;

@@ -1,10 +1,8 @@
-package io.leasefs.simulator.mirror;
-
-import static io.leasefs.simulator.mirror.MirrorPlan.SECOND;
+package io.leasefs.simulator;
 
 import io.leasefs.common.lease.LeaseTerms;
-import io.leasefs.simulator.Outcome;
 import io.leasefs.simulator.fault.Chaos;
+import io.leasefs.simulator.mirror.MirrorScenario;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SplitMixRandom;
@@ -22,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A run of two small clusters with only a mirror, whose faults last through all its steps. */
 public final class MirrorRun {
+  private static final long SECOND = 1_000_000_000L;
   private static final long PLAN = 0x74776f7369746573L;
   private static final int MAX_STEPS = 3;
   private static final int CHECK_EVERY = 4_000;
@@ -36,7 +35,7 @@ public final class MirrorRun {
   private MirrorRun(long seed, EventLoop loop) {
     Random random = new SplitMixRandom(new SplitMixRandom(seed ^ PLAN).nextLong());
     long driftPpm = random.nextBoolean() ? LeaseTerms.ofTtl(SECOND).driftPpm() : 80_000;
-    Swarm swarm = MirrorPlan.drawSite(random, SECOND, driftPpm);
+    Swarm swarm = MirrorScenario.drawSite(random, SECOND, driftPpm);
     this.seed = seed;
     this.loop = loop;
     this.world = new SimulatedWorld(loop, swarm, random.nextBoolean() ? 1 : 3);
