@@ -1,5 +1,8 @@
 package io.leasefs.mirror;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
@@ -7,6 +10,7 @@ import io.leasefs.common.model.FilePath;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
@@ -15,6 +19,9 @@ import java.util.regex.Pattern;
  */
 final class MirrorSnapshots {
   private static final Pattern NAME = Pattern.compile("mirror-[0-9]+-[0-9a-f]{12}");
+
+  /** An hour with the default timeout. */
+  private static final int MAX_TIMEOUTS = 120;
 
   private final Site site;
   private final FilePath directory;
@@ -36,10 +43,46 @@ final class MirrorSnapshots {
         + HexFormat.of().toHexDigits(site.edges().random().nextLong(), 12);
   }
 
+  /**
+   * The first snapshot of millions of files outlasts a request's timeout. The master continues it,
+   * so this keeps asking for the same name. A new round would delete it and start from nothing.
+   */
   CompletableFuture<Void> create(String name) {
+    return create(name, MAX_TIMEOUTS);
+  }
+
+  private CompletableFuture<Void> create(String name, int timeoutsLeft) {
     return site.router()
         .change(site.label(), (master, id) -> master.createSnapshot(id, directory, name))
-        .thenAccept(_ -> {});
+        .thenAccept(_ -> {})
+        .exceptionallyCompose(
+            failure ->
+                switch (Futures.failureOf(failure).code()) {
+                  case TIMED_OUT, OUTCOME_UNKNOWN ->
+                      unlessTaken(
+                          name,
+                          () ->
+                              timeoutsLeft > 1
+                                  ? create(name, timeoutsLeft - 1)
+                                  : failedFuture(failure));
+                  case ALREADY_EXISTS -> unlessTaken(name, () -> failedFuture(failure));
+                  default -> failedFuture(failure);
+                });
+  }
+
+  /** Runs the step if the snapshot does not exist. Fails if the cluster does not answer. */
+  private CompletableFuture<Void> unlessTaken(String name, Supplier<CompletableFuture<Void>> step) {
+    return list()
+        .thenCompose(
+            all ->
+                all.stream().anyMatch(one -> one.name().equals(name)) ? Async.done() : step.get());
+  }
+
+  private CompletableFuture<List<SnapshotStatus>> list() {
+    return site.router()
+        .ask(
+            site.label(),
+            master -> master.listSnapshots(directory, false, "", SnapshotApi.MAX_PER_DIRECTORY));
   }
 
   /** Gives a snapshot a name under which no mirror deletes it, and returns its path. */
@@ -51,10 +94,7 @@ final class MirrorSnapshots {
   }
 
   CompletableFuture<Void> deleteExcept(List<String> used) {
-    return site.router()
-        .ask(
-            site.label(),
-            master -> master.listSnapshots(directory, false, "", SnapshotApi.MAX_PER_DIRECTORY))
+    return list()
         .thenCompose(
             all -> {
               CompletableFuture<Void> deleted = Async.done();

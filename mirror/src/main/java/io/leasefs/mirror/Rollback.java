@@ -1,7 +1,6 @@
 package io.leasefs.mirror;
 
 import io.leasefs.common.api.MirrorApi.Progress;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.mirror.tree.TreeTransfer;
 import io.leasefs.mirror.tree.TreeTransfer.Phase;
 import java.util.Optional;
@@ -41,7 +40,8 @@ final class Rollback {
             empty ->
                 empty
                     ? Async.done()
-                    : Async.tolerate(site.snapshots().create(name), ErrorCode.ALREADY_EXISTS)
+                    : site.snapshots()
+                        .create(name)
                         .thenRun(() -> attempt.tell(new MirrorEvent.Kept(site, name))));
   }
 

@@ -394,6 +394,31 @@ class MirrorProceduresTest {
         .noneMatch(one -> one.name().startsWith("mirror-" + round + "-"));
   }
 
+  @Test
+  void snapshotMayTakeLongerThanTheClientsTimeout() {
+    var master = script.main.world.masters().first();
+    script.main.world.masters().setCopySlice(1);
+    script.main.world.kill(master);
+    script.main.restartMaster();
+    for (int i = 0; i < 500; i++) {
+      script.await(mainUser.mkdirs(DATA.child("d" + i)));
+    }
+    Program program = new Program(OPTIONS);
+    CompletableFuture<Void> copied = program.once();
+
+    // A master that runs so rarely copies about ten directories a second.
+    for (int i = 0; i < 300; i++) {
+      script.main.pass(SECOND / 2_000);
+      master.freeze();
+      script.main.pass(SECOND / 10);
+      master.thaw();
+    }
+    assertThat(program.told(MirrorEvent.RoundStarted.class)).isEmpty();
+
+    script.await(copied);
+    assertThat(names(drUser, DATA)).hasSize(501);
+  }
+
   private Program service(MirrorOptions options) {
     Program service = new Program(options);
     var _ = service.run();
