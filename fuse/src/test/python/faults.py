@@ -119,18 +119,25 @@ class Faults(unittest.TestCase):
         self.assertTrue(lines == [b"a" * 2999] * 50 + [b"b" * 2999] * 50)
 
     def test_synchronous_append_is_synced(self):
-        (self.a / "log").write_bytes(b"old")
-        log = self.open(self.a / "log", os.O_WRONLY | os.O_APPEND | os.O_DSYNC)
+        # Tracing slows the chunkservers, and can cost them their leases. The second mount waits for new ones.
+        (self.b / "log").write_bytes(b"old")
+        log = self.open(self.b / "log", os.O_WRONLY | os.O_APPEND | os.O_DSYNC)
         os.write(log, b"first")
         pids = chunkservers()
-        command = ["strace", "-f", "-e", "trace=fsync,fdatasync", "-p", " ".join(map(str, pids))]
-        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as tracer:
-            for _ in pids:
-                self.assertIn("attached", tracer.stderr.readline())
-            for _ in range(20):
-                os.write(log, b"line")
-            tracer.terminate()
-            self.assertGreaterEqual(tracer.stderr.read().count("sync("), 3 * 20)
+        # A full pipe would stop the traced threads.
+        with tempfile.NamedTemporaryFile("r") as trace:
+            command = ["strace", "-f", "-o", trace.name, "-e", "trace=fsync,fdatasync", "-p", " ".join(map(str, pids))]
+            with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as tracer:
+                try:
+                    for _ in pids:
+                        self.assertIn("attached", tracer.stderr.readline())
+                    for _ in range(20):
+                        os.write(log, b"line")
+                finally:
+                    tracer.terminate()
+                    tracer.communicate()
+            self.assertGreaterEqual(trace.read().count("sync("), 3 * 20)
+        subprocess.run([LEASEFS, "wait", "--for", "healthy"], check=True)
 
     def test_listing_shows_entries_while_earlier_ones_are_removed(self):
         count = 1100  # More than one page of the listing.
