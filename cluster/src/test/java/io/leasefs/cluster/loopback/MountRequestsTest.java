@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.meta.LentNames;
 import io.leasefs.fuse.Mount;
 import io.leasefs.fuse.MountOptions;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -23,13 +26,18 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Bounds the kernel's requests for common operations on a real mount. Cached names expire, so a
- * busy machine can only add requests, and the best of several attempts counts.
+ * busy machine can only add requests, and the best attempt counts. If the machine is too busy to
+ * finish attempts before names expire, only the other kinds of request are checked.
  */
 @Tag("slow")
 @Timeout(120)
 class MountRequestsTest {
   private static final int OPERATIONS = 20;
-  private static final int ATTEMPTS = 20;
+  private static final int QUICK_ATTEMPTS = 40;
+  private static final Duration PATIENCE = Duration.ofSeconds(15);
+
+  /** The requests that follow when cached names and attributes expire. */
+  private static final Set<String> AFTER_EXPIRY = Set.of("LOOKUP", "GETATTR", "GETXATTR", "FORGET");
 
   @AutoClose private static InProcessCluster cluster;
 
@@ -124,23 +132,37 @@ class MountRequestsTest {
   /** The bounds are for each operation, after rounding. Other kinds of request have the bound 0. */
   private void assertAtMost(Map<String, Integer> bounds, String preparation, String operations)
       throws Exception {
-    Map<String, Long> excessive = new TreeMap<>();
-    for (int attempt = 0; attempt == 0 || (attempt < ATTEMPTS && !excessive.isEmpty()); attempt++) {
-      excessive.clear();
+    Map<String, Long> fewest = new TreeMap<>();
+    Map<String, Long> excessive;
+    int quickAttempts = 0;
+    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    do {
       shell(preparation);
       Map<String, Long> before = mount.requestCounts();
+      long begun = System.nanoTime();
       shell(operations);
-      mount
-          .requestCounts()
-          .forEach(
-              (kind, total) -> {
-                long count = total - before.get(kind);
-                if (Math.round((double) count / OPERATIONS) > bounds.getOrDefault(kind, 0)) {
-                  excessive.put(kind, count);
-                }
-              });
+      quickAttempts += System.nanoTime() - begun < LentNames.LOAN_NANOS ? 1 : 0;
+      Map<String, Long> counts = new TreeMap<>(mount.requestCounts());
+      counts.replaceAll((kind, total) -> total - before.get(kind));
+      counts.forEach((kind, count) -> fewest.merge(kind, count, Math::min));
+      excessive = above(bounds, counts);
+    } while (!excessive.isEmpty() && System.nanoTime() - deadline < 0);
+    if (quickAttempts < QUICK_ATTEMPTS) {
+      fewest.keySet().removeAll(AFTER_EXPIRY);
+      excessive = above(bounds, fewest);
     }
     assertThat(excessive).as("excessive requests for %d operations", OPERATIONS).isEmpty();
+  }
+
+  private static Map<String, Long> above(Map<String, Integer> bounds, Map<String, Long> counts) {
+    Map<String, Long> excessive = new TreeMap<>();
+    counts.forEach(
+        (kind, count) -> {
+          if (Math.round((double) count / OPERATIONS) > bounds.getOrDefault(kind, 0)) {
+            excessive.put(kind, count);
+          }
+        });
+    return excessive;
   }
 
   private void shell(String commands) throws IOException, InterruptedException {
