@@ -5,6 +5,8 @@ usage: two_mounts.py DIRECTORY_IN_FIRST_MOUNT SAME_DIRECTORY_IN_SECOND_MOUNT SEC
 
 import errno
 import fcntl
+import itertools
+import mmap
 import os
 import signal
 import sqlite3
@@ -219,6 +221,43 @@ class TwoMounts(unittest.TestCase):
             self.assertEqual(counts, [piece, 5000, 0])
             os.pwrite(source.fileno(), b"changed", 0)
         self.assertTrue((self.b / "copy").read_bytes() == content)
+
+    def test_lock_and_reopening_show_the_length_to_calls_that_do_not_ask_for_it(self):
+        def reopen(held, _):
+            os.close(os.open(f"/proc/self/fd/{held}", os.O_RDONLY))
+
+        def copy(held, target):
+            os.copy_file_range(held, target, 1 << 20, 0)
+
+        def send(held, target):
+            os.sendfile(target, held, 0, 1 << 20)
+
+        modes = os.O_RDONLY, os.O_RDWR, os.O_RDWR | os.O_APPEND
+        ways = (fcntl.flock, copy), (fcntl.lockf, send), (reopen, copy)
+        for flags, (refresh, call) in itertools.product(modes, ways):
+            name = f"{refresh.__name__}-{flags}"
+            (self.a / name).write_bytes(b"old")
+            held = os.open(self.b / name, flags)
+            self.addCleanup(os.close, held)
+            for length in 9000, 100:
+                with self.subTest(name, length=length), open(self.b / f"{name}-{length}", "w+b") as target:
+                    content = os.urandom(length)
+                    (self.a / name).write_bytes(content)
+                    refresh(held, fcntl.LOCK_SH)
+                    call(held, target.fileno())
+                    copied = os.pread(target.fileno(), 1 << 20, 0)
+                    self.assertEqual(len(copied), length)
+                    self.assertEqual(copied, content)
+
+    def test_lock_shows_the_length_to_a_mapping(self):
+        (self.a / "f").write_bytes(b"......")
+        with open(self.b / "f", "r+b") as held, mmap.mmap(held.fileno(), 6) as view:
+            held.truncate(3)
+            (self.a / "f").write_bytes(b"longer")
+            fcntl.flock(held, fcntl.LOCK_EX)
+            view[4:5] = b"E"
+            view.flush()
+        self.assertEqual((self.a / "f").read_bytes(), b"longEr")
 
     def test_appends_are_atomic(self):
         def append(directory, letter):

@@ -53,11 +53,6 @@ def may_link_by_old_mode(call: Step, opening: Opening) -> bool:
     return call.name == "link_descriptor" and opening.process == "user"
 
 
-def must_see_length_first(opening: Opening) -> bool:
-    """If another machine has made a file longer, "call fstat before you touch the new part of a mapping"."""
-    return mount_of(opening.process) in opening.file.length_unseen_in
-
-
 def may_miss_position(opening: Opening) -> bool:
     """After an append, "the kernel computes the descriptor's position from the last length that it knew"."""
     return "APPEND" in opening.flags and (opening.stale or opening.was_stale)

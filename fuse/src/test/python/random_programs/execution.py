@@ -162,8 +162,6 @@ class Execution:
             if self.check(opening.process, call) and mapping.shared and mapping.writable:
                 self.state.flushed(opening)
         elif not opening.stale and not mapping.outdated and (mapping.writable or call.name == "load"):
-            if differences.must_see_length_first(opening) and not self._show_length(opening):
-                return
             # Beyond the end of the file, an access would raise SIGBUS.
             room = min(mapping.length, opening.file.status().st_size) - call.arguments["offset"]
             if room <= 0:
@@ -194,15 +192,6 @@ class Execution:
                 self._show_mode(process, file)
             elif removes:
                 self.state.unlinked(process, file)
-
-    def _show_length(self, mapped: Opening) -> bool:
-        """Returns false if the mapping's descriptor is closed."""
-        for fd, opening in self.state.fds.items():
-            if opening is mapped:
-                self.run(step("fstat", fd=fd))
-                opening.file.length_unseen_in.discard(mount_of(opening.process))
-                return True
-        return False
 
     def _show_mode(self, process: str, file: File) -> None:
         if differences.must_see_mode_first(file):

@@ -20,8 +20,6 @@ class File:
     unflushed_in: str | None = None
     # The mounts that have given up an open file description with a lock.
     closed_locks_in: set[str] = field(default_factory=set)
-    # The mounts that have not asked for its length since the other mount changed it.
-    length_unseen_in: set[str] = field(default_factory=set)
     # Whether it has been changed in a way that may or may not set its modification time.
     time_is_open: bool = False
 
@@ -95,7 +93,6 @@ class State:
         self.fds[fd] = Opening(process, file, frozenset(flags), flags, stale=not file.is_settled_for(process))
 
     def changed(self, process: str, file: File, buffered: bool) -> None:
-        file.length_unseen_in |= {"first", "second"} - {mount_of(process)}
         if buffered:
             file.unflushed_in = mount_of(process)
         for opening in self._in_other_mount(process, file):

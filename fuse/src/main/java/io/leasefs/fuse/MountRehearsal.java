@@ -153,7 +153,7 @@ public final class MountRehearsal implements AutoCloseable {
     public void invalidateContent(long inode, long from, long end) {}
 
     @Override
-    public void storeByte(long inode, long offset, byte value) {}
+    public void raiseLength(long inode, long length) {}
 
     @Override
     public boolean prune(List<Long> inodes) {

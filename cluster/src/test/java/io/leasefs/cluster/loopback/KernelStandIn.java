@@ -75,7 +75,7 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
   }
 
   @Override
-  public void storeByte(long inode, long offset, byte value) {}
+  public void raiseLength(long inode, long length) {}
 
   @Override
   public void invalidateContent(long inode, long from, long end) {

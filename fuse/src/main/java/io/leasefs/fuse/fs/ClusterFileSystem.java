@@ -149,7 +149,12 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   @Override
   public Stat setAttributes(long number, Changes changes, int thread) {
     Inode inode = inodes.get(number);
-    return attributes.set(inode, privileges.beforeChange(inode, changes, thread));
+    Stat stat = attributes.set(inode, privileges.beforeChange(inode, changes, thread));
+    PageCache cache = inode.pages;
+    if (cache != null && changes.lengthBytes().isPresent()) {
+      cache.truncatedTo(stat.lengthBytes());
+    }
+    return stat;
   }
 
   @Override
@@ -247,6 +252,9 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     Opened opened = openFiles.open(inode, fs.handles().open(status), flags);
     if (inode.beingRemoved || inode.isUnlinked()) {
       keepRemoved(openFiles.get(opened.handle()));
+    }
+    if (flags.read()) {
+      openFiles.get(opened.handle()).checkLength(status);
     }
     return opened;
   }

@@ -75,12 +75,16 @@ final class Inode {
   /** Records a successful change that has made the file at least this long. */
   void grownTo(long length) {
     failedToGrowDirectly = false;
-    if (length > shownLength) {
-      shownLength = length;
-    }
+    shownAtLeast(length);
     PageCache cache = pages;
     if (cache != null) {
       cache.grownTo(length);
+    }
+  }
+
+  void shownAtLeast(long length) {
+    if (length > shownLength) {
+      shownLength = length;
     }
   }
 

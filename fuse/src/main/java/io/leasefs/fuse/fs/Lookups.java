@@ -11,13 +11,11 @@ import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
-import io.leasefs.fuse.kernel.ErrnoException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the current status of inodes. Cache leases are on paths, so it tries an inode's last known
@@ -162,14 +160,18 @@ final class Lookups {
     }
   }
 
-  /** Returns the stamp of the file's present content; null if it has none or that is unknown. */
-  @Nullable ContentStamp settledContent(Inode inode) {
+  /**
+   * Never fails, because it follows changes that have been applied, such as the grant of a lock.
+   */
+  PageCache.Content content(Inode inode) {
     try {
-      return fs.handles().pendingWrites(inode.id).isPresent()
-          ? null
-          : ContentStamp.ofSettled(status(inode));
-    } catch (LeaseFsException | ErrnoException unknown) {
-      return null;
+      boolean pending = fs.handles().pendingWrites(inode.id).isPresent();
+      FileStatus status = status(inode);
+      return new PageCache.Content(
+          pending ? null : ContentStamp.ofSettled(status),
+          fs.withFlushedLength(status).lengthBytes());
+    } catch (RuntimeException unknown) {
+      return new PageCache.Content(null, 0);
     }
   }
 

@@ -13,9 +13,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
-import java.nio.ByteBuffer;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -101,23 +99,14 @@ final class OpenFileTable implements AutoCloseable {
           new PageCache(
               inode.number,
               () -> delegations.tenure(inode.id),
-              offset -> byteAt(inode, offset),
+              () -> lookups.content(inode),
+              inode::shownAtLeast,
               invalidator,
               START_PERMITS);
       pages.grownTo(inode.shownLength);
       inode.pages = pages;
     }
     return pages;
-  }
-
-  private Optional<Byte> byteAt(Inode inode, long offset) {
-    ByteBuffer one = ByteBuffer.allocate(1);
-    try (FileHandle data = fs.handles().open(lookups.status(inode))) {
-      int bytes = data.readThrough(offset, one, () -> lookups.reader(inode));
-      return bytes == 1 ? Optional.of(one.get(0)) : Optional.empty();
-    } catch (RuntimeException unreadable) {
-      return Optional.empty(); // A program that reads there gets the error itself.
-    }
   }
 
   OpenHandle get(long number) {

@@ -4,6 +4,7 @@ import io.leasefs.client.FileHandle;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DataRange;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.CallingThread;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
@@ -191,10 +192,16 @@ final class OpenHandle {
     return at;
   }
 
+  /** A reader must find the end that the file had when it was opened. */
+  void checkLength(FileStatus status) {
+    file.pages.checkLength(
+        opening, status.lengthBytes(), status.lengthIncomplete(), data::invalidateReads);
+  }
+
   /** The holder must see all that earlier holders wrote. */
   void lockGranted() {
     file.pages.used(opening);
-    file.pages.lockGranted(() -> lookups.settledContent(file.inode), data::invalidateReads);
+    file.pages.lockGranted(data::invalidateReads);
   }
 
   /** Serves one {@code close}. */

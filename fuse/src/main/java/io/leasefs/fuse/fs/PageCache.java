@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -25,9 +26,13 @@ import org.jspecify.annotations.Nullable;
  * kernel first raises the length and then drops the pages, and a read in between would get those
  * zeros. So while the file is open for reading, the mount drops the pages before it replies. The
  * kernel does not keep the length from a reply that an invalidation has overtaken, so the mount
- * also raises the length itself, by storing the file's last byte. That could overwrite a byte that
- * a program has just put into the page, so it is not done while any opening writes through the
- * pages.
+ * also raises the length itself. That is not done while any opening writes through the pages,
+ * because the growth is then usually this mount's own.
+ *
+ * <p>The replies to a lock and an open have no length, and the kernel does not ask for one before
+ * {@code copy_file_range}, {@code sendfile}, {@code splice} or an access to a mapping. So the mount
+ * raises the length before those replies too. A length that is too great needs no correction: the
+ * kernel lowers it at the first short read.
  *
  * <h2>Changes by this mount</h2>
  *
@@ -68,6 +73,14 @@ final class PageCache {
     }
   }
 
+  /**
+   * What the cluster has of the file.
+   *
+   * @param stamp null if the file is being written, or if that is unknown
+   * @param length a lower bound if the cluster could not tell
+   */
+  record Content(@Nullable ContentStamp stamp, long length) {}
+
   /** How the kernel treats the pages for one open file. */
   static final class Opening {
     /** Whether it keeps the pages. Otherwise it drops them before the opening's first request. */
@@ -84,6 +97,8 @@ final class PageCache {
     /** What will describe the pages once the kernel has dropped the old ones; then null. */
     private @Nullable Evidence unconfirmed;
 
+    private CompletableFuture<Void> lengthRaised = DONE;
+
     private Opening(Operations.OpenFlags flags, @Nullable Evidence unconfirmed, long changes) {
       this.keepsPages = unconfirmed == null;
       // The kernel would split an append at page boundaries, and cache it at the wrong offset.
@@ -98,7 +113,8 @@ final class PageCache {
 
   private final long inode;
   private final LongSupplier tenure;
-  private final PageInvalidator.ByteReader reader;
+  private final Supplier<Content> content;
+  private final LongConsumer raised;
   private final PageInvalidator invalidator;
   private final PageTransfers transfers = new PageTransfers();
   private final FileStart start;
@@ -118,7 +134,8 @@ final class PageCache {
   /** The length that the kernel knows, or less. */
   private long kernelLength;
 
-  private CompletableFuture<Void> lengthRaised = DONE;
+  /** Counts this mount's truncations. The reply to each gives the kernel a newer length. */
+  private long truncations;
 
   /** Whether a lock has been granted while the file is open. Only then is its start kept. */
   private boolean locked;
@@ -136,17 +153,21 @@ final class PageCache {
 
   /**
    * @param tenure returns the present {@link Evidence#tenure}
+   * @param content may ask the cluster, and never fails
+   * @param raised is told each length that the kernel gets outside a reply
    * @param startPermits limits the files of all mounts that keep a {@link FileStart}
    */
   PageCache(
       long inode,
       LongSupplier tenure,
-      PageInvalidator.ByteReader reader,
+      Supplier<Content> content,
+      LongConsumer raised,
       PageInvalidator invalidator,
       Semaphore startPermits) {
     this.inode = inode;
     this.tenure = tenure;
-    this.reader = reader;
+    this.content = content;
+    this.raised = raised;
     this.invalidator = invalidator;
     this.start = new FileStart(startPermits);
   }
@@ -164,9 +185,33 @@ final class PageCache {
     }
   }
 
+  /**
+   * Raises the length for an opening that no lookup has preceded, as through /proc/self/fd.
+   *
+   * @param loggedLength the master's length, which lacks the bytes in an unsealed chunk
+   * @param incomplete whether there is such a chunk
+   */
+  void checkLength(Opening opening, long loggedLength, boolean incomplete, Runnable dropReadAhead) {
+    long truncationsBefore;
+    synchronized (this) {
+      // Asking the replicas is too slow for a first opening, whose lookup has just done that.
+      if (opening.keepsPages || (loggedLength <= kernelLength && !(incomplete && openings > 1))) {
+        return;
+      }
+      truncationsBefore = truncations;
+    }
+    long length = content.get().length();
+    synchronized (this) {
+      if (length > kernelLength) {
+        dropReadAhead.run();
+        opening.lengthRaised = raiseLength(length, truncationsBefore);
+      }
+    }
+  }
+
   /** Completes when the kernel may use this opening. */
   synchronized CompletableFuture<Void> beforeOpened(Opening opening) {
-    return opening.writesPages ? lengthRaised : DONE;
+    return opening.lengthRaised;
   }
 
   private void count(Opening opening, int step) {
@@ -199,30 +244,52 @@ final class PageCache {
   }
 
   /**
-   * Drops the pages unless they are certainly current. The reply must wait for {@link
-   * #invalidations}.
+   * Drops the pages and raises the length, unless they are certainly current. The reply must wait
+   * for {@link #invalidations}.
    *
-   * @param currentStamp may ask the master, so it is not called under a delegation
    * @param dropReadAhead discards what the client has read ahead, which would refill the pages
    */
-  void lockGranted(Supplier<@Nullable ContentStamp> currentStamp, Runnable dropReadAhead) {
+  void lockGranted(Runnable dropReadAhead) {
     long tenureNow = tenure.getAsLong();
     long changesBefore;
+    long truncationsBefore;
     synchronized (this) {
       locked = true;
       if (new Evidence(null, tenureNow).showsNoChangeSince(evidence)) {
         return;
       }
       changesBefore = changes;
+      truncationsBefore = truncations;
     }
-    Evidence now = new Evidence(currentStamp.get(), tenureNow);
+    Content current = content.get();
+    Evidence now = new Evidence(current.stamp(), tenureNow);
     synchronized (this) {
-      if (!now.showsNoChangeSince(evidence)) {
+      if (!now.showsNoChangeSince(evidence) || current.length() > kernelLength) {
         dropReadAhead.run();
-        var _ = invalidator.invalidate(inode, 0, END);
+        var _ = raiseLength(current.length(), truncationsBefore);
       }
       rely(now, changesBefore);
     }
+  }
+
+  private CompletableFuture<Void> raiseLength(long length, long truncationsThen) {
+    return invalidator.raiseLength(inode, length, () -> confirmRaise(length, truncationsThen));
+  }
+
+  /** Records that the kernel gets this length now, unless a truncation has outdated it. */
+  private synchronized boolean confirmRaise(long length, long truncationsThen) {
+    if (truncations != truncationsThen) {
+      return false;
+    }
+    grownTo(length);
+    raised.accept(length);
+    return true;
+  }
+
+  /** The reply to a truncation is about to give the kernel this length. */
+  synchronized void truncatedTo(long length) {
+    truncations++;
+    kernelLength = length;
   }
 
   /** A stamp does not describe pages that hold this mount's later changes. */
@@ -351,8 +418,13 @@ final class PageCache {
       dropEndIfExtending();
     }
     if (length > kernelLength && readingOpenings > 0 && writingOpenings == 0) {
-      lengthRaised = invalidator.raiseLength(inode, length, reader);
-      endDropped = lengthRaised;
+      // A truncation may have followed the caller's reading of this length.
+      long truncationsNow = truncations;
+      endDropped =
+          invalidator.raiseLength(
+              inode,
+              length,
+              () -> content.get().length() >= length && confirmRaise(length, truncationsNow));
     }
     kernelLength = length;
     return endDropped;

@@ -3,14 +3,16 @@ package io.leasefs.fuse.fs;
 import static io.leasefs.fuse.kernel.KernelCache.END;
 
 import io.leasefs.fuse.kernel.KernelCache;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,21 +31,14 @@ final class PageInvalidator implements AutoCloseable {
 
   private static final long IDLE_SECONDS = 5;
 
-  /** Reads one byte of a file from the cluster. Empty if the file is shorter, or on any failure. */
-  interface ByteReader {
-    Optional<Byte> byteAt(long offset);
-  }
-
   /** It changes only while it waits. */
   private static final class Invalidation {
     final CompletableFuture<Void> done = new CompletableFuture<>();
     long from = END;
     long end;
 
-    /** The length to raise the file to, if there is a reader. */
-    long length;
-
-    @Nullable ByteReader reader;
+    /** The lengths that requests wait for, greatest first, and whether each is still right. */
+    final Map<Long, BooleanSupplier> lengths = new TreeMap<>(Comparator.reverseOrder());
   }
 
   private final KernelCache kernel;
@@ -85,16 +80,16 @@ final class PageInvalidator implements AutoCloseable {
         });
   }
 
-  /**
-   * Drops all pages, and then raises the file's length by storing its last byte. Does neither if
-   * that byte cannot be read. It never fails.
-   */
-  CompletableFuture<Void> raiseLength(long inode, long length, ByteReader reader) {
+  /** Drops all pages, and then raises the file's length if that is still right. It never fails. */
+  CompletableFuture<Void> raiseLength(long inode, long length, BooleanSupplier stillRight) {
     return merge(
         inode,
         next -> {
-          next.length = Math.max(next.length, length);
-          next.reader = reader;
+          next.from = 0;
+          next.end = END;
+          if (length > 0) {
+            next.lengths.put(length, stillRight);
+          }
         });
   }
 
@@ -131,16 +126,16 @@ final class PageInvalidator implements AutoCloseable {
   }
 
   private void send(long inode, Invalidation invalidation) {
-    long last = invalidation.length - 1;
-    Optional<Byte> lastByte =
-        invalidation.reader == null ? Optional.empty() : invalidation.reader.byteAt(last);
-    if (lastByte.isPresent()) {
-      kernel.invalidateContent(inode, 0, END);
-      kernel.storeByte(inode, last, lastByte.get());
-      // The byte may have changed since it was read, so it must not stay cached.
-      kernel.invalidateContent(inode, last, END);
-    } else if (invalidation.from != END) {
+    if (invalidation.from != END) {
       kernel.invalidateContent(inode, invalidation.from, invalidation.end);
+    }
+    for (Map.Entry<Long, BooleanSupplier> length : invalidation.lengths.entrySet()) {
+      if (length.getValue().getAsBoolean()) {
+        kernel.raiseLength(inode, length.getKey());
+        // That leaves an unfilled last page.
+        kernel.invalidateContent(inode, length.getKey() - 1, END);
+        return;
+      }
     }
   }
 

@@ -178,11 +178,16 @@ public final class FuseSession implements KernelCache, AutoCloseable {
     notifyKernel(() -> fuse.invalidateInode.call(session, inode, from, bytes));
   }
 
-  /** Writes {@code fuse_out_header}, {@code fuse_notify_store_out} and the byte. */
+  /**
+   * The only notification that sets a length is the one that stores bytes, and a stored byte could
+   * replace one that a program is writing. So this announces the file's last byte in a {@code
+   * fuse_notify_store_out}, but does not supply it. The kernel raises the length before it copies.
+   */
   @Override
-  public void storeByte(long inode, long offset, byte value) {
+  public void raiseLength(long inode, long length) {
     ByteBuffer fields = notification(NOTIFY_STORE, STORE_HEADER_BYTES + 1);
-    var _ = send(fields.putLong(inode).putLong(offset).putInt(1).putInt(0).put(value));
+    fields.putLong(inode).putLong(length - 1).putInt(1).putInt(0).flip();
+    notifyKernel(() -> Libc.writeWithUnreadableByte(fuse.descriptor.callForInt(session), fields));
   }
 
   /** Writes {@code fuse_out_header} and {@code fuse_notify_prune_out}, which libfuse 3.14 lacks. */

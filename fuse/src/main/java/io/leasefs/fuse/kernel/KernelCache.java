@@ -17,10 +17,10 @@ public interface KernelCache {
   void invalidateContent(long inode, long from, long end);
 
   /**
-   * Puts one byte into the pages, and raises the file's length if that is needed to include it. It
-   * waits as {@link #invalidateContent} does.
+   * Makes the file at least this long, which must be positive, and changes no cached byte. It waits
+   * as {@link #invalidateContent} does.
    */
-  void storeByte(long inode, long offset, byte value);
+  void raiseLength(long inode, long length);
 
   /** Asks the kernel to forget those that are not in use. Returns false before Linux 6.18. */
   boolean prune(List<Long> inodes);

@@ -8,6 +8,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /** The system calls that the JDK does not offer. */
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 public final class Libc {
   private static final SymbolLookup LIBRARY = Linker.nativeLinker().defaultLookup();
   private static final NativeFunction WRITE = new NativeFunction(LIBRARY, "write", 3);
+  private static final NativeFunction WRITEV = new NativeFunction(LIBRARY, "writev", 3);
   private static final NativeFunction FREE = new NativeFunction(LIBRARY, "free", 1);
   private static final int MNT_DETACH = 2;
   private static final int UMOUNT_NOFOLLOW = 8;
@@ -83,6 +85,17 @@ public final class Libc {
 
   static void free(long address) {
     FREE.call(address);
+  }
+
+  /** Writes these bytes and one more from the null address, at which the call fails with EFAULT. */
+  static void writeWithUnreadableByte(int descriptor, ByteBuffer bytes) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment first = arena.allocate(bytes.remaining(), Long.BYTES);
+      first.asByteBuffer().put(bytes);
+      MemorySegment parts =
+          arena.allocateFrom(ValueLayout.JAVA_LONG, first.address(), first.byteSize(), 0, 1);
+      WRITEV.call(descriptor, parts.address(), 2);
+    }
   }
 
   /** Returns whether one call has written all the bytes. */

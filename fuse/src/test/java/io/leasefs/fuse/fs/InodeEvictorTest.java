@@ -69,7 +69,7 @@ class InodeEvictorTest implements KernelCache {
   public void invalidateAttributes(long inode) {}
 
   @Override
-  public void storeByte(long inode, long offset, byte value) {}
+  public void raiseLength(long inode, long length) {}
 
   @Override
   public void invalidateContent(long inode, long from, long end) {}

@@ -15,7 +15,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -33,7 +32,7 @@ class PageCacheTest {
 
   private record Range(long from, long end) {}
 
-  private record Stored(long offset, int value) {}
+  private record Raised(long length) {}
 
   private static final Range ALL = new Range(0, END);
 
@@ -42,10 +41,15 @@ class PageCacheTest {
   private final Semaphore permits = new Semaphore(1);
   private ContentStamp stamp = new ContentStamp(1, 1);
   private long tenure;
-  private Optional<Byte> lastByte = Optional.of((byte) 'x');
+  private long length;
   private final PageCache pages =
       new PageCache(
-          7, () -> tenure, _ -> lastByte, new PageInvalidator(new Kernel(), new Steps()), permits);
+          7,
+          () -> tenure,
+          () -> new PageCache.Content(stamp, length),
+          _ -> {},
+          new PageInvalidator(new Kernel(), new Steps()),
+          permits);
 
   @Nested
   class ChangesOfOtherClients {
@@ -96,36 +100,62 @@ class PageCacheTest {
     @Test
     void greaterLengthIsSetOnlyAfterThePagesAreDropped() {
       pages.grownTo(3);
+      length = 5;
       open(READ);
       assertThat(pages.beforeShowing(3)).isDone();
       CompletableFuture<Void> longer = pages.beforeShowing(5);
       assertThat(longer).isNotDone();
       assertThat(pages.beforeShowing(5)).isNotDone();
-      assertThat(invalidated()).containsExactly(ALL, new Stored(4, 'x'), new Range(4, END));
+      assertThat(invalidated()).containsExactly(ALL, new Raised(5), new Range(4, END));
       assertThat(longer).isDone();
       assertThat(pages.beforeShowing(5)).isDone();
     }
 
     @Test
-    void lengthIsLeftToTheReplyIfTheLastByteCannotBeRead() {
+    void lengthIsLeftToTheReplyIfTheFileHasShrunkAgain() {
       open(READ);
-      lastByte = Optional.empty();
+      length = 4;
       CompletableFuture<Void> longer = pages.beforeShowing(5);
-      assertThat(invalidated()).isEmpty();
+      assertThat(invalidated()).containsExactly(ALL);
       assertThat(longer).isDone();
     }
 
     @Test
-    void noByteIsStoredWhileAnOpeningMayWriteThroughThePages() {
-      open(READ);
-      var _ = pages.beforeShowing(5);
-      assertThat(pages.beforeOpened(open(APPEND))).isDone();
-      CompletableFuture<Void> opened = pages.beforeOpened(open(READ_WRITE));
-      assertThat(opened).isNotDone();
-      assertThat(invalidated()).contains(new Stored(4, 'x'));
-      assertThat(opened).isDone();
-
+    void lengthIsLeftToTheReplyWhileAnOpeningMayWriteThroughThePages() {
+      open(READ_WRITE);
       assertThat(pages.beforeShowing(6)).isDone();
+    }
+
+    @Test
+    void lockRaisesTheLengthOnceAlsoForAWriter() {
+      open(READ_WRITE);
+      length = 5;
+      lock();
+      assertThat(invalidated()).containsExactly(ALL, new Raised(5), new Range(4, END));
+      lock();
+      assertThat(invalidated()).isEmpty();
+    }
+
+    @Test
+    void truncationOutdatesOnlyTheLengthsThatWereReadBeforeIt() {
+      length = 9;
+      lock();
+      pages.truncatedTo(0);
+      length = 5;
+      lock();
+      assertThat(invalidated()).containsExactly(ALL, new Raised(5), new Range(4, END));
+    }
+
+    @Test
+    void openingWithoutALookupWaitsForTheLength() {
+      open(READ);
+      stamp = null;
+      length = 5;
+      PageCache.Opening second = open(READ);
+      pages.checkLength(second, 0, true, () -> {});
+      assertThat(pages.beforeOpened(second)).isNotDone();
+      assertThat(invalidated()).contains(new Raised(5));
+      assertThat(pages.beforeOpened(second)).isDone();
     }
 
     @Test
@@ -309,7 +339,7 @@ class PageCacheTest {
   }
 
   private void lock() {
-    pages.lockGranted(() -> stamp, () -> {});
+    pages.lockGranted(() -> {});
   }
 
   private void write(long offset, String text) {
@@ -352,8 +382,8 @@ class PageCacheTest {
     }
 
     @Override
-    public void storeByte(long inode, long offset, byte value) {
-      sent.add(new Stored(offset, value));
+    public void raiseLength(long inode, long length) {
+      sent.add(new Raised(length));
     }
 
     @Override
