@@ -83,11 +83,7 @@ public abstract class BaseCommand implements Callable<Integer> {
       throw e;
     } catch (Exception e) {
       LeaseFsException cause = current.reason().orElseGet(() -> ErrorReport.explain(e));
-      LeaseFsException failure =
-          explained(
-              MasterRouter.isUnanswered(cause)
-                  ? settings().contextHint().map(cause::hinting).orElse(cause)
-                  : cause);
+      LeaseFsException failure = explained(withClusterHint(cause));
       if (current.isSignalled()) {
         report(failure);
         return ExitCode.INTERRUPTED;
@@ -95,6 +91,13 @@ public abstract class BaseCommand implements Callable<Integer> {
       abandonClient();
       throw failure;
     }
+  }
+
+  /** Adds the advice that depends on how the user chose the cluster. */
+  protected LeaseFsException withClusterHint(LeaseFsException failure) {
+    return MasterRouter.isUnanswered(failure)
+        ? settings().contextHint().map(failure::hinting).orElse(failure)
+        : failure;
   }
 
   private LeaseFsException explained(LeaseFsException failure) {

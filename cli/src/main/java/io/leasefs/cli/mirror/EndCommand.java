@@ -6,8 +6,10 @@ import io.leasefs.cli.output.Printable;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.mirror.MirrorOptions;
 import io.leasefs.mirror.Site;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -29,9 +31,14 @@ final class EndCommand extends SitesCommand {
   private List<String> directories = List.of();
 
   @Override
-  int runOnSites() throws InterruptedException {
+  int runOnSites() throws InterruptedException, ExecutionException {
     List<Site> named = directories.stream().distinct().map(this::site).toList();
-    List<Site> mirrored = named.stream().filter(site -> await(site.status()).isPresent()).toList();
+    List<Site> mirrored = new ArrayList<>();
+    for (Site site : named) {
+      if (site.status().get().isPresent()) {
+        mirrored.add(site);
+      }
+    }
     if (mirrored.isEmpty()) {
       throw named.getFirst().notMirrored();
     }

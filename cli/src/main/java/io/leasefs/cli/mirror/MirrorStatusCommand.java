@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -41,12 +42,13 @@ final class MirrorStatusCommand extends SitesCommand {
   private String directory = "/";
 
   @Override
-  int runOnSites() {
+  int runOnSites() throws InterruptedException, ExecutionException {
     Site site = site(directory);
     List<Status> mirrors =
-        await(new RoutedMirrors(site.files().router()).list()).stream()
-            .filter(one -> one.state().directory().isWithin(site.directory()))
-            .toList();
+        new RoutedMirrors(site.files().router())
+            .list().get().stream()
+                .filter(one -> one.state().directory().isWithin(site.directory()))
+                .toList();
     if (mirrors.isEmpty() && !site.directory().isRoot()) {
       throw site.notMirrored();
     }

@@ -9,6 +9,7 @@ import io.leasefs.common.api.MirrorApi.Status;
 import io.leasefs.mirror.MirrorOptions;
 import io.leasefs.mirror.Site;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -37,9 +38,9 @@ final class PromoteCommand extends SitesCommand {
   private boolean force;
 
   @Override
-  int runOnSites() throws InterruptedException {
+  int runOnSites() throws InterruptedException, ExecutionException {
     Site site = site(standby);
-    Status before = await(site.status()).orElseThrow(site::notMirrored);
+    Status before = site.status().get().orElseThrow(site::notMirrored);
     boolean wasStandby = before.state().role().receives();
     if (wasStandby && before.state().lastRound().isPresent()) {
       confirm(

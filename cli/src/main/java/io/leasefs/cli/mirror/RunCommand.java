@@ -111,7 +111,11 @@ final class RunCommand extends SitesCommand {
     if (!lag.isZero()
         && (lag.compareTo(interval.multipliedBy(3)) < 0 || lag.compareTo(LONGEST) > 0)) {
       throw usageError(
-          "--max-lag " + maxLag + ": must be from three times --every (" + every + ") to 30d");
+          "--max-lag "
+              + maxLag
+              + ": must be at least three times --every ("
+              + every
+              + "), and at most 30d");
     }
     return options.withMaxLag(lag);
   }

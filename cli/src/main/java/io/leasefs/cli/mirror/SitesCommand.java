@@ -5,8 +5,11 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.Settings;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.ServerAddress;
 import io.leasefs.mirror.Mirror;
 import io.leasefs.mirror.MirrorEvent;
 import io.leasefs.mirror.MirrorOptions;
@@ -29,6 +32,8 @@ abstract class SitesCommand extends BaseCommand {
 
   private final List<LeaseFs> clients = new ArrayList<>();
   private final BlockingQueue<MirrorEvent> events = new LinkedBlockingQueue<>(MAX_UNPRINTED);
+  private final List<String> locations = new ArrayList<>();
+  private boolean namesContext;
 
   /** Does the work and returns the exit code. */
   abstract int runOnSites() throws Exception;
@@ -59,13 +64,29 @@ abstract class SitesCommand extends BaseCommand {
     return true;
   }
 
+  /** The usual hints are about the current cluster, which need not be the one that failed. */
+  @Override
+  protected final LeaseFsException withClusterHint(LeaseFsException failure) {
+    if (!namesContext) {
+      return super.withClusterHint(failure);
+    }
+    if (MasterRouter.isUnanswered(failure)) {
+      return failure.hinting(
+          String.join(", and ", locations)
+              + "; check that the masters are running, or pass a longer --timeout");
+    }
+    return failure.reason() == ErrorReason.NO_SUCH_PATH && failure.hint() == null
+        ? failure.hinting("check the path with 'leasefs --context NAME ls DIR'")
+        : failure;
+  }
+
   /** Parses {@code /PATH} or {@code CONTEXT:/PATH}, and creates a client of that cluster. */
   final Site site(String typed) {
     int colon = typed.startsWith("/") ? -1 : typed.indexOf(":/");
     if ((colon <= 0 && !typed.startsWith("/")) || typed.startsWith("leasefs://")) {
       throw invalid(
           "'" + typed + "' is neither /PATH nor CONTEXT:/PATH",
-          "save the other cluster with 'leasefs context add dr HOST:PORT', and write dr:/data");
+          "write dr:/data for /data in the context dr; 'leasefs context ls' lists the contexts");
     }
     FilePath directory = FilePath.parse(typed.substring(colon + 1));
     Settings cluster = colon < 0 ? settings() : settings().ofContext(typed.substring(0, colon));
@@ -73,6 +94,9 @@ abstract class SitesCommand extends BaseCommand {
         LeaseFs.connect(
             cluster.commandConfig().withShortLived(false), cluster.masterWait(this::note));
     clients.add(client);
+    List<String> masters = cluster.masters().stream().map(ServerAddress::toString).toList();
+    locations.add(typed + " is at " + String.join(",", masters));
+    namesContext |= colon > 0;
     return new Site(typed, ClientFiles.of(client), directory);
   }
 

@@ -3,6 +3,9 @@ package io.leasefs.cluster.loopback;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -109,6 +112,21 @@ class MirrorCommandsTest {
                 "none.pem"));
     run("mirror status dr:/").mustBe(0);
     run("mirror status /").mustFail(2, "nonsense");
+  }
+
+  @Test
+  void hintsAreAboutTheNamedClustersAndNotTheCurrentOne() throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      String address = "127.0.0.1:" + silent.getLocalPort();
+      run("context add lost " + address + " --timeout 200ms").mustBe(0);
+      run("context use dr").mustBe(0);
+      for (String command : List.of("status lost:/x", "promote lost:/x", "end lost:/x /x")) {
+        assertThat(run("mirror " + command + " --timeout 200ms").mustBe(6).err())
+            .contains("no answer from master " + address, "hint: lost:/x is at " + address)
+            .doesNotContain("context 'dr'", "context rm");
+      }
+    }
+    assertThat(run("mirror run dr:/absent /copy").mustBe(3).err()).contains("--context NAME ls");
   }
 
   private void createWithFile(String directory) {
