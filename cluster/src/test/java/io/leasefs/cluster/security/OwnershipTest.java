@@ -77,7 +77,7 @@ class OwnershipTest {
   /** Greet ignores its client id, and each call in a batch is checked by itself. */
   private static final String NAME_NO_OWNED_OBJECT =
       """
-      ListMirrors
+      ListMirrors OfferCalls
       Greet Stat List Usage Trash ListTrash IsFileClosed CheckAccess GetQuota OpenLockSession
       GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Probe Calls ListSnapshots
       DiffSnapshots CompareDirectories ListSnapshotSchedules
