@@ -82,6 +82,10 @@ final class RoundRules {
       demoted = Optional.of(TreeImage.of(view, side.path()));
     } else if (state.role().receives() && !state.lastRound().equals(before.lastRound())) {
       completed(side, state, view);
+    } else if (side.equals(epoch().standby)
+        && state.settings().maxLagNanos() == 0
+        && state.leaseNanos() == 0) {
+      epoch().leaseNanos = 0; // An operator can turn the lease off without a round.
     }
   }
 
