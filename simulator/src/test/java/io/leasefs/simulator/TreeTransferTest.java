@@ -32,8 +32,8 @@ class TreeTransferTest {
   @Test
   void renamesAndLinksSendNoData() {
     source.mkdirs("outer/inner");
-    source.mkdirs("doomed");
-    List.of("a", "b", "c", "outer/inner/f", "doomed/f").forEach(name -> source.put(name, 100));
+    source.mkdirs("deleted");
+    List.of("a", "b", "c", "outer/inner/f", "deleted/f").forEach(name -> source.put(name, 100));
     assertThat(script.round().bytesSent()).isEqualTo(500);
 
     source.rename("a", "t");
@@ -43,9 +43,9 @@ class TreeTransferTest {
     source.rename("outer/inner", "inner");
     source.rename("outer", "inner/outer");
     source.mkdirs("new");
-    source.rename("doomed/f", "new/f");
-    source.delete("doomed");
-    source.link("inner/f", "doomed");
+    source.rename("deleted/f", "new/f");
+    source.delete("deleted");
+    source.link("inner/f", "deleted");
 
     assertThat(script.round().transfer.totals()).isEqualTo(new TreeTransfer.Totals(0, 0, 6, 6, 1));
   }

@@ -75,17 +75,18 @@ final class DetachPhase {
         .thenAccept(_ -> {});
   }
 
-  /** If the directory is {@code doomed}, deleting it will delete the entries that are left. */
-  private CompletableFuture<Void> detachBelow(FilePath old, FilePath directory, boolean doomed) {
+  /** If the directory is to be deleted, that will also delete the entries that are left. */
+  private CompletableFuture<Void> detachBelow(
+      FilePath old, FilePath directory, boolean toBeDeleted) {
     return transfer
         .walk()
         .visit(
             transfer.changesInOld(old),
             Change::isDirectory,
-            change -> change.entry().isEmpty() ? done() : detach(change, directory, doomed));
+            change -> change.entry().isEmpty() ? done() : detach(change, directory, toBeDeleted));
   }
 
-  private CompletableFuture<Void> detach(Change change, FilePath directory, boolean doomed) {
+  private CompletableFuture<Void> detach(Change change, FilePath directory, boolean toBeDeleted) {
     Side entry = change.entry().orElseThrow();
     FilePath old = entry.status().path();
     FilePath path = directory.child(old.name());
@@ -94,7 +95,7 @@ final class DetachPhase {
         .thenCompose(
             _ -> {
               if (gone) {
-                return doomed ? done() : delete(path);
+                return toBeDeleted ? done() : delete(path);
               }
               return change.sameOrigin() ? stageIfItGainsNames(entry, path) : stage(entry, path);
             });
