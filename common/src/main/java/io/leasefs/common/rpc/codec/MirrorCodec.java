@@ -21,7 +21,7 @@ import io.leasefs.proto.v1.MirrorStatusProto;
 import io.leasefs.proto.v1.MirrorTicketProto;
 import java.util.Optional;
 
-/** Translates the values of {@link MirrorApi}. */
+/** Translates the values of {@link io.leasefs.common.api.MirrorApi}. */
 public final class MirrorCodec {
   static final EnumTable<Role, MirrorRoleProto> ROLES =
       new EnumTable<>(Role.class, MirrorRoleProto.class, "MIRROR_ROLE_");
