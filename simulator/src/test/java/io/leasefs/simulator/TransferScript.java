@@ -114,6 +114,10 @@ final class TransferScript implements AutoCloseable {
     /** The requests that the standby's master has logged, once the run has finished. */
     long loggedRequests;
 
+    /** The most calls that have waited for their answers at once. */
+    int mostPendingCalls;
+
+    private int pendingCalls;
     private final MasterRouter router;
 
     private Run(Job of) {
@@ -138,7 +142,12 @@ final class TransferScript implements AutoCloseable {
           ClusterFiles.class,
           (_, method, arguments) -> {
             calls++;
-            return method.invoke(files, arguments);
+            Object returned = method.invoke(files, arguments);
+            if (returned instanceof CompletableFuture<?> answer) {
+              mostPendingCalls = Math.max(mostPendingCalls, ++pendingCalls);
+              return answer.whenComplete((_, _) -> pendingCalls--);
+            }
+            return returned;
           });
     }
 

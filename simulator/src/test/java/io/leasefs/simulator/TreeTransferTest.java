@@ -85,6 +85,41 @@ class TreeTransferTest {
   }
 
   @Test
+  void fewChangesInManyDirectoriesAreMadeAtOnce() {
+    int directories = 60;
+    for (int i = 0; i < directories; i++) {
+      source.mkdirs("d" + i);
+    }
+    script.round();
+    for (int i = 0; i < directories; i++) {
+      source.put("d" + i + "/f", 0);
+    }
+
+    assertThat(script.round().mostPendingCalls).isGreaterThanOrEqualTo(directories);
+  }
+
+  @Test
+  void aShortLogWithManyChunksIsNotSentAgain() {
+    source.create("log", 20, 10);
+    script.round();
+
+    source.write("log", Descriptor.APPEND, 10);
+
+    assertThat(script.round().bytesSent()).isEqualTo(10);
+  }
+
+  @Test
+  void filesWithVeryManyChunksAreCopiedInTurn() {
+    for (int i = 0; i < 4; i++) {
+      source.put("f" + i, 0);
+      source.resize("f" + i, 20_000 * source.stat("f" + i).chunkBytes());
+    }
+
+    assertThat(script.nextRound().finish().mostPendingCalls).isLessThan(4);
+    assertThat(script.mismatches(false)).isEmpty();
+  }
+
+  @Test
   void holesAreNotSent() {
     source.put("sparse", 0);
     source.resize("sparse", 1L << 30);

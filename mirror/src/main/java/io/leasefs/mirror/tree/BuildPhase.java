@@ -2,6 +2,7 @@ package io.leasefs.mirror.tree;
 
 import static io.leasefs.mirror.tree.Steps.done;
 import static io.leasefs.mirror.tree.Steps.tolerate;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.leasefs.client.edge.Futures;
@@ -10,6 +11,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -20,11 +22,13 @@ import java.util.concurrent.CompletableFuture;
 final class BuildPhase {
   private final Transfer transfer;
   private final ClusterCalls target;
+  private final TreeWalk walk;
   private final FilePlacer files;
 
-  BuildPhase(Transfer transfer, FilePlacer files) {
+  BuildPhase(Transfer transfer, TreeWalk walk, FilePlacer files) {
     this.transfer = transfer;
     this.target = transfer.target();
+    this.walk = walk;
     this.files = files;
   }
 
@@ -35,24 +39,29 @@ final class BuildPhase {
 
   /** Nothing needs to be looked up in a directory that this run has {@code created}. */
   private CompletableFuture<Void> buildBelow(FilePath wanted, FilePath directory, boolean created) {
-    return transfer
-        .walk()
-        .visit(
-            transfer.changesInNew(wanted),
-            Change::isDirectory,
-            change ->
-                change.entry().map(it -> build(it, directory, created)).orElseGet(Steps::done));
+    return walk.visit(
+        transfer.changesInNew(wanted),
+        Change::isDirectory,
+        change -> change.entry().isEmpty() ? done() : build(change, directory, created));
   }
 
-  private CompletableFuture<Void> build(Side entry, FilePath directory, boolean created) {
+  private CompletableFuture<Void> build(Change change, FilePath directory, boolean created) {
+    Side entry = change.entry().orElseThrow();
     FilePath path = directory.child(entry.status().path().name());
     if (!entry.status().isDirectory()) {
-      return files.place(entry, path, created).exceptionallyCompose(why -> failedAt(path, why));
+      return walk.withChunks(chunksToList(entry), () -> files.place(entry, path, created))
+          .exceptionallyCompose(why -> failedAt(path, why));
     }
-    return placeDirectory(entry, path)
+    return (change.sameOrigin() ? completedFuture(false) : placeDirectory(entry, path))
         .thenCompose(isNew -> buildBelow(entry.status().path(), path, isNew))
         // Last, because each change of its entries sets the directory's time.
         .thenCompose(_ -> transfer.copyAttributes(entry.status(), path));
+  }
+
+  private static int chunksToList(Side file) {
+    return file.sameChunks()
+        ? 0
+        : file.status().chunkCount() + file.counterpart().map(FileStatus::chunkCount).orElse(0);
   }
 
   /** Completes with whether it has created the directory. */

@@ -9,16 +9,20 @@ import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileStatus;
-import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 import java.util.function.Predicate;
 
 /** Where a file's sealed chunks and holes lie, and the checksum of their content. */
 final class ChunkMap {
-  private record Extent(ChunkHandle handle, long start, long end) {}
+  private record Extent(long handle, long start, long end) {}
+
+  private static final Comparator<Extent> BY_START = Comparator.comparingLong(Extent::start);
 
   private final FileLayout firstPage;
-  private final Set<Extent> extents = new LinkedHashSet<>();
+  private final List<Extent> extents = new ArrayList<>();
   private boolean sealed = true;
   private long lengthBytes;
   private int checksum;
@@ -36,7 +40,9 @@ final class ChunkMap {
     }
     lengthBytes = chunk.fileOffset() + seal.lengthBytes();
     checksum = Crc32c.combine(checksum, seal.checksum(), seal.lengthBytes());
-    extents.add(new Extent(chunk.handle(), chunk.fileOffset(), lengthBytes));
+    if (seal.lengthBytes() > 0) {
+      extents.add(new Extent(chunk.handle().value(), chunk.fileOffset(), lengthBytes));
+    }
   }
 
   FileLayout firstPage() {
@@ -65,7 +71,7 @@ final class ChunkMap {
   }
 
   RangeSet<Long> holes() {
-    return ranges(extent -> extent.handle().isHole());
+    return ranges(extent -> new ChunkHandle(extent.handle()).isHole());
   }
 
   /**
@@ -73,11 +79,16 @@ final class ChunkMap {
    * checksums would prove less: all pages that end with their own CRC32C have the same one.
    */
   RangeSet<Long> changedSince(ChunkMap base) {
-    RangeSet<Long> changed = ranges(extent -> !base.extents.contains(extent));
+    RangeSet<Long> changed = ranges(extent -> !base.contains(extent));
     RangeSet<Long> keptHoles = holes();
     keptHoles.removeAll(base.holes().complement());
     changed.removeAll(keptHoles);
     return changed;
+  }
+
+  private boolean contains(Extent extent) {
+    int index = Collections.binarySearch(extents, extent, BY_START);
+    return index >= 0 && extents.get(index).equals(extent);
   }
 
   private RangeSet<Long> ranges(Predicate<Extent> wanted) {

@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 /** Reaches a cluster's files through the non-blocking parts of a client. */
 public final class ClientFiles implements ClusterFiles {
   private static final int PAGE_ENTRIES = 1_000;
+  private static final int LATER_PAGE_CHUNKS = 1_024;
 
   private final FileContext client;
 
@@ -80,8 +81,9 @@ public final class ClientFiles implements ClusterFiles {
 
   @Override
   public CompletableFuture<FileLayout> layout(FilePath file, int fromIndex) {
-    return router()
-        .ask("layout of " + file, master -> master.layout(file, fromIndex, LocationCache.PAGE));
+    // The first page also goes into a reader's cache.
+    int chunks = fromIndex == 0 ? LocationCache.PAGE : LATER_PAGE_CHUNKS;
+    return router().ask("layout of " + file, master -> master.layout(file, fromIndex, chunks));
   }
 
   @Override

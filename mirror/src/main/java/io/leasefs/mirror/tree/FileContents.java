@@ -26,6 +26,9 @@ import java.util.concurrent.CompletableFuture;
 final class FileContents {
   private static final int MAX_OPEN_FILES = 32;
 
+  /** Reading a small file again costs a round trip for each chunk. */
+  private static final int MAX_CHUNKS_TO_SEND_AGAIN = 16;
+
   private final Transfer transfer;
   private final ClusterCalls source;
   private final ClusterCalls target;
@@ -72,7 +75,8 @@ final class FileContents {
     // An untouched copy would pass for a finished one.
     boolean looksSame =
         Attributes.sameTimeAndLength(now.status(), base.status()) && now.hasChecksumOf(base);
-    boolean inPlace = !sameCluster && !isSmall(now.status()) && !changed.equals(now.all());
+    boolean cheap = isSmall(now.status()) && now.status().chunkCount() <= MAX_CHUNKS_TO_SEND_AGAIN;
+    boolean inPlace = !sameCluster && !cheap && !changed.equals(now.all());
     return (looksSame ? completedFuture(false) : isFinished(now, copy))
         .thenCompose(
             finished ->

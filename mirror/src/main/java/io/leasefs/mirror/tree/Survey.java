@@ -5,26 +5,26 @@ import static io.leasefs.mirror.tree.Steps.done;
 import io.leasefs.common.model.FilePath;
 import java.util.concurrent.CompletableFuture;
 
-/** Estimates the bytes that a job has to send. */
+/** Estimates the entries that a job has to visit, and the bytes that it has to send. */
 final class Survey {
   private final Transfer transfer;
-  private boolean differs;
+  private long entries;
 
   Survey(Transfer transfer) {
     this.transfer = transfer;
   }
 
-  /** Completes with whether any entry of the target may need a change. */
-  CompletableFuture<Boolean> run() {
+  /** Completes with the number of entries that may need a change, which is never too low. */
+  CompletableFuture<Long> run() {
     FilePath root = transfer.job().newRoot();
     if (transfer.job().from().isPresent()) {
-      return countBelow(root).thenApply(_ -> differs);
+      return countBelow(root).thenApply(_ -> entries);
     }
     return transfer
         .source()
         .call(files -> files.router().ask("usage of " + root, master -> master.usage(root)))
         .thenAccept(usage -> transfer.counters().bytesLeft.set(usage.lengthBytes()))
-        .thenApply(_ -> true);
+        .thenApply(_ -> Long.MAX_VALUE);
   }
 
   private CompletableFuture<Void> countBelow(FilePath directory) {
@@ -34,7 +34,7 @@ final class Survey {
   }
 
   private CompletableFuture<Void> count(Change change) {
-    differs = true;
+    entries++;
     if (change.isDirectory()) {
       return countBelow(change.entry().orElseThrow().status().path());
     }

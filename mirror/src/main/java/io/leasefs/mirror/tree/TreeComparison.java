@@ -168,9 +168,13 @@ public final class TreeComparison {
   }
 
   private CompletableFuture<Boolean> hasSameContent(FileStatus original, FileStatus copy) {
-    if (original.chunkCount() == 0 && copy.chunkCount() == 0) {
-      return completedFuture(true);
-    }
+    int chunks = original.chunkCount() + copy.chunkCount();
+    return chunks == 0
+        ? completedFuture(true)
+        : walk.withChunks(chunks, () -> compareChunks(original, copy));
+  }
+
+  private CompletableFuture<Boolean> compareChunks(FileStatus original, FileStatus copy) {
     return Steps.afterBoth(
         originals.sealedChunks(original.path()),
         copies.sealedChunks(copy.path()),

@@ -120,7 +120,8 @@ public final class TreeTransfer {
                   new Transfer(job, sameCluster, steps, walk, source, target, staging, counters);
               return new Survey(transfer)
                   .run()
-                  .thenCompose(differs -> differs ? runPhases(transfer, resumeAt, save) : done())
+                  .thenCompose(
+                      count -> count > 0 ? runPhases(transfer, count, resumeAt, save) : done())
                   .thenCompose(_ -> transfer.copyAttributes(root, job.target()));
             })
         .thenRun(() -> counters.bytesLeft.set(0));
@@ -137,13 +138,14 @@ public final class TreeTransfer {
   }
 
   private CompletableFuture<Void> runPhases(
-      Transfer transfer, Phase resumeAt, Function<Phase, CompletableFuture<?>> save) {
+      Transfer transfer, long entries, Phase resumeAt, Function<Phase, CompletableFuture<?>> save) {
     return (resumeAt == Phase.DETACH ? detach(transfer, save) : transfer.createStaging())
         .thenCompose(_ -> replicationRule())
         .thenCompose(
             rule -> {
               var contents = new FileContents(transfer, throttle, rule);
-              return new BuildPhase(transfer, new FilePlacer(transfer, contents, rule)).run();
+              var files = new FilePlacer(transfer, contents, rule);
+              return new BuildPhase(transfer, TreeWalk.over(steps, entries), files).run();
             })
         .thenCompose(_ -> target.delete(transfer.staging().directory()))
         .thenAccept(_ -> {});
