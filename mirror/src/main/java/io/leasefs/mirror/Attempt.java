@@ -7,6 +7,7 @@ import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,10 @@ final class Attempt {
   private static final long POLL_NANOS = 100_000_000;
 
   final MirrorOptions options;
+
+  /** The procedure's latest lock, which an earlier attempt may have been unable to release. */
+  final AtomicLong lockToken;
+
   private final ClientEdges edges;
   private final Consumer<MirrorEvent> events;
   private volatile @Nullable LeaseFsException aborted;
@@ -26,10 +31,11 @@ final class Attempt {
   /** Ends the present wait or transfer. An attempt has one at a time. */
   private volatile Runnable interrupt = () -> {};
 
-  Attempt(ClientEdges edges, MirrorOptions options, Consumer<MirrorEvent> events) {
+  Attempt(ClientEdges edges, MirrorOptions options, Consumer<MirrorEvent> events, AtomicLong lockToken) {
     this.edges = edges;
     this.options = options;
     this.events = events;
+    this.lockToken = lockToken;
   }
 
   void abort(LeaseFsException reason) {

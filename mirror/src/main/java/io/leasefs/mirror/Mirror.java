@@ -13,6 +13,7 @@ import io.leasefs.mirror.tree.TreeComparison;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -43,6 +44,7 @@ public final class Mirror {
   private final Reporter reporter = new Reporter();
   private final LateTickets lateTickets = new LateTickets();
   private final StallPolicy stalls = new StallPolicy();
+  private final AtomicLong lockToken = new AtomicLong();
 
   private volatile boolean stopped;
   private volatile Optional<Attempt> current = Optional.empty();
@@ -125,7 +127,7 @@ public final class Mirror {
   }
 
   private Attempt begin(Site site) {
-    Attempt attempt = new Attempt(site.edges(), options, events);
+    Attempt attempt = new Attempt(site.edges(), options, events, lockToken);
     current = Optional.of(attempt);
     if (stopped) {
       stop();

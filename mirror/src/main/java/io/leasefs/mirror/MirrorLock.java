@@ -51,9 +51,9 @@ final class MirrorLock {
   /** Does the work under the lock. Losing the lock aborts the attempt. */
   static <T> CompletableFuture<T> holding(
       Attempt attempt, Site one, Site other, Use use, Supplier<CompletableFuture<T>> work) {
-    return one.identity()
-        .thenCombine(other.identity(), (a, b) -> ORDER.compare(a, b) < 0 ? one : other)
-        .thenApply(site -> new MirrorLock(attempt, site, use))
+    return Pairing.check(one, other)
+        .thenCompose(_ -> one.identity().thenCombine(other.identity(), ORDER::compare))
+        .thenApply(order -> new MirrorLock(attempt, order < 0 ? one : other, use))
         .thenCompose(
             lock ->
                 Async.andFinally(lock.acquire().thenCompose(_ -> work.get()), lock.locks::close));
@@ -63,13 +63,17 @@ final class MirrorLock {
     return holder()
         .thenCompose(
             holder -> {
-              if (holder.isPresent() && use != Use.SWITCH) {
-                attempt.tell(
-                    new MirrorEvent.Waiting(
-                        "the mirror's lock, which " + holder.get().owner() + " holds"));
-              }
+              holder
+                  .filter(lock -> use != Use.SWITCH && lock.token() != attempt.lockToken.get())
+                  .ifPresent(lock -> attempt.tell(new MirrorEvent.Waiting(describe(lock))));
               return claim();
             });
+  }
+
+  private static String describe(LockApi.LockStatus held) {
+    return held.value().equals(Use.SWITCH.name())
+        ? "'leasefs mirror switch' to finish"
+        : "the mirror's lock, which " + held.owner() + " holds";
   }
 
   private CompletableFuture<Void> claim() {
@@ -87,6 +91,7 @@ final class MirrorLock {
                     site + ": another mirror command is running",
                     "stop it or let it finish; 'leasefs lock ls' in that cluster shows its host");
               }
+              attempt.lockToken.set(token);
             });
   }
 
@@ -106,13 +111,13 @@ final class MirrorLock {
 
   private CompletableFuture<Void> revoke(long token) {
     return Async.tolerate(
-        site.router().ask(site.label(), master -> master.revokeLock(name, token)),
+        site.ask(master -> master.revokeLock(name, token)),
         ErrorCode.NOT_FOUND,
         ErrorCode.FENCED);
   }
 
   private CompletableFuture<Optional<LockApi.LockStatus>> holder() {
-    return site.router().ask(site.label(), master -> master.getLock(name, 0, 0));
+    return site.ask(master -> master.getLock(name, 0, 0));
   }
 
   private void lost(String reason) {

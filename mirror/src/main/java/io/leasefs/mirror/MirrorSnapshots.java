@@ -23,6 +23,9 @@ final class MirrorSnapshots {
   /** An hour with the default timeout. */
   private static final int MAX_TIMEOUTS = 120;
 
+  /** A promotion may exceed the directory's limit. */
+  private static final int MAX_LISTED = 2 * SnapshotApi.MAX_PER_DIRECTORY;
+
   private final Site site;
   private final FilePath directory;
 
@@ -52,8 +55,7 @@ final class MirrorSnapshots {
   }
 
   private CompletableFuture<Void> create(String name, int timeoutsLeft) {
-    return site.router()
-        .change(site.label(), (master, id) -> master.createSnapshot(id, directory, name))
+    return site.change((master, id) -> master.createSnapshot(id, directory, name))
         .thenAccept(_ -> {})
         .exceptionallyCompose(
             failure ->
@@ -79,17 +81,13 @@ final class MirrorSnapshots {
   }
 
   private CompletableFuture<List<SnapshotStatus>> list() {
-    return site.router()
-        .ask(
-            site.label(),
-            master -> master.listSnapshots(directory, false, "", SnapshotApi.MAX_PER_DIRECTORY));
+    return site.ask(master -> master.listSnapshots(directory, false, "", MAX_LISTED));
   }
 
   /** Gives a snapshot a name under which no mirror deletes it, and returns its path. */
   CompletableFuture<FilePath> keep(String name) {
     String kept = "last-" + name;
-    return site.router()
-        .change(site.label(), (master, id) -> master.renameSnapshot(id, directory, name, kept))
+    return site.change((master, id) -> master.renameSnapshot(id, directory, name, kept))
         .thenApply(_ -> SnapshotApi.path(directory, kept));
   }
 
@@ -108,16 +106,14 @@ final class MirrorSnapshots {
   }
 
   private CompletableFuture<Void> deleteUnlessRead(String name) {
-    return site.router()
-        .ask(site.label(), master -> master.getLock(readerLock(name), 0, 0))
+    return site.ask(master -> master.getLock(readerLock(name), 0, 0))
         .thenCompose(reader -> reader.isPresent() ? Async.done() : delete(name));
   }
 
   /** A snapshot that someone has locked stays until a later round. */
   private CompletableFuture<Void> delete(String name) {
     return Async.tolerate(
-        site.router()
-            .change(site.label(), (master, id) -> master.deleteSnapshot(id, directory, name)),
+        site.change((master, id) -> master.deleteSnapshot(id, directory, name)),
         ErrorCode.NOT_FOUND,
         ErrorCode.PERMISSION);
   }

@@ -50,6 +50,11 @@ final class Pairing {
         .thenCompose(one -> look(second).thenCompose(other -> match(one, other, ifNew, settings)));
   }
 
+  /** Fails if either directory cannot be mirrored with the other. This needs no lock. */
+  static CompletableFuture<Void> check(Site first, Site second) {
+    return look(first).thenAcceptBoth(look(second), Pairing::checkPartners);
+  }
+
   static void checkNotPromoting(Site site, State state) {
     if (state.role() == Role.PROMOTING) {
       throw new LeaseFsException(
@@ -68,9 +73,7 @@ final class Pairing {
 
   private static CompletableFuture<States> match(
       Found one, Found other, IfNew ifNew, MirrorApi.Settings settings) {
-    checkApart(one, other);
-    one.state.ifPresent(state -> checkPeer(one.site, state, other));
-    other.state.ifPresent(state -> checkPeer(other.site, state, one));
+    checkPartners(one, other);
     if (one.state.isPresent() && other.state.isPresent()) {
       if (!one.state.get().pair().equals(other.state.get().pair())) {
         throw invalid(
@@ -90,6 +93,12 @@ final class Pairing {
     return (ifNew == IfNew.REPLACE ? Async.done() : checkEmpty(other.site))
         .thenCompose(_ -> pairSource(one, other.identity, settings))
         .thenCompose(source -> pairStandby(one, source, other.site));
+  }
+
+  private static void checkPartners(Found one, Found other) {
+    checkApart(one, other);
+    one.state.ifPresent(state -> checkPeer(one.site, state, other));
+    other.state.ifPresent(state -> checkPeer(other.site, state, one));
   }
 
   private static void checkApart(Found one, Found other) {
@@ -158,19 +167,15 @@ final class Pairing {
     }
     Site site = source.site;
     String pair = HexFormat.of().toHexDigits(site.edges().random().nextLong());
-    return site.mirrors()
-        .pair(site.directory(), new MirrorStep.Pair(pair, Role.SOURCE, standby, settings))
+    return site.pair(new MirrorStep.Pair(pair, Role.SOURCE, standby, settings))
         .thenApply(Status::state);
   }
 
   private static CompletableFuture<States> pairStandby(Found source, State paired, Site standby) {
     var step = new MirrorStep.Pair(paired.pair(), Role.STANDBY, source.identity, paired.settings());
     CompletableFuture<States> both =
-        standby
-            .router()
-            .change(
-                standby.label(), (master, id) -> master.mkdir(id, standby.directory(), true, 0755))
-            .thenCompose(_ -> standby.mirrors().pair(standby.directory(), step))
+        standby.change((master, id) -> master.mkdir(id, standby.directory(), true, 0755))
+            .thenCompose(_ -> standby.pair(step))
             .thenApply(status -> new States(paired, status.state()));
     return both.exceptionallyCompose(
         failure ->

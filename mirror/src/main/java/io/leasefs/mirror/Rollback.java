@@ -69,8 +69,9 @@ final class Rollback {
     TreeTransfer transfer = TreeTransfer.within(site.files(), job);
     return attempt
         .await(
-            transfer.run(
-                progress.phase(), next -> standby.save(progress.at(next).pinning(present))),
+            transfer
+                .run(progress.phase(), next -> standby.save(progress.at(next).pinning(present)))
+                .exceptionallyCompose(failure -> TransferFailures.named(site, site, failure)),
             transfer::cancel)
         .thenCompose(_ -> standby.save(Progress.NONE))
         .thenCompose(_ -> standby.deleteUnusedSnapshots());

@@ -101,7 +101,7 @@ final class Rounds {
     long now = attempt.now();
     return maxLagNanos() == 0
         ? completedFuture(new Start(now, List.of()))
-        : source.site.mirrors().tickets().thenApply(tickets -> new Start(now, tickets));
+        : source.site.named(source.site.mirrors().tickets()).thenApply(tickets -> new Start(now, tickets));
   }
 
   private CompletableFuture<Void> snapshotAndSend(Start start) {
@@ -143,7 +143,10 @@ final class Rounds {
     long begun = attempt.now();
     return attempt
         .await(
-            transfer.run(progress.phase(), next -> standby.save(progress.at(next).pinning())),
+            transfer
+                .run(progress.phase(), next -> standby.save(progress.at(next).pinning()))
+                .exceptionallyCompose(
+                    failure -> TransferFailures.named(source.site, standby.site, failure)),
             transfer::cancel)
         .whenComplete(
             (_, failure) -> {

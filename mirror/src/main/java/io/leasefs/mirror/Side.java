@@ -34,8 +34,7 @@ final class Side {
 
   /** Fails with FENCED if another mirror has been admitted since {@code seen}. */
   static CompletableFuture<Side> admit(Site site, State seen, MirrorApi.Settings settings) {
-    return site.mirrors()
-        .step(seen, new MirrorStep.Admit(settings))
+    return site.step(seen, new MirrorStep.Admit(settings))
         .thenApply(status -> new Side(site, status));
   }
 
@@ -84,7 +83,7 @@ final class Side {
   }
 
   private CompletableFuture<Void> send(MirrorStep step) {
-    return site.mirrors().step(state(), step).thenAccept(after -> status = after);
+    return site.step(state(), step).thenAccept(after -> status = after);
   }
 
   /** Waits until no former writer can change the directory. */

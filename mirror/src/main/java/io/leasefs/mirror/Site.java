@@ -6,16 +6,21 @@ import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.RoutedMirrors;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MirrorApi.Peer;
 import io.leasefs.common.api.MirrorApi.State;
 import io.leasefs.common.api.MirrorApi.Status;
+import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.RequestId;
 import io.leasefs.mirror.tree.ClusterFiles;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * One side of a mirror: a directory in a cluster.
@@ -28,11 +33,12 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
 
   /** Returns the directory's status, if it is mirrored. */
   public CompletableFuture<Optional<Status>> status() {
-    return mirrors().find(directory);
+    return named(mirrors().find(directory));
   }
 
   /**
-   * Makes the directory an ordinary one, and deletes the mirror's snapshots. If a standby holds
+   * Fences a running mirror, makes the directory an ordinary one, and deletes the mirror's
+   * snapshots. If a standby holds
    * part of a round, the snapshot of its last complete round is kept, and its path returned.
    */
   public CompletableFuture<Optional<FilePath>> end() {
@@ -44,7 +50,7 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
   private CompletableFuture<Side> logEnd(int admissionsLeft) {
     return state()
         .thenCompose(state -> Side.admit(this, state, state.settings()))
-        .thenCompose(side -> mirrors().end(side.state()).thenApply(_ -> side))
+        .thenCompose(side -> named(mirrors().end(side.state())).thenApply(_ -> side))
         .exceptionallyCompose(
             failure ->
                 admissionsLeft > 1 && Futures.failureOf(failure).code() == ErrorCode.FENCED
@@ -75,15 +81,49 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
     return new LeaseFsException(
         ErrorCode.NOT_FOUND,
         label + ": is not mirrored",
-        "'leasefs mirror status' lists the mirrored directories of a cluster");
+        "'leasefs mirror status " + prefix() + "/' lists the mirrored directories of that cluster");
+  }
+
+  /** Rewords a failure of this site's cluster, so that it says which of the two has failed. */
+  LeaseFsException name(LeaseFsException failure) {
+    if (failure.path() == null) {
+      return failure.saying(label + ": " + failure.getMessage());
+    }
+    return prefix().isEmpty() ? failure : failure.saying(prefix() + failure.getMessage());
+  }
+
+  <T> CompletableFuture<T> named(CompletableFuture<T> request) {
+    return request.exceptionallyCompose(
+        failure -> CompletableFuture.failedFuture(name(Futures.failureOf(failure))));
+  }
+
+  /** What precedes a path of this cluster, such as {@code dr:}. Empty for the current cluster. */
+  private String prefix() {
+    return label.startsWith("/") ? "" : label.split(":/", 2)[0] + ":";
+  }
+
+  <T> CompletableFuture<T> ask(Function<MasterApi, CompletableFuture<T>> question) {
+    return named(router().ask("a request of the mirror", question));
+  }
+
+  <T> CompletableFuture<T> change(BiFunction<MasterApi, RequestId, CompletableFuture<T>> change) {
+    return named(router().change("a change by the mirror", change));
+  }
+
+  CompletableFuture<Status> pair(MirrorStep.Pair step) {
+    return named(mirrors().pair(directory, step));
+  }
+
+  CompletableFuture<Status> step(State from, MirrorStep step) {
+    return named(mirrors().step(from, step));
   }
 
   CompletableFuture<Peer> identity() {
-    return router().greeting().thenApply(greeting -> new Peer(greeting.clusterId(), directory));
+    return named(router().greeting()).thenApply(greeting -> new Peer(greeting.clusterId(), directory));
   }
 
   CompletableFuture<Boolean> isEmpty() {
-    return router().ask(label, master -> master.list(directory, "", 1)).thenApply(List::isEmpty);
+    return ask(master -> master.list(directory, "", 1)).thenApply(List::isEmpty);
   }
 
   MasterRouter router() {

@@ -44,12 +44,13 @@ class MirrorProceduresTest {
   @AutoClose private final TwoSiteScript script = new TwoSiteScript(1);
   private final PlainClient mainUser = script.client(script.main);
   private final PlainClient drUser = script.client(script.dr);
+  private FilePath standbyDirectory = DATA;
 
   /** One run of a command, on a host of its own. */
   private final class Program {
     final SimulatedProcess process = script.sharedProcess();
-    final Site main = site("main", script.main);
-    final Site dr = site("dr", script.dr);
+    final Site main = site("main", script.main, DATA);
+    final Site dr = site("dr", script.dr, standbyDirectory);
     final List<MirrorEvent> events = new ArrayList<>();
     final Mirror mirror;
 
@@ -57,8 +58,8 @@ class MirrorProceduresTest {
       mirror = new Mirror(options, events::add);
     }
 
-    private Site site(String label, Script cluster) {
-      return new Site(label, script.client(cluster, process).stack.newClusterFiles(), DATA);
+    private Site site(String label, Script cluster, FilePath directory) {
+      return new Site(label, script.client(cluster, process).stack.newClusterFiles(), directory);
     }
 
     CompletableFuture<Void> run() {
@@ -419,6 +420,169 @@ class MirrorProceduresTest {
     assertThat(names(drUser, DATA)).hasSize(501);
   }
 
+  @Test
+  void quotasDoNotBlockAPromotion() {
+    script.await(new Program(OPTIONS).once());
+    delete(mainUser, "first");
+    put(mainUser, "second");
+    limitStandby(1);
+    assertThat(script.failureOf(new Program(OPTIONS).once()).code())
+        .isEqualTo(ErrorCode.QUOTA_EXCEEDED);
+    assertThat(names(drUser, DATA)).doesNotContain("first");
+    script.await(drUser.change(FilePath.ROOT, new PathChange.SetQuota(new Quota(1, 1, 1))));
+
+    promote();
+
+    assertHolds(drUser, "first");
+    assertThat(script.failureOf(drUser.mkdirs(DATA.child("d"))).code())
+        .isEqualTo(ErrorCode.QUOTA_EXCEEDED);
+  }
+
+  @Test
+  void limitOfSnapshotsDoesNotBlockAPromotion() {
+    killInARoundOfEightFiles(service(OPTIONS.withBytesPerSecond(FILE_BYTES)));
+    for (int i = 1; i < SnapshotApi.MAX_PER_DIRECTORY; i++) {
+      snapshot(DATA, "a" + i);
+    }
+
+    promote();
+
+    assertHolds(drUser, "first");
+    assertThat(snapshots(drUser)).hasSize(SnapshotApi.MAX_PER_DIRECTORY);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/data", "/"})
+  void lockedSnapshotOutlivesTheSubdirectoryThatARoundDeletes(String standby) {
+    standbyDirectory = FilePath.parse(standby);
+    FilePath inner = DATA.child("d").child("e");
+    script.await(mainUser.mkdirs(inner));
+    script.await(mainUser.change(inner.child("f"), new PathChange.CreateLink(DATA.child("first"))));
+    script.await(new Program(OPTIONS).once());
+    takeLockedSnapshot(standbyDirectory.child("d").child("e"));
+    script.await(mainUser.change(inner.parent(), new PathChange.Delete(true, true, false)));
+    put(mainUser, "d");
+
+    Program command = new Program(OPTIONS);
+    script.await(command.mirror.switchOver(command.main, command.dr));
+
+    assertSidesAreEqual();
+    assertThat(script.await(drUser.read(lockedSnapshot().child("f")))).isEqualTo(content("first"));
+    FilePath kept = lockedSnapshot().parent().parent();
+    script.await(
+        drUser.stack.router.change("restore", (it, id) -> it.restoreSnapshot(id, kept, "locked")));
+    script.await(new Program(OPTIONS).once());
+    script.await(drUser.change(kept, new PathChange.Rename(standbyDirectory.child("e"), false)));
+    script.await(new Program(OPTIONS).once());
+    assertThat(names(mainUser, DATA.child("e"))).containsExactly("f");
+    assertSidesAreEqual();
+  }
+
+  @Test
+  void lockedSnapshotOfANewSubdirectoryDoesNotBlockAPromotion() {
+    script.await(new Program(OPTIONS).once());
+    script.await(mainUser.mkdirs(DATA.child("d")));
+    put(mainUser, "slow");
+    Program slow = new Program(OPTIONS.withBytesPerSecond(FILE_BYTES / 100));
+    var _ = slow.once();
+    script.main.pass(3 * SECOND);
+    slow.kill();
+    takeLockedSnapshot(DATA.child("d"));
+
+    promote();
+
+    assertHolds(drUser, "first");
+    assertThat(lockedSnapshot().isWithin(DATA)).isFalse();
+  }
+
+  @Test
+  void wrongPartnerIsRefusedWhileTheServiceHoldsTheLock() {
+    service(OPTIONS);
+    Program wrong = new Program(OPTIONS);
+    FilePath typo = FilePath.parse("/date");
+
+    for (var refused :
+        List.of(
+            wrong.mirror.run(wrong.main, wrong.site("dr", script.dr, typo)),
+            new Program(OPTIONS).mirror.run(wrong.site("main", script.main, typo), wrong.dr))) {
+      assertThat(script.failureOf(refused)).hasMessageContaining("is mirrored with /data");
+    }
+  }
+
+  @Test
+  void endFencesATransferThatIsUnderWay() {
+    Program slow = service(OPTIONS.withBytesPerSecond(FILE_BYTES));
+    startARoundOfEightFiles(slow);
+
+    script.await(new Program(OPTIONS).dr.end());
+    List<String> atTheEnd = names(drUser, DATA);
+    script.main.pass(20 * SECOND);
+
+    assertThat(names(drUser, DATA)).isEqualTo(atTheEnd);
+  }
+
+  @Test
+  void failuresNameTheirSite() {
+    Program command = new Program(OPTIONS);
+    Site missing = command.site("main:/none", script.main, FilePath.parse("/none"));
+    assertThat(script.failureOf(command.mirror.runOnce(missing, command.dr)))
+        .hasMessageStartingWith("main:/none: ");
+    assertThat(missing.notMirrored().hint()).contains("'leasefs mirror status main:/'");
+
+    script.await(drUser.mkdirs(DATA));
+    limitStandby(1);
+    assertThat(script.failureOf(new Program(OPTIONS).once()))
+        .hasMessageStartingWith("dr: copying to /data/first: /data: quota exceeded");
+  }
+
+  @Test
+  void serviceDoesNotAnnounceAWaitForItsOwnLock() {
+    Program service = service(OPTIONS);
+    for (Script site : List.of(script.main, script.dr)) {
+      site.world.kill(site.world.masters().first());
+      service.await(2, MirrorEvent.Retrying.class);
+      site.restartMaster();
+      service.awaitRounds();
+    }
+
+    assertThat(service.told(MirrorEvent.Waiting.class)).isEmpty();
+  }
+
+  private void promote() {
+    Program command = new Program(OPTIONS);
+    script.await(command.mirror.promote(command.dr));
+  }
+
+  private void assertSidesAreEqual() {
+    Program command = new Program(OPTIONS);
+    List<Object> mismatches = new ArrayList<>();
+    script.await(command.mirror.verify(command.main, command.dr, true, mismatches::add));
+    assertThat(mismatches).isEmpty();
+  }
+
+  private void snapshot(FilePath directory, String name) {
+    script.await(
+        drUser.stack.router.change("take", (it, id) -> it.createSnapshot(id, directory, name)));
+  }
+
+  private void takeLockedSnapshot(FilePath directory) {
+    snapshot(directory, "locked");
+    script.await(
+        drUser.stack.router.change(
+            "lock", (it, id) -> it.lockSnapshot(id, directory, "locked", 3_600_000)));
+  }
+
+  /** Its path, as a user would type it. */
+  private FilePath lockedSnapshot() {
+    return script
+        .await(drUser.stack.router.ask("list", it -> it.listSnapshots(FilePath.ROOT, true, "", 9)))
+        .stream()
+        .filter(one -> one.lockedMillis() > 0)
+        .map(one -> FilePath.parse(one.path().text()))
+        .findAny()
+        .orElseThrow();
+  }
+
   private Program service(MirrorOptions options) {
     Program service = new Program(options);
     var _ = service.run();
@@ -427,13 +591,17 @@ class MirrorProceduresTest {
   }
 
   private void killInARoundOfEightFiles(Program slow) {
+    startARoundOfEightFiles(slow);
+    slow.kill();
+  }
+
+  private void startARoundOfEightFiles(Program slow) {
     slow.awaitRounds();
     for (int i = 0; i < 8; i++) {
       put(mainUser, Integer.toString(i));
     }
     slow.await(1, MirrorEvent.RoundStarted.class);
     script.main.pass(4 * SECOND);
-    slow.kill();
     assertThat(names(drUser, DATA)).filteredOn(name -> name.length() == 1).hasSizeBetween(1, 7);
   }
 
@@ -475,7 +643,7 @@ class MirrorProceduresTest {
 
   private List<SnapshotStatus> snapshots(PlainClient user) {
     return script.await(
-        user.stack.router.ask("list", master -> master.listSnapshots(DATA, false, "", 100)));
+        user.stack.router.ask("list", master -> master.listSnapshots(DATA, false, "", 300)));
   }
 
   private Status status(PlainClient user) {

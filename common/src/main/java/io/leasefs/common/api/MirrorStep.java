@@ -108,6 +108,7 @@ public sealed interface MirrorStep {
 
   /**
    * Turns STANDBY or PROMOTING into PROMOTING. Fails with INVALID_ARGUMENT if no round is complete.
+   * In that role, no quota and no limit on snapshots or clones applies to the admitted mirror.
    *
    * @param force needed after a restore, and if the settings ask for a lease that is not in force
    *     yet, because the source may then be writable. It never shortens the wait for a lease.
@@ -124,7 +125,8 @@ public sealed interface MirrorStep {
 
   /**
    * Makes the directory an ordinary, writable one, in any role, and also after a restore. Its
-   * snapshots stay. This frees a source whose standby is lost, and ends all guarantees.
+   * snapshots stay. This frees a source whose standby is lost, and ends all guarantees but one:
+   * former mirrors stay fenced. A side that drains has the caller repeat this step.
    */
   record End() implements MirrorStep {}
 }

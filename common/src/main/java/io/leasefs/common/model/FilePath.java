@@ -30,6 +30,12 @@ public record FilePath(String text) implements Comparable<FilePath> {
   /** Begins a path by id. The name is reserved, so it hides no file. */
   private static final String ID_PREFIX = "/" + HIDDEN_PREFIX + "id-";
 
+  /**
+   * Where mirrors keep the directories that they cannot delete, because those have snapshots. Its
+   * prefix keeps it out of listings and snapshots, so it is no part even of a mirror of the root.
+   */
+  public static final FilePath PUT_ASIDE = new FilePath("/" + HIDDEN_PREFIX + "aside");
+
   private static final int ID_PATH_CHARS = ID_PREFIX.length() + 16;
 
   public FilePath {
@@ -89,7 +95,8 @@ public record FilePath(String text) implements Comparable<FilePath> {
       text = text.substring(0, text.length() - 1);
     }
     FilePath path = new FilePath(text);
-    if (text.indexOf("/" + HIDDEN_PREFIX, path.anchor().isPresent() ? 1 : 0) >= 0) {
+    boolean mayBeginReserved = path.anchor().isPresent() || path.isWithin(PUT_ASIDE);
+    if (text.indexOf("/" + HIDDEN_PREFIX, mayBeginReserved ? 1 : 0) >= 0) {
       throw invalid(text, "names that begin with " + HIDDEN_PREFIX + " are reserved");
     }
     // UTF-8 encoders turn an unpaired surrogate into '?', which names a different file.

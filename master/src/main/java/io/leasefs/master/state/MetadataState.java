@@ -100,7 +100,7 @@ public final class MetadataState extends StateView {
     cacheSessionApplier = new CacheSessionApplier(cacheSessions, history, identities, namespace);
     fileApplier = new FileApplier(namespace, chunks, chunkApplier, sessionApplier);
     restoreApplier = new RestoreApplier(namespace, chunks, sessions);
-    snapshotApplier = new SnapshotApplier(namespace, chunks);
+    snapshotApplier = new SnapshotApplier(namespace, chunks, mirrors());
     lockApplier = new SnapshotLockApplier(namespace, snapshotApplier);
     copyOnWrite = new CopyOnWriteApplier(namespace, chunks, sessions, chunkApplier);
     stripeApplier = new StripeApplier(namespace, chunks, sessions, stripes());
@@ -326,6 +326,9 @@ public final class MetadataState extends StateView {
     }
     if (call.onlyInTerm()) {
       SessionApplier.checkTerm(call.term(), entryTerm);
+    }
+    if (mirrors().isPromoting(call)) {
+      namespace.quotas().waiveForEntry();
     }
     return sessionApplier.once(call, forgotten, ordinal, body);
   }

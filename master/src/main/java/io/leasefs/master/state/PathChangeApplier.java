@@ -5,12 +5,14 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.Xattrs;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.EntryExchange;
 import io.leasefs.master.state.namespace.FileAccess;
@@ -57,6 +59,11 @@ final class PathChangeApplier {
   Inode mkdir(FilePath path, PathChange.Mkdir mkdir, ChangeContext in) {
     if (mkdir.parents() && namespace.findOrNull(path) instanceof Inode.Directory existing) {
       return existing;
+    }
+    if (path.equals(FilePath.PUT_ASIDE)
+        && namespace.has(Feature.MIRRORS)
+        && in.call().caller().map(Identity::isSuperuser).orElse(true)) {
+      return namespace.createPutAside(mkdir.mode(), in.user(), in.ids(namespace), in.wallMillis());
     }
     Namespace.Slot slot = namespace.slotFor(path, mkdir.parents());
     return namespace.createDirectory(

@@ -560,7 +560,7 @@ public abstract sealed class StateView permits MetadataState {
 
   /** Snapshots and copies. The result must not be kept beyond the read. */
   public SnapshotReads snapshots() {
-    return new SnapshotReads(namespace, chunks);
+    return new SnapshotReads(namespace, chunks, mirrors);
   }
 
   /** The mirrored directories. The table itself must not be kept beyond the read. */

@@ -185,6 +185,25 @@ class MirrorRolesTest {
   }
 
   @Test
+  void aMirrorEndsOnlyOnceItsFormerProcessCannotWrite() {
+    mirror.pair(Role.SOURCE, UNLEASED);
+    ChunkHandle chunk = world.create("/data/f", 3).last().orElseThrow().handle();
+    world.pass(SECOND);
+    world.server(world.chunk(chunk).lease().orElseThrow().server().name()).freeze();
+    mirror.take(DEMOTE);
+    other.admit(UNLEASED);
+
+    assertThat(world.refusal(other.attempt(new MirrorStep.End()))).isEqualTo(ErrorCode.TIMED_OUT);
+    world.pass(4 * SECOND);
+    other.take(new MirrorStep.End());
+
+    assertFenced(mirror.mkdir("/data/d"));
+    world.get(mirror.mkdir("/elsewhere"));
+    world.get(mirror.tryPair(DATA, Role.STANDBY, UNLEASED));
+    world.get(mirror.mkdir("/data/d"));
+  }
+
+  @Test
   void aNewStandbyIsWrittenOnlyAfterItsFormerWritersAreFenced() {
     mirror.pair(Role.SOURCE, UNLEASED);
     MasterApi.OpenFile open = world.create("/data/f", 3);

@@ -143,8 +143,8 @@ final class DetachPhase {
   }
 
   private CompletableFuture<Void> delete(FilePath path) {
-    return target
-        .delete(path)
+    return new Removal(transfer)
+        .remove(path)
         .thenAccept(existed -> transfer.counters().deleted.addAndGet(existed ? 1 : 0));
   }
 }

@@ -51,7 +51,10 @@ public final class MirrorApplier {
     MirrorEntry mirror = require(path);
     MirrorRules.checkCurrent(mirror, transition);
     if (transition.step() instanceof MirrorStep.End) {
-      mirrors.remove(mirror);
+      if (mirror.isDraining()) {
+        throw MirrorRules.draining(mirror);
+      }
+      mirrors.end(mirror);
       return new OperationResult.Counted(0);
     }
     MirrorEntry next = new MirrorRules(mirror, ordinal).after(transition.step(), operation.call());

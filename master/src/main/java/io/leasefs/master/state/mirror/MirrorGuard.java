@@ -70,6 +70,18 @@ public final class MirrorGuard {
         }
       }
     }
+    return refusalAfterEnd(touches, call);
+  }
+
+  /** A process that was fenced may not have noticed that its mirror has ended. */
+  private Optional<LeaseFsException> refusalAfterEnd(List<Touch> touches, ClientCall call) {
+    for (MirrorEntry ended : mirrors.ended()) {
+      if (ended.admission().hasFenced(call.id().client())
+          && mirrors.find(ended.directory()).filter(next -> isAdmitted(next, call)).isEmpty()
+          && touches.stream().anyMatch(touch -> mirrors.isChanged(ended, touch))) {
+        return Optional.of(MirrorRules.takenOver(ended.directory()));
+      }
+    }
     return Optional.empty();
   }
 

@@ -1,9 +1,11 @@
 package io.leasefs.master.state.mirror;
 
+import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.Touch;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.chunk.ChunkTable;
@@ -25,6 +27,9 @@ public final class MirrorTable {
   private final ChunkTable chunks;
   private final FileReads files;
   private List<MirrorEntry> entries = List.of();
+
+  /** The last records of the latest mirrors that were ended after they had fenced a process. */
+  private List<MirrorEntry> ended = List.of();
 
   public MirrorTable(Namespace namespace, ChunkTable chunks) {
     this.namespace = namespace;
@@ -54,6 +59,17 @@ public final class MirrorTable {
         .anyMatch(
             one ->
                 one.role().receives() && !one.progress().value().isEmpty() && isWithin(path, one));
+  }
+
+  /** Whether the caller is in the middle of promoting a standby. */
+  public boolean isPromoting(ClientCall call) {
+    for (MirrorEntry mirror : entries) {
+      if (mirror.role() == MirrorApi.Role.PROMOTING
+          && mirror.admission().admits(call.id().client(), call.user())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Whether the file has a name in the mirrored directory. */
@@ -115,16 +131,30 @@ public final class MirrorTable {
             .toList();
   }
 
-  void remove(MirrorEntry mirror) {
+  void end(MirrorEntry mirror) {
+    remove(mirror);
+    if (!mirror.admission().former().isEmpty()) {
+      ended =
+          Stream.concat(Stream.of(mirror), ended.stream()).limit(MirrorApi.MAX_MIRRORS).toList();
+    }
+  }
+
+  List<MirrorEntry> ended() {
+    return ended;
+  }
+
+  private void remove(MirrorEntry mirror) {
     entries = entries.stream().filter(one -> !one.directory().equals(mirror.directory())).toList();
   }
 
   public void capture(StateSnapshot snapshot) {
     snapshot.addList(entries, MirrorEntryCodec::write);
+    snapshot.addList(ended, MirrorEntryCodec::write);
   }
 
   public void read(StateSource source) {
     entries = List.copyOf(ChunkEntryCodec.readList(source, MirrorEntryCodec::read));
+    ended = List.copyOf(ChunkEntryCodec.readList(source, MirrorEntryCodec::read));
   }
 
   /** Throws if a mirrored directory has moved, or has lost the snapshot of its last round. */

@@ -536,6 +536,13 @@ public final class Namespace {
         make(slot, user, ids, wallMillis), slot.name(), mode, user, ids, wallMillis);
   }
 
+  /** Creates the only directory that has a reserved name. */
+  public Inode.Directory createPutAside(int mode, String user, LongSupplier ids, long wallMillis) {
+    Slot slot = slotFor(FilePath.PUT_ASIDE, false);
+    checkQuota(slot, 0);
+    return addDirectory(root, slot.name(), mode, user, ids, wallMillis);
+  }
+
   /** Checks adding an entry of this length. Callers of {@link #createFile} do this first. */
   public void checkQuota(Slot slot, long bytes) {
     quotas.checkAdd(slot.existing(), bytes, slot.missing().size() + 1L, null);
@@ -563,6 +570,9 @@ public final class Namespace {
 
   public Inode.File createFile(
       Slot slot, Create create, SessionId session, String user, LongSupplier ids, long wallMillis) {
+    if (slot.name().equals(FilePath.PUT_ASIDE.name()) && has(Feature.MIRRORS)) {
+      checkNotReserved(slot.name());
+    }
     Inode.Directory parent = make(slot, user, ids, wallMillis);
     InodeAttributes attributes = owned(InodeAttributes.ofFile(create), user, parent);
     Inode.File file = addFile(parent, ids.getAsLong(), slot.name(), attributes, wallMillis);

@@ -45,6 +45,7 @@ public final class Quotas {
   private final ChunkTable chunks;
   private final AllowanceTable allowances = new AllowanceTable();
   private boolean spendingAllowance;
+  private boolean waived;
 
   /** Null unless an entry is being applied, so that checks by readers change nothing. */
   private @Nullable List<ChunkHandle> toSeal;
@@ -64,7 +65,13 @@ public final class Quotas {
   public List<ChunkHandle> endEntry() {
     List<ChunkHandle> noted = toSeal == null ? List.of() : toSeal;
     toSeal = null;
+    waived = false;
     return noted;
+  }
+
+  /** Lets the entry that is being applied exceed every quota. */
+  public void waiveForEntry() {
+    waived = true;
   }
 
   public QuotaUsage usage(Inode.Directory directory) {
@@ -396,8 +403,8 @@ public final class Quotas {
     }
   }
 
-  private static boolean exceeds(long limit, long used, long added) {
-    return limit != Quota.UNLIMITED && added > 0 && used + added > limit;
+  private boolean exceeds(long limit, long used, long added) {
+    return !waived && limit != Quota.UNLIMITED && added > 0 && used + added > limit;
   }
 
   /** Notes the chunks that can grow in these subtrees, and returns the failure to throw. */

@@ -14,6 +14,7 @@ import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.namespace.Inode;
@@ -39,11 +40,20 @@ final class CopyRules {
   private final FilePath target;
   private final int targetBytes;
 
-  CopyRules(Namespace namespace, ChunkTable chunks, FileAccess access, CopyTree copy) {
+  /** False for a promotion, which no quota or limit may prevent. */
+  private final boolean limited;
+
+  CopyRules(
+      Namespace namespace,
+      ChunkTable chunks,
+      MirrorTable mirrors,
+      FileAccess access,
+      CopyTree copy) {
     this.namespace = namespace;
     this.chunks = chunks;
     this.access = access;
     this.copy = copy;
+    this.limited = !mirrors.isPromoting(copy.call());
     this.target = copy.target();
     this.targetBytes = Namespace.bytes(namespace.canonical(target).text()).length;
   }
@@ -69,7 +79,7 @@ final class CopyRules {
           copy.source(),
           inode.named(),
           inode instanceof Inode.Directory ? FileAccess.LIST : FileMode.READ);
-      if (inode.named() instanceof Inode.File file) {
+      if (limited && inode.named() instanceof Inode.File file) {
         checkSharers(file);
       }
     }
@@ -129,6 +139,13 @@ final class CopyRules {
           "is an ordinary entry; rename it before taking a snapshot");
     }
     var _ = namespace.slotFor(target, true);
+    if (limited) {
+      checkRoomForSnapshot(directory, holder);
+    }
+    return directory;
+  }
+
+  private void checkRoomForSnapshot(Inode.Directory directory, Inode.@Nullable Directory holder) {
     if (holder != null && holder.children.size() >= SnapshotApi.MAX_PER_DIRECTORY) {
       throw limit("a directory has at most " + SnapshotApi.MAX_PER_DIRECTORY + " snapshots");
     }
@@ -136,7 +153,6 @@ final class CopyRules {
       throw limit("a cluster has at most " + SnapshotApi.MAX_SNAPSHOTS + " snapshots");
     }
     namespace.quotas().checkSnapshot(directory);
-    return directory;
   }
 
   private Inode checkDue(Inode directory) {
@@ -208,7 +224,9 @@ final class CopyRules {
       namespace.writers().checkReplaceWithToken(target, existing.id, 0);
       namespace.quotas().checkRetain(namespace.requireEntry(target));
     }
-    checkQuota(parent, source, existing);
+    if (limited) {
+      checkQuota(parent, source, existing);
+    }
     return source;
   }
 

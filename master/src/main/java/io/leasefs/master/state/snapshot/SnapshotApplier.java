@@ -16,6 +16,7 @@ import io.leasefs.master.log.Operation.RenameSnapshot;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.InodeTree;
@@ -38,14 +39,16 @@ public final class SnapshotApplier {
 
   private final Namespace namespace;
   private final ChunkTable chunks;
+  private final MirrorTable mirrors;
   private final SnapshotTable snapshots;
   private final SnapshotReads reads;
 
-  public SnapshotApplier(Namespace namespace, ChunkTable chunks) {
+  public SnapshotApplier(Namespace namespace, ChunkTable chunks, MirrorTable mirrors) {
     this.namespace = namespace;
     this.chunks = chunks;
+    this.mirrors = mirrors;
     this.snapshots = namespace.snapshots();
-    this.reads = new SnapshotReads(namespace, chunks);
+    this.reads = new SnapshotReads(namespace, chunks, mirrors);
   }
 
   /** The inodes that one operation copies. */
@@ -188,7 +191,7 @@ public final class SnapshotApplier {
 
   /** Validates a snapshot that shares its entries. Only its root is an ordinary copy. */
   private Slice sharedRoot(CopyTree operation, FileAccess access, @Nullable TreeCopy begun) {
-    CopyRules rules = new CopyRules(namespace, chunks, access, operation);
+    CopyRules rules = new CopyRules(namespace, chunks, mirrors, access, operation);
     Inode source = settledSource(operation, rules, begun);
     rules.checkSharedEntries((Inode.Directory) source);
     return new Slice(source, begun == null ? List.of(source) : List.of(), true);
@@ -207,7 +210,7 @@ public final class SnapshotApplier {
 
   /** Selects and validates what the operation copies. */
   private Slice nextSlice(CopyTree operation, FileAccess access, @Nullable TreeCopy begun) {
-    CopyRules rules = new CopyRules(namespace, chunks, access, operation);
+    CopyRules rules = new CopyRules(namespace, chunks, mirrors, access, operation);
     Inode source = settledSource(operation, rules, begun);
     List<Inode> inodes = new ArrayList<>();
     Inode next =

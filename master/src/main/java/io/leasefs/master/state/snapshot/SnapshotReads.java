@@ -16,6 +16,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
@@ -34,10 +35,12 @@ import java.util.stream.Stream;
 public final class SnapshotReads {
   private final Namespace namespace;
   private final ChunkTable chunks;
+  private final MirrorTable mirrors;
 
-  public SnapshotReads(Namespace namespace, ChunkTable chunks) {
+  public SnapshotReads(Namespace namespace, ChunkTable chunks, MirrorTable mirrors) {
     this.namespace = namespace;
     this.chunks = chunks;
+    this.mirrors = mirrors;
   }
 
   /** See {@link SnapshotApi#listSnapshots}. */
@@ -142,7 +145,7 @@ public final class SnapshotReads {
 
   /** Throws if the log would reject the request for good; otherwise returns its source. */
   public FileId checkCopy(CopyTree copy, FileAccess access) {
-    return new FileId(new CopyRules(namespace, chunks, access, copy).checkRequest().id);
+    return new FileId(new CopyRules(namespace, chunks, mirrors, access, copy).checkRequest().id);
   }
 
   /** Whether a copy that has passed {@link #checkCopy} needs more than one log entry. */
