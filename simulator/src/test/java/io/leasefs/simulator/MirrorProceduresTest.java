@@ -511,7 +511,9 @@ class MirrorProceduresTest {
 
   @Test
   void endFencesATransferThatIsUnderWay() {
-    Program slow = service(OPTIONS.withBytesPerSecond(FILE_BYTES));
+    // It would learn of the end from its next report.
+    Program slow =
+        service(OPTIONS.withBytesPerSecond(FILE_BYTES).withRetryPause(Duration.ofMinutes(5)));
     startARoundOfEightFiles(slow);
 
     script.await(new Program(OPTIONS).dr.end());

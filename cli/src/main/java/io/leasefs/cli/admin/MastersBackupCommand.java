@@ -33,9 +33,10 @@ import picocli.CommandLine.Parameters;
           The backup has the namespace and the chunk table, but no file data.
           Restore it with 'leasefs master --data EMPTY_DIR --restore FILE'.
 
-          If a majority of the masters is lost for good, stop a surviving one and pass its data
-          directory to --from. The backup has all that this master had logged. Of several such
-          backups, restore the one with the highest term or, for equal terms, the highest entry.
+          If a majority of the masters is lost for good, you need no backup: a surviving master
+          can restore from its own log (docs/operating/restore.md). To restore on another host,
+          stop the survivor and pass its data directory to --from. Of several such backups,
+          restore the one with the highest term or, for equal terms, the highest entry.
 
           Examples:
             leasefs masters backup metadata.backup

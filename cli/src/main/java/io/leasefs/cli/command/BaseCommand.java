@@ -95,6 +95,11 @@ public abstract class BaseCommand implements Callable<Integer> {
 
   /** Adds the advice that depends on how the user chose the cluster. */
   protected LeaseFsException withClusterHint(LeaseFsException failure) {
+    if (failure.code() == ErrorCode.INVALID_PATH) {
+      return ClusterUris.contextHint(Objects.requireNonNull(spec).positionalParameters())
+          .map(failure::hinting)
+          .orElse(failure);
+    }
     return MasterRouter.isUnanswered(failure)
         ? settings().contextHint().map(failure::hinting).orElse(failure)
         : failure;

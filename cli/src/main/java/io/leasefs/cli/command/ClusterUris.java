@@ -4,6 +4,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Model.ArgSpec;
@@ -15,6 +16,7 @@ import picocli.CommandLine.Model.ArgSpec;
 final class ClusterUris {
   private static final Pattern URI = Pattern.compile("(?s)leasefs://([^/]*)(.*)");
   private static final Pattern WITH_PORT = Pattern.compile(".*:\\d+");
+  private static final Pattern IN_CONTEXT = Pattern.compile("(\\w[\\w.-]*):/(?!/).*");
   private static final int DEFAULT_PORT = 9800;
 
   /** Decides which values of an argument are paths in the cluster. */
@@ -26,6 +28,16 @@ final class ClusterUris {
 
   static boolean isUri(String argument) {
     return URI.matcher(argument).matches();
+  }
+
+  /** Advice for a path in the form that only {@code leasefs mirror} accepts, if there is one. */
+  static Optional<String> contextHint(List<? extends ArgSpec> arguments) {
+    return arguments.stream()
+        .flatMap(argument -> argument.originalStringValues().stream())
+        .map(IN_CONTEXT::matcher)
+        .filter(Matcher::matches)
+        .findFirst()
+        .map(it -> "paths begin with '/'; for a saved cluster, pass --context " + it.group(1));
   }
 
   static void resolve(List<ArgSpec> arguments, Selector selector, GlobalOptions options) {

@@ -7,7 +7,8 @@ import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.SnapshotApi;
-import io.leasefs.common.config.DurationText;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
 import java.time.Duration;
@@ -84,7 +85,13 @@ final class ScheduleCommands {
         Duration time =
             SnapshotLockCommand.confirmed(lock, "the schedule of " + path, this::confirm);
         client().snapshots().setLockedSchedule(directory, schedule, time);
-        answer += "; the schedule is locked for at least " + DurationText.print(time);
+        long leftMillis =
+            Tolerated.get(() -> client().snapshots().schedules(path), ErrorCode.PERMISSION).stream()
+                .flatMap(List::stream)
+                .filter(status -> status.directory().text().equals(path))
+                .mapToLong(SnapshotApi.ScheduleStatus::lockedMillis)
+                .sum();
+        answer += "; the schedule " + SnapshotLockCommand.outcome(time, leftMillis);
       }
       out().answer(Json.object("scheduled", path), Printable.of(answer));
       return ExitCode.DONE;

@@ -4,8 +4,12 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.config.DurationText;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.Tolerated;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -38,11 +42,24 @@ final class SnapshotLockCommand extends SnapshotCommand.OnSnapshot {
     String path = snapshotPath().text();
     Duration time = confirmed(duration, path, this::confirm);
     client().snapshots().lock(directory, name, time);
+    long leftMillis =
+        Tolerated.get(() -> client().snapshots().list(directory), ErrorCode.PERMISSION).stream()
+            .flatMap(List::stream)
+            .filter(snapshot -> snapshot.name().equals(name))
+            .mapToLong(SnapshotStatus::lockedMillis)
+            .sum();
     out()
         .answer(
             Json.object("locked", path),
-            Printable.of(path) + " is locked for at least " + DurationText.print(time));
+            Printable.of(path) + " " + outcome(time, leftMillis));
     return ExitCode.DONE;
+  }
+
+  /** Says how long something is locked, after a request for this time. */
+  static String outcome(Duration asked, long leftMillis) {
+    return leftMillis > asked.toMillis()
+        ? "stays locked for another " + cell(leftMillis) + ", because a lock cannot be shortened"
+        : "is locked for at least " + DurationText.print(asked);
   }
 
   /** Reads the duration of a lock, and has a long one confirmed. */

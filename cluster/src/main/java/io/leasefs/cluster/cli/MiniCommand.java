@@ -216,7 +216,7 @@ public final class MiniCommand extends BaseCommand {
                 "millis",
                 tookNanos / 1_000_000),
             String.format(
-                "cluster ready: %s (%s), %d chunkservers, in %s%n"
+                "cluster ready: %s (%s), %s, in %s%n"
                     + "context '%s' is in use: try 'leasefs status' in another terminal%n"
                     + "console: %s%n"
                     + "master metrics: %smetrics%n"
@@ -224,7 +224,7 @@ public final class MiniCommand extends BaseCommand {
                     + "stop it with Ctrl-C or 'leasefs mini stop'",
                 Quantities.count(masters, "master", "masters"),
                 Joiner.on(',').join(cluster.masterAddresses()),
-                cluster.chunkServers().size(),
+                Quantities.count(cluster.chunkServers().size(), "chunkserver", "chunkservers"),
                 cluster.folder(),
                 context,
                 String.join(" ", consoles),

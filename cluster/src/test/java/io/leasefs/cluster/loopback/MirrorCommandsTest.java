@@ -96,6 +96,8 @@ class MirrorCommandsTest {
         List.of("status /in", "verify /in /out", "switch /in /out", "promote /in", "end /in")) {
       run("mirror " + command).mustFail(3, "/in: is not mirrored");
     }
+    assertThat(run("ls dr:/in").mustBe(2).err()).contains("--context dr", "/in");
+    assertThat(run("mirror promote dr:/in").mustBe(3).err()).contains("mirror status dr:/'");
     run("stat /out").mustFail(3, "/out");
   }
 
@@ -126,7 +128,7 @@ class MirrorCommandsTest {
             .doesNotContain("context 'dr'", "context rm");
       }
     }
-    assertThat(run("mirror run dr:/absent /copy").mustBe(3).err()).contains("--context NAME ls");
+    assertThat(run("mirror run dr:/absent /copy").mustBe(3).err()).contains("dr:/absent: ", "--context NAME ls");
   }
 
   private void createWithFile(String directory) {

@@ -112,7 +112,9 @@ class SnapshotCommandsTest {
         .contains("at most 90d", "snapshot.max-lock");
     assertThat(object("snapshot ls /locked").get("lockedMillis").getAsLong()).isZero();
 
-    ok("snapshot lock /locked s --for 30d --yes");
+    assertThat(ok("snapshot lock /locked s --for 30d --yes").out()).contains("at least 30d");
+    assertThat(ok("snapshot lock /locked s --for 10m").out())
+        .contains("stays locked for another 30d, because a lock cannot be shortened");
     assertThat(ok("snapshot ls /locked").out()).contains("LOCKED", "30d");
     assertThat(run("snapshot rm /locked s").mustBe(ErrorCode.PERMISSION.exitCode()).err())
         .contains("is locked for another 30d", "hint: nobody can");

@@ -131,7 +131,8 @@ public final class ReplicaPlacer {
         ErrorCode.TOO_FEW_SERVERS,
         "a chunk needs at least "
             + least
-            + " chunkservers with room for it, and "
+            + (least == 1 ? " chunkserver" : " chunkservers")
+            + " with room for it, and "
             + found
             + " can be reached",
         "start more chunkservers");
