@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -36,16 +37,22 @@ public final class FuseSession implements KernelCache, AutoCloseable {
       new Semaphore((int) (Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_THREAD));
   private static final long KILLED_CHECK_MILLIS = 500;
   private static final long SURPLUS_CHECK_MILLIS = 5_000;
+  private static final Duration BLOCKED_CHECK = Duration.ofMillis(20);
   private static final long STOP_CHECK_MILLIS = 20;
   private static final long STOP_WAIT_SECONDS = 5;
   private static final int BUFFER_STRUCT_BYTES = 64;
   private static final int BUFFER_MEMORY = 16;
   private static final int HEADER_OPCODE = 4;
+  private static final int HEADER_THREAD = 32;
   private static final int HEADER_BYTES = 40;
   private static final int SETATTR_KILL_SUIDGID = 1 << 11;
+  private static final int OPCODE_FORGET = 2;
   private static final int OPCODE_SETATTR = 4;
+  private static final int OPCODE_RELEASE = 18;
   private static final int OPCODE_INIT = 26;
+  private static final int OPCODE_RELEASEDIR = 29;
   private static final int OPCODE_CREATE = 35;
+  private static final int OPCODE_BATCH_FORGET = 42;
   private static final int OPCODE_TMPFILE = 51;
   private static final int OPCODE_STATX = 52;
   private static final int OPCODE_UNKNOWN = 0x7fff;
@@ -59,6 +66,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
 
   private final Libfuse fuse;
   private final ThreadPolicy policy = new ThreadPolicy(SHARED_THREADS);
+  private final ReceiverGate gate = new ReceiverGate(BLOCKED_CHECK);
   private final RunningRequests running = new RunningRequests();
   private final Arena memory = Arena.ofShared();
   private final AtomicInteger references = new AtomicInteger(1);
@@ -330,9 +338,11 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   private void receive(long buffer) {
     NativeThread self = NativeThread.current();
     while (!stopping) {
+      gate.enter();
       receiving.add(self);
       int received = fuse.receive.callForInt(session, buffer);
       receiving.remove(self);
+      leaveGate(buffer, received > 0);
       if (received > 0) {
         policy.requestBegan();
         addThreadIfNeeded();
@@ -347,6 +357,19 @@ public final class FuseSession implements KernelCache, AutoCloseable {
     }
     policy.remove();
     ended.countDown();
+  }
+
+  private void leaveGate(long buffer, boolean hasRequest) {
+    if (!hasRequest) {
+      gate.received(0);
+      return;
+    }
+    long header = NativeMemory.getLong(buffer + BUFFER_MEMORY);
+    switch (NativeMemory.getInt(header + HEADER_OPCODE)) {
+      case OPCODE_FORGET, OPCODE_BATCH_FORGET, OPCODE_RELEASE, OPCODE_RELEASEDIR ->
+          gate.receivedCleanUp();
+      default -> gate.received(NativeMemory.getInt(header + HEADER_THREAD));
+    }
   }
 
   private void process(long buffer) {
