@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
@@ -16,6 +17,10 @@ import java.util.Optional;
 final class Libfuse {
   /** The library's name changed in version 3.17. */
   private static final List<String> NAMES = List.of("libfuse3.so.3", "libfuse3.so.4");
+
+  private static final MethodHandle REPLY_ATTRIBUTES =
+      Linker.nativeLinker()
+          .downcallHandle(FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG, ValueLayout.JAVA_DOUBLE));
 
   final NativeFunction newSession;
   final NativeFunction mount;
@@ -41,7 +46,7 @@ final class Libfuse {
   final NativeFunction replyXattrSize;
   final NativeFunction replyLock;
   final NativeFunction replyLseek;
-  private final MethodHandle replyAttributes;
+  private final MemorySegment replyAttributes;
 
   private Libfuse(SymbolLookup library) {
     newSession = new NativeFunction(library, "fuse_session_new", 4);
@@ -68,11 +73,7 @@ final class Libfuse {
     replyXattrSize = new NativeFunction(library, "fuse_reply_xattr", 2);
     replyLock = new NativeFunction(library, "fuse_reply_lock", 2);
     replyLseek = new NativeFunction(library, "fuse_reply_lseek", 2);
-    replyAttributes =
-        Linker.nativeLinker()
-            .downcallHandle(
-                library.findOrThrow("fuse_reply_attr"),
-                FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG, ValueLayout.JAVA_DOUBLE));
+    replyAttributes = library.findOrThrow("fuse_reply_attr");
   }
 
   /** Loads the library; empty if it is not installed. */
@@ -90,7 +91,7 @@ final class Libfuse {
 
   void replyAttributes(long request, long stat, double validSeconds) {
     try {
-      replyAttributes.invokeExact(request, stat, validSeconds);
+      REPLY_ATTRIBUTES.invokeExact(replyAttributes, request, stat, validSeconds);
     } catch (Throwable failure) {
       throw new IllegalStateException("native call failed", failure);
     }

@@ -2,10 +2,12 @@ package io.leasefs.fuse.kernel;
 
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import com.google.common.base.Preconditions;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SymbolLookup;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
@@ -23,19 +25,31 @@ final class NativeFunction {
     void call(long[] arguments);
   }
 
-  private final MethodHandle handle;
+  /** Both ABIs pass this many arguments in registers, where a function ignores those it lacks. */
+  private static final int MAX_ARITY = 6;
+
+  /**
+   * All functions share one constant handle. The JVM would generate and compile a class for each of
+   * their own.
+   */
+  private static final MethodHandle CALL =
+      Linker.nativeLinker().downcallHandle(FunctionDescriptor.of(JAVA_LONG, longs(MAX_ARITY)));
+
+  private final MemorySegment address;
+  private final int arity;
 
   NativeFunction(SymbolLookup library, String name, int arity) {
-    this.handle =
-        Linker.nativeLinker()
-            .downcallHandle(
-                library.findOrThrow(name), FunctionDescriptor.of(JAVA_LONG, longs(arity)))
-            .asSpreader(long[].class, arity);
+    Preconditions.checkArgument(arity <= MAX_ARITY, "%s has %s arguments", name, arity);
+    this.address = library.findOrThrow(name);
+    this.arity = arity;
   }
 
   long call(long... arguments) {
+    Preconditions.checkArgument(
+        arguments.length == arity, "%s arguments, not %s", arguments.length, arity);
+    long[] all = Arrays.copyOf(arguments, MAX_ARITY);
     try {
-      return (long) handle.invokeExact(arguments);
+      return (long) CALL.invokeExact(address, all[0], all[1], all[2], all[3], all[4], all[5]);
     } catch (Throwable failure) {
       throw new IllegalStateException("native call failed", failure);
     }
