@@ -38,7 +38,7 @@ public final class MasterSession {
   private final SessionCore core;
   private final ServerRecord record;
   private final IncarnationStore store;
-  private final Executor executor;
+  private final SessionQueue executor;
   private final Executor diskExecutor;
   private final Scheduler scheduler;
   private final Clock clock;
@@ -96,7 +96,7 @@ public final class MasterSession {
     this.core = core;
     this.record = record;
     this.store = store;
-    this.executor = executor;
+    this.executor = new SessionQueue(executor);
     this.diskExecutor = diskExecutor;
     this.scheduler = scheduler;
     this.clock = clock;
@@ -110,7 +110,12 @@ public final class MasterSession {
 
   /** Submits an event. May be called from any thread; does not block. */
   public void post(SessionEvent event) {
-    executor.execute(() -> step(event));
+    boolean deferred =
+        event instanceof SessionEvent.Told(HeartbeatUpdate.Created created)
+            && executor.tryDefer(() -> core.replicaCreated(created));
+    if (!deferred) {
+      executor.execute(() -> step(event));
+    }
   }
 
   /**

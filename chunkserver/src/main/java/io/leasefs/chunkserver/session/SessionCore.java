@@ -126,6 +126,11 @@ public final class SessionCore {
     return List.copyOf(actions);
   }
 
+  /** Adds a new replica to the next heartbeat. That takes no action, so it needs no step. */
+  void replicaCreated(HeartbeatUpdate.Created created) {
+    exchange.add(created, leases);
+  }
+
   private void dispatch(SessionEvent event, long now) {
     switch (event) {
       case SessionEvent.Start start -> start(start);
