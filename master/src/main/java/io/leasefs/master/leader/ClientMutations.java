@@ -340,7 +340,7 @@ final class ClientMutations {
       Operation.WriteFiles write, SmallFiles.Change change, OperationResult result) {
     Optional<SmallFiles.Content> content = change.content();
     if (content.isPresent()) {
-      chunkUpdates.announce(content.get().chunk());
+      chunkUpdates.announceRoutine(content.get().chunk());
     } else if (change instanceof PathChange.At at && result.isApplied()) {
       propagate(
           new Operation.ChangePath(write.call(), at.path(), at.change(), write.wallMillis()),
@@ -356,7 +356,11 @@ final class ClientMutations {
   }
 
   private void fileChanged(Operation operation, List<ChunkHandle> chunks) {
-    reconfigurator.sync(chunks.getLast());
+    if (operation instanceof Operation.ChangePath) {
+      reconfigurator.syncAfterPathChange(chunks.getLast());
+    } else {
+      reconfigurator.sync(chunks.getLast());
+    }
     closer.closeIfUnused(chunks.getLast());
     if (operation instanceof Operation.CloseFile close) {
       edits.fileChanged(close.file());

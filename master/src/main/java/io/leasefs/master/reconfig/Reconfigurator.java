@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Keeps the parts of this package in step with the log. It is level-triggered: {@link #sync} brings
@@ -193,6 +194,15 @@ public final class Reconfigurator {
 
   /** Called after a log entry has changed the chunk. */
   public void sync(ChunkHandle chunk) {
+    syncAndAnnounce(chunk, chunkUpdates::announce);
+  }
+
+  /** Like {@link #sync}, after the name or the attributes of the chunk's file have changed. */
+  public void syncAfterPathChange(ChunkHandle chunk) {
+    syncAndAnnounce(chunk, chunkUpdates::announceRoutine);
+  }
+
+  private void syncAndAnnounce(ChunkHandle chunk, Consumer<ChunkHandle> announce) {
     if (chunk.isHole()) {
       return;
     }
@@ -225,7 +235,7 @@ public final class Reconfigurator {
       requests.requestFence(entry);
     }
     waiters.chunkChanged(chunk);
-    chunkUpdates.announce(chunk);
+    announce.accept(chunk);
     requests.beginQueued();
   }
 

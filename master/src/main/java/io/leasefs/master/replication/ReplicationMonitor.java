@@ -88,6 +88,7 @@ public final class ReplicationMonitor {
   private ChunkSet awaitingAllReports = new ChunkSet();
 
   private boolean scheduled;
+  private int routineChanges;
   private CheckListener listener = (_, _, _) -> {};
 
   public ReplicationMonitor(
@@ -321,12 +322,16 @@ public final class ReplicationMonitor {
     }
   }
 
-  private void changed(ChunkHandle chunk) {
+  /** Routine changes wait for the next tick or event, unless they fill a slice. */
+  private void changed(ChunkHandle chunk, boolean urgent) {
     queue.add(chunk);
-    schedule();
+    if (urgent || ++routineChanges >= SLICE) {
+      schedule();
+    }
   }
 
   private void schedule() {
+    routineChanges = 0;
     if (!scheduled) {
       scheduled = true;
       tasks.after(BATCH_NANOS, this::work);
