@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.model.Loops;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -103,7 +104,8 @@ final class PackSet {
     unflushed.add(pack);
     List<PackEntry> entries = List.of();
     try {
-      entries = pack.append(records, buffer(records.stream().mapToInt(PackRecord::bytes).sum()));
+      entries =
+          pack.append(records, buffer(Math.toIntExact(Loops.sum(records, PackRecord::bytes))));
       if (force) {
         pack.forceRecords();
       }

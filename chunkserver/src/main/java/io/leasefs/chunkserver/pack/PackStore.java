@@ -3,6 +3,7 @@ package io.leasefs.chunkserver.pack;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Loops;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -32,7 +33,7 @@ public final class PackStore {
   private record Append(
       List<PackRecord> records, boolean force, CompletableFuture<List<PackEntry>> done) {
     long bytes() {
-      return records.stream().mapToLong(PackRecord::bytes).sum();
+      return Loops.sum(records, PackRecord::bytes);
     }
   }
 
@@ -254,7 +255,7 @@ public final class PackStore {
     group.forEach(append -> records.addAll(append.records()));
     List<PackEntry> entries;
     try {
-      entries = packs.append(records, group.stream().anyMatch(Append::force));
+      entries = packs.append(records, Loops.any(group, Append::force));
     } catch (IOException e) {
       group.forEach(append -> append.done().completeExceptionally(e));
       return;

@@ -32,6 +32,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
@@ -510,9 +511,8 @@ public final class ChunkStore {
    */
   public CompletableFuture<List<ReplicaReport>> storeWhole(List<WholeChunk> batch, boolean force)
       throws IOException {
-    List<PackRecord> records =
-        batch.stream().map(chunk -> chunk.toRecord(member(chunk.replica()))).toList();
-    List<ChunkHandle> handles = batch.stream().map(chunk -> chunk.spec().handle()).toList();
+    List<PackRecord> records = Loops.map(batch, chunk -> chunk.toRecord(member(chunk.replica())));
+    List<ChunkHandle> handles = Loops.map(batch, chunk -> chunk.spec().handle());
     reserve(handles);
     return packs
         .append(records, force)

@@ -146,7 +146,10 @@ public final class OpenFile {
 
   /** Empty if the master has the file's length and time. Call it before asking the master. */
   public synchronized Optional<Pending> pending() {
-    long end = unacknowledged.stream().mapToLong(Extent::end).max().orElse(0);
+    long end = 0;
+    for (Extent extent : unacknowledged) {
+      end = Math.max(end, extent.end());
+    }
     return writing ? Optional.of(new Pending(end, writtenMillis)) : Optional.empty();
   }
 

@@ -4,6 +4,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import com.google.common.primitives.Longs;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
 import java.util.Optional;
@@ -75,7 +76,7 @@ public final class Delegating {
 
     @Override
     public List<SmallFiles.Change> members() {
-      return steps.stream().map(Step::change).toList();
+      return Loops.map(steps, Step::change);
     }
   }
 

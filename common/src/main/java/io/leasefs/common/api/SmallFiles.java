@@ -15,6 +15,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -269,7 +270,9 @@ public final class SmallFiles {
 
     /** The changes, with each group replaced by its members. */
     public List<Change> members() {
-      return changes.stream().flatMap(change -> change.members().stream()).toList();
+      return changes.size() == 1
+          ? changes.get(0).members()
+          : changes.stream().flatMap(change -> change.members().stream()).toList();
     }
   }
 
@@ -342,7 +345,7 @@ public final class SmallFiles {
     for (Change change : batch.changes()) {
       if (change instanceof Delegating.Changes
           ? batch.changes().size() > 1
-          : change.members().stream().anyMatch(Delegating.Rewrite.class::isInstance)) {
+          : Loops.any(change.members(), Delegating.Rewrite.class::isInstance)) {
         throw invalid("a holder's changes need a batch of their own");
       }
     }
@@ -350,7 +353,7 @@ public final class SmallFiles {
     requireRange("released reservations", batch.released().size(), 0, MAX_BATCH);
     requireRange(
         "total path length of a batch",
-        batch.changes().stream().mapToLong(Change::pathChars).sum(),
+        Loops.sum(batch.changes(), Change::pathChars),
         0,
         MAX_BATCH_PATH_CHARS);
   }

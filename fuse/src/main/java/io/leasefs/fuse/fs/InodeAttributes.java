@@ -165,7 +165,8 @@ final class InodeAttributes {
       applied = lookups.status(inode);
       owner = owners.changeOf(applied, changes.uid(), changes.gid());
     }
-    Optional<Integer> mode = changes.mode().stream().boxed().findFirst();
+    Optional<Integer> mode =
+        changes.mode().isPresent() ? Optional.of(changes.mode().getAsInt()) : Optional.empty();
     if (mode.isPresent() && openFiles.isOpen(inode.id)) {
       // Programs that unpack files set the mode with which they have just created them.
       mode = mode.filter(wanted -> wanted != lookups.status(inode).mode());
@@ -173,7 +174,8 @@ final class InodeAttributes {
     // The mode goes first, so that the new owner's file never has the setuid bit.
     List<PathChange> steps = new ArrayList<>();
     if (mode.isPresent() || modified.isPresent() || changes.times().exceedsMillis()) {
-      Optional<Long> millis = modified.stream().boxed().findFirst();
+      Optional<Long> millis =
+          modified.isPresent() ? Optional.of(modified.getAsLong()) : Optional.empty();
       steps.add(new PathChange.SetAttributes(Optional.empty(), mode, millis));
     }
     if (changes.times().exceedsMillis()) {

@@ -156,7 +156,9 @@ final class Structs {
         intIf(bits & SET_UID, getInt(at + STAT_UID)),
         intIf(bits & SET_GID, getInt(at + STAT_GID)),
         longIf(bits & SET_SIZE, getLong(at + STAT_SIZE)),
-        modified.stream().mapToLong(Instant::toEpochMilli).findFirst(),
+        modified.isPresent()
+            ? OptionalLong.of(modified.get().toEpochMilli())
+            : OptionalLong.empty(),
         touch,
         new ExactTimes(accessed, modified));
   }

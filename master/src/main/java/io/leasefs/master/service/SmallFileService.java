@@ -17,6 +17,7 @@ import io.leasefs.common.api.SmallFiles.Succeeded;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Locality;
+import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.leader.ControlLoop;
@@ -74,7 +75,7 @@ final class SmallFileService {
         batch.members(),
         (leader, call) -> {
           SmallFiles.verify(batch);
-          if (batch.changes().stream().anyMatch(SmallFileService::needsChangeGroups)) {
+          if (Loops.any(batch.changes(), SmallFileService::needsChangeGroups)) {
             leader.features().require(Feature.CHANGE_GROUPS, call);
           }
           return new Operation.WriteFiles(
@@ -102,7 +103,7 @@ final class SmallFileService {
   }
 
   private List<Change> withDefaults(List<Change> all) {
-    return all.stream().map(this::withDefaults).toList();
+    return Loops.map(all, this::withDefaults);
   }
 
   private Change withDefaults(Change change) {
@@ -119,12 +120,11 @@ final class SmallFileService {
       case Delegating.Changes held ->
           new Delegating.Changes(
               held.session(),
-              held.steps().stream()
-                  .map(
-                      step ->
-                          new Delegating.Step(
-                              withDefaults(step.change()), step.wallMillis(), step.created()))
-                  .toList());
+              Loops.map(
+                  held.steps(),
+                  step ->
+                      new Delegating.Step(
+                          withDefaults(step.change()), step.wallMillis(), step.created())));
       case Close _, PathChange.At _, Delegating.Rewrite _ -> change;
     };
   }
@@ -143,7 +143,7 @@ final class SmallFileService {
     return new BatchResult(
         written.session(),
         written.openNumber(),
-        written.results().stream().map(result -> outcome(view, result)).toList());
+        Loops.map(written.results(), result -> outcome(view, result)));
   }
 
   private static Outcome outcome(StateView view, OperationResult result) {

@@ -14,6 +14,7 @@ import io.leasefs.common.api.SmallFiles.Reservation;
 import io.leasefs.common.api.SmallFiles.Target;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.ServerId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -271,7 +272,7 @@ final class ChunkUploader {
     /** Sends the batch to the first of these servers, which answers for all of them. */
     private void send(List<Target> route) {
       Target first = route.get(0);
-      List<ServerId> chain = route.stream().skip(1).map(Target::server).toList();
+      List<ServerId> chain = Loops.map(route.subList(1, route.size()), Target::server);
       call(
           first,
           server -> server.storeChunks(first.disk(), chunks, chain),

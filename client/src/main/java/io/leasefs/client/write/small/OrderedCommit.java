@@ -76,12 +76,12 @@ final class OrderedCommit {
     for (int i = 0; i < left.size() && !stored.get(i).isCompletedExceptionally(); i++) {
       steps.add(left.get(i).step.apply(stored.get(i).join().map(Stored::content)));
     }
-    List<HandleRange> ranges =
-        stored.stream()
-            .filter(one -> !one.isCompletedExceptionally())
-            .flatMap(one -> one.join().stream())
-            .map(Stored::range)
-            .toList();
+    List<HandleRange> ranges = new ArrayList<>();
+    for (CompletableFuture<Optional<Stored>> one : stored) {
+      if (!one.isCompletedExceptionally()) {
+        one.join().map(Stored::range).ifPresent(ranges::add);
+      }
+    }
     Consumer<LeaseFsException> fail =
         failure -> {
           ranges.forEach(range -> range.done(1));
