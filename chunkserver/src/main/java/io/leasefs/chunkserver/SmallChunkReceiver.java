@@ -18,6 +18,7 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.RewriteOrigins;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -35,12 +35,6 @@ import java.util.function.Supplier;
 final class SmallChunkReceiver {
   /** The memory used by a chunk in flight, in addition to its content. */
   private static final int OVERHEAD_BYTES = 1024;
-
-  /**
-   * This many batches per second are reported immediately, so that the replicas of a single new
-   * file are visible at once. The rest wait for the next heartbeat.
-   */
-  private static final int URGENT_BATCHES = 16;
 
   private final ReplicaTable table;
   private final VolumeSet volumes;
@@ -50,9 +44,7 @@ final class SmallChunkReceiver {
   private final Clock clock;
   private final Supplier<FeatureLevel> level;
 
-  // Guarded by this.
-  private long second;
-  private int batchesThisSecond;
+  private final EarlyReportPolicy earlyReports = new EarlyReportPolicy();
 
   SmallChunkReceiver(
       ReplicaTable table,
@@ -78,8 +70,7 @@ final class SmallChunkReceiver {
       return CompletableFuture.failedFuture(
           new LeaseFsException(ErrorCode.BUSY, "too many writes are in progress"));
     }
-    long bytes =
-        chunks.stream().mapToLong(chunk -> chunk.content().remaining() + OVERHEAD_BYTES).sum();
+    long bytes = Loops.sum(chunks, chunk -> chunk.content().remaining() + OVERHEAD_BYTES);
     budget.take(bytes);
     CompletableFuture<Void> answer = new CompletableFuture<>();
     var _ =
@@ -104,20 +95,17 @@ final class SmallChunkReceiver {
       List<ServerId> chain) {
     try {
       SmallFiles.verify(received);
-      List<SmallFiles.Chunk> chunks =
-          received.stream().map(chunk -> withWriter(chunk, caller)).toList();
+      List<SmallFiles.Chunk> chunks = Loops.map(received, chunk -> withWriter(chunk, caller));
       forwarder.verify(chain);
       ChunkStore volume = volumes.get(disk);
       if (volume.health().isNearlyFull() && volume.health().failure().isEmpty()) {
         throw new DiskFullException("disk " + disk + " is nearly full");
       }
       boolean force =
-          chunks.stream()
-              .anyMatch(chunk -> chunk.sync() || chunk.spec().durability() == Durability.SYNCED);
+          Loops.any(
+              chunks, chunk -> chunk.sync() || chunk.spec().durability() == Durability.SYNCED);
       CompletableFuture<Void> stored =
-          volume
-              .storeWhole(chunks.stream().map(this::admit).toList(), force)
-              .thenAccept(this::report);
+          volume.storeWhole(Loops.map(chunks, this::admit), force).thenAccept(this::report);
       return chain.isEmpty()
           ? stored
           : CompletableFuture.allOf(stored, forwarder.forward(chunks, chain));
@@ -141,7 +129,7 @@ final class SmallChunkReceiver {
   }
 
   private void report(List<ReplicaReport> reports) {
-    boolean urgent = isUrgent(TimeUnit.NANOSECONDS.toSeconds(clock.nanos()));
+    boolean urgent = earlyReports.reportsEarly(clock.nanos());
     for (int i = 0; i < reports.size(); i++) {
       // Changed is an urgent update, and the heartbeat that it triggers carries the others too.
       updates.accept(
@@ -149,14 +137,6 @@ final class SmallChunkReceiver {
               ? new HeartbeatUpdate.Changed(reports.get(i))
               : new HeartbeatUpdate.Created(reports.get(i)));
     }
-  }
-
-  private synchronized boolean isUrgent(long nowSeconds) {
-    if (nowSeconds != second) {
-      second = nowSeconds;
-      batchesThisSecond = 0;
-    }
-    return batchesThisSecond++ < URGENT_BATCHES;
   }
 
   private WholeChunk admit(SmallFiles.Chunk chunk) {
