@@ -29,6 +29,14 @@ final class RehearsalLoad {
   /** Unpacking is often the first use of a mount, so it gets further rounds of its own. */
   private static final Duration UNPACKING_LIMIT = Duration.ofSeconds(6);
 
+  /**
+   * The JVM starts to profile a method after about 200 calls. Fewer rounds than this would leave
+   * the code that runs once for each file untrained, so a busy machine gets more time for them.
+   */
+  private static final int NEEDED_UNPACKING_ROUNDS = 12;
+
+  private static final Duration NEEDED_UNPACKING_LIMIT = Duration.ofSeconds(20);
+
   private final LeaseFs files;
   private final LeaseFs mount;
   private final byte[] page = "data".repeat(PAGE / 4).getBytes(StandardCharsets.UTF_8);
@@ -39,7 +47,8 @@ final class RehearsalLoad {
     InternalAccess.delegate(mount, "rehearsal", false);
   }
 
-  static void run(String master) {
+  /** Returns how many files were unpacked within the time limit. */
+  static int run(String master) {
     LeaseFsConfig config = LeaseFsConfig.of(master);
     try (LeaseFs files = LeaseFs.connect(config);
         LeaseFs mount = LeaseFs.connect(config.withCache(new CacheOptions("rehearsal", 1_000)));
@@ -53,12 +62,23 @@ final class RehearsalLoad {
         load.overwrite(directory + "/log");
         programs.run(FILES_PER_ROUND);
       }
-      end = System.nanoTime() + UNPACKING_LIMIT.toNanos();
-      for (int round = 0; round < ROUNDS && System.nanoTime() - end < 0; round++) {
-        programs.run(UNPACKED_PER_ROUND);
-      }
+      int unpacked = unpack(programs);
       files.delete("/load", true, true);
+      return unpacked;
     }
+  }
+
+  private static int unpack(MountRehearsal programs) {
+    long begun = System.nanoTime();
+    int round = 0;
+    for (; round < ROUNDS && System.nanoTime() - begun < limitOf(round).toNanos(); round++) {
+      programs.run(UNPACKED_PER_ROUND);
+    }
+    return round * UNPACKED_PER_ROUND;
+  }
+
+  private static Duration limitOf(int round) {
+    return round < NEEDED_UNPACKING_ROUNDS ? NEEDED_UNPACKING_LIMIT : UNPACKING_LIMIT;
   }
 
   private void changeMetadata(String directory) {

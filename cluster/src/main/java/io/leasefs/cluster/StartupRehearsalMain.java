@@ -67,13 +67,16 @@ public final class StartupRehearsalMain {
         List<String> flags = new ArrayList<>(List.of("--name", "cs" + i, "--rack", "r" + i % 2));
         flags.addAll(List.of("--data", folder.resolve("cs" + i).toString(), "--listen", HOST));
         flags.addAll(List.of("--master", address));
+        if (i % 2 == 0) {
+          flags.add("--allow-faults"); // The requests of a mini-cluster pass through this code.
+        }
         running.add(ChunkServerMain.within(flags));
       }
       Commands commands = Commands.at(address);
       commands.run("wait", "--for", "nodes=" + CHUNK_SERVERS, "--timeout", "20s");
       commands.move();
       commands.handOver();
-      RehearsalLoad.run(address);
+      System.err.println("unpacked files: " + RehearsalLoad.run(address));
       System.out.println(address);
       System.out.flush();
       while (System.in.read() >= 0) {
