@@ -2,6 +2,7 @@ package io.leasefs.common.checksum;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.zip.CRC32C;
 
 /** The CRC32C of each piece of a payload, first piece first. Immutable. */
 public final class Checksums {
@@ -22,24 +23,24 @@ public final class Checksums {
   public static Checksums of(ByteBuffer payload, int pieceBytes) {
     int length = payload.remaining();
     int[] values = new int[(length + pieceBytes - 1) / pieceBytes];
-    for (int i = 0; i < values.length; i++) {
-      values[i] = Crc32c.of(piece(payload, i, pieceBytes));
+    ByteBuffer piece = payload.duplicate();
+    CRC32C crc = new CRC32C();
+    // Backwards, because a large payload has just been filled, and only its end is still in the
+    // CPU's cache. That also leaves its start there, which is sent next.
+    int end = payload.limit();
+    for (int i = values.length - 1; i >= 0; i--) {
+      int start = payload.position() + i * pieceBytes;
+      crc.reset();
+      crc.update(piece.limit(end).position(start));
+      values[i] = (int) crc.getValue();
+      end = start;
     }
     return owning(values);
   }
 
   /** Whether the payload has exactly these checksums. */
   public boolean match(ByteBuffer payload, int pieceBytes) {
-    int length = payload.remaining();
-    if (values.length != (length + pieceBytes - 1) / pieceBytes) {
-      return false;
-    }
-    for (int i = 0; i < values.length; i++) {
-      if (Crc32c.of(piece(payload, i, pieceBytes)) != values[i]) {
-        return false;
-      }
-    }
-    return true;
+    return equals(of(payload, pieceBytes));
   }
 
   /** Combines the piece checksums into the CRC32C of the whole payload, which has this length. */
@@ -52,13 +53,6 @@ public final class Checksums {
       left -= piece;
     }
     return crc;
-  }
-
-  private static ByteBuffer piece(ByteBuffer payload, int index, int pieceBytes) {
-    int from = payload.position() + index * pieceBytes;
-    ByteBuffer piece = payload.duplicate();
-    piece.limit(Math.min(payload.limit(), from + pieceBytes)).position(from);
-    return piece;
   }
 
   public int size() {

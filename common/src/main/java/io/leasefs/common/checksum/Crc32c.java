@@ -38,6 +38,9 @@ public final class Crc32c {
     if (lengthB < 0) {
       throw new IllegalArgumentException("negative length: " + lengthB);
     }
+    if (crcA == 0) {
+      return crcB; // Usually because A is empty.
+    }
     int shift = lengthB == PIECE ? PIECE_SHIFT : shift(lengthB);
     return multiply(shift, crcA) ^ crcB;
   }
@@ -48,7 +51,7 @@ public final class Crc32c {
     int k = 3;
     for (long n = bytes; n != 0; n >>>= 1, k++) {
       if ((n & 1) != 0) {
-        product = multiply(POWERS[k], product);
+        product = multiply(product, POWERS[k]);
       }
     }
     return product;

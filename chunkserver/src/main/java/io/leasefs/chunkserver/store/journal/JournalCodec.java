@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.zip.CRC32C;
 
 /**
  * The journal's format, version 1; all numbers big-endian, all checksums CRC32C.
@@ -299,9 +300,11 @@ public final class JournalCodec {
 
   /** Computes the checksum of a record's length and fields. */
   private static int checksum(ByteBuffer bytes, int start, int fieldsEnd) {
-    int length = Crc32c.of(bytes.duplicate().limit(start + 4).position(start));
-    int fields = Crc32c.of(bytes.duplicate().limit(fieldsEnd).position(start + PREFIX));
-    return Crc32c.combine(length, fields, fieldsEnd - start - PREFIX);
+    ByteBuffer part = bytes.duplicate();
+    CRC32C crc = new CRC32C();
+    crc.update(part.limit(start + 4).position(start));
+    crc.update(part.limit(fieldsEnd).position(start + PREFIX));
+    return (int) crc.getValue();
   }
 
   /**
