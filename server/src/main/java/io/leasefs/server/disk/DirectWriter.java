@@ -9,6 +9,8 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,8 +20,8 @@ import org.slf4j.LoggerFactory;
  * Writes to an open file with {@code O_DIRECT}, which saves allocating, filling and writing back
  * pages of the page cache. Linux keeps such writes coherent with cached reads and writes.
  *
- * <p>The flag belongs to a descriptor, so each write opens the file again. That costs far less than
- * a large write, and an idle file needs no second descriptor. Thread-safe.
+ * <p>The flag belongs to a descriptor, so the file is opened a second time. Only the few files that
+ * the process has written most recently keep that descriptor between writes. Thread-safe.
  */
 public final class DirectWriter {
   private static final Logger LOG = LoggerFactory.getLogger(DirectWriter.class);
@@ -28,6 +30,12 @@ public final class DirectWriter {
   private static final OpenOption DIRECT = directOption();
 
   private static final LongAdder WRITTEN_BYTES = new LongAdder();
+
+  /** These are among the descriptors that {@link DescriptorBudget} reserves. */
+  static final int MAX_KEPT = 16;
+
+  /** The descriptors that no write is using, oldest first. Guarded by itself. */
+  private static final SequencedMap<DirectWriter, FileChannel> KEPT = new LinkedHashMap<>();
 
   private final Path path;
 
@@ -56,26 +64,65 @@ public final class DirectWriter {
       return from;
     }
     long at = from;
-    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.WRITE, DIRECT)) {
-      if (!expected.equals(currentKey())) {
-        throw new IOException("the file was replaced");
+    FileChannel channel = takeKept();
+    try {
+      if (channel == null) {
+        channel = FileChannel.open(path, StandardOpenOption.WRITE, DIRECT);
+        if (!expected.equals(currentKey())) {
+          throw new IOException("the file was replaced");
+        }
       }
       int count = 1;
       while (count < sources.length && isAligned(sources[count])) {
         count++;
       }
-      // One gathering write gives the device all buffers at once.
-      channel.position(from);
-      for (int next = 0; next < count; next++) {
-        while (sources[next].hasRemaining()) {
-          at += channel.write(sources, next, count - next);
-        }
+      if (count == 1) {
+        at += channel.write(sources[0], from);
+      } else {
+        // One gathering write gives the device all buffers at once.
+        at += channel.position(from).write(sources, 0, count);
       }
+      channel = keep(channel);
     } catch (IOException | UnsupportedOperationException e) {
       disable(e);
+    } finally {
+      closeQuietly(channel);
     }
     WRITTEN_BYTES.add(at - from);
     return at;
+  }
+
+  /** Ends direct writes. A write that is still running closes its own descriptor. */
+  void close() {
+    fileKey = null;
+    closeQuietly(takeKept());
+  }
+
+  private @Nullable FileChannel takeKept() {
+    synchronized (KEPT) {
+      return KEPT.remove(this);
+    }
+  }
+
+  /** Returns the descriptor for which there is no room, if any. */
+  private @Nullable FileChannel keep(FileChannel channel) {
+    synchronized (KEPT) {
+      if (fileKey == null || KEPT.putIfAbsent(this, channel) != null) {
+        return channel;
+      }
+      return KEPT.size() > MAX_KEPT ? KEPT.pollFirstEntry().getValue() : null;
+    }
+  }
+
+  /** An error of the file is also reported by the fsync of its first descriptor. */
+  private static void closeQuietly(@Nullable FileChannel channel) {
+    try {
+      if (channel != null) {
+        channel.close();
+      }
+    } catch (IOException e) {
+      LOG.debug("cannot close a descriptor for direct writes reason=\"{}\"", e.toString());
+    }
   }
 
   /** Returns the bytes that this process has written with direct I/O. */

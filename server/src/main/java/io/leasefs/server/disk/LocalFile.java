@@ -172,6 +172,9 @@ final class LocalFile implements DiskFile {
 
   @Override
   public void close() throws IOException {
+    if (direct != null) {
+      direct.close();
+    }
     channel.close();
   }
 

@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.edge.DiskFile;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -98,6 +102,32 @@ class DirectWriterTest {
 
     assertThat(directory.resolve("f")).isEmptyFile();
     assertThat(directory.resolve("moved")).hasBinaryContent(bytes);
+  }
+
+  @Test
+  void fewFilesKeepASecondDescriptorAndClosingReleasesIt() throws IOException {
+    LocalDisk disk = new LocalDisk(directory, true);
+    List<DiskFile> files = new ArrayList<>();
+    for (int i = 0; i < 2 * DirectWriter.MAX_KEPT; i++) {
+      files.add(disk.open("f" + i, true));
+      files.getLast().writeUncached(all(randomBytes(PAGE, true)), 0);
+      files.getLast().writeUncached(all(randomBytes(PAGE, true)), PAGE);
+    }
+    assertThat(openDescriptors()).isEqualTo(files.size() + DirectWriter.MAX_KEPT);
+
+    for (DiskFile file : files) {
+      file.close();
+    }
+    assertThat(openDescriptors()).isZero();
+  }
+
+  private int openDescriptors() throws IOException {
+    String prefix = directory.toRealPath() + "/f";
+    int count = 0;
+    for (File descriptor : Objects.requireNonNull(new File("/proc/self/fd").listFiles())) {
+      count += descriptor.getCanonicalPath().startsWith(prefix) ? 1 : 0;
+    }
+    return count;
   }
 
   @Test
