@@ -1,6 +1,5 @@
 package io.leasefs.chunkserver.store.chunk;
 
-import com.google.common.collect.Lists;
 import io.leasefs.chunkserver.pipeline.PayloadReferences;
 import io.leasefs.chunkserver.replica.ReplicaAction.Append;
 import io.leasefs.chunkserver.replica.ReplicaAction.Compact;
@@ -42,6 +41,9 @@ public final class ActionQueue {
 
   private static final int MAX_BATCH = 512;
   private static final long MAX_BATCH_BYTES = 8 << 20;
+
+  /** A stream keeps its thread for this many batches in a row. */
+  private static final int BATCHES_PER_TURN = 8;
 
   /** The queue is full above this many payload bytes; see {@link #isFull}. */
   static final long FULL_BYTES = 64 << 20;
@@ -350,79 +352,94 @@ public final class ActionQueue {
     return action instanceof Append append ? append.mutation().payloadBytes() : 0;
   }
 
+  /** The tasks and actions that run together. */
+  private static final class Batch {
+    final List<Runnable> tasks = new ArrayList<>();
+    final List<Queued> queued = new ArrayList<>(2);
+    final List<DiskAction> actions = new ArrayList<>(2);
+    long bytes;
+    boolean streams;
+    boolean compacts;
+  }
+
   private void run() {
-    List<Runnable> tasks = new ArrayList<>();
-    List<Queued> batch = new ArrayList<>();
-    collect(tasks, batch);
-    boolean streams = false;
-    boolean compacts = false;
-    for (Queued next : batch) {
-      streams |= bytes(next.action()) >= ChunkFile.UNCACHED_PAYLOAD;
-      compacts |= next.action() instanceof Compact;
-    }
+    Batch batch = collect(new Batch());
     // Move to a thread that may block: a compaction's fsync or a direct write would stall the
     // network event loop.
-    Executor target =
-        streams ? fsyncs.writeBack.executorForStreams(blocking) : compacts ? blocking : executor;
-    if (target.equals(executor)) {
-      run(tasks, batch);
-    } else {
-      target.execute(
-          () -> {
-            collect(tasks, batch);
-            run(tasks, batch);
-          });
-    }
-  }
-
-  /** Adds what is queued, up to the limits of a batch. */
-  private synchronized void collect(List<Runnable> tasks, List<Queued> batch) {
-    tasks.addAll(mail);
-    mail.clear();
-    long bytes = 0;
-    for (Queued earlier : batch) {
-      bytes += bytes(earlier.action());
-    }
-    while (!actions.isEmpty() && batch.size() < MAX_BATCH && bytes < MAX_BATCH_BYTES) {
-      Queued next = actions.remove();
-      bytes += bytes(next.action());
-      batch.add(next);
-    }
-  }
-
-  private void run(List<Runnable> tasks, List<Queued> batch) {
-    try {
-      for (Runnable queuedTask : tasks) {
-        queuedTask.run();
-      }
-      if (state.isRunning() && !batch.isEmpty()) {
-        carryOut(batch);
-      }
-    } catch (IOException | RuntimeException e) {
-      state.fail(e);
-    }
-    for (Queued done : batch) {
-      if (done.action() instanceof Append append) {
-        done.payloads().release(append.mutation().payload());
-      }
-    }
-    boolean again;
-    synchronized (this) {
-      for (Queued done : batch) {
-        queuedBytes -= bytes(done.action());
-      }
-      again = !actions.isEmpty() || !mail.isEmpty();
-      scheduled = again;
-    }
-    if (again) {
+    Executor target = batch.streams ? streamExecutor() : batch.compacts ? blocking : executor;
+    if (!target.equals(executor)) {
+      target.execute(() -> runBlocking(collect(batch)));
+    } else if (runBatch(batch)) {
       executor.execute(this::run);
     }
   }
 
-  private void carryOut(List<Queued> batch) throws IOException {
+  private Executor streamExecutor() {
+    return fsyncs.writeBack.executorForStreams(blocking);
+  }
+
+  /** Also runs what arrives meanwhile, unless the disk is so slow that streams take turns. */
+  private void runBlocking(Batch first) {
+    boolean more = runBatch(first);
+    for (int i = 1; more && i < BATCHES_PER_TURN && streamExecutor().equals(blocking); i++) {
+      more = runBatch(collect(new Batch()));
+    }
+    if (more && hasLargeBacklog()) {
+      streamExecutor().execute(() -> runBlocking(collect(new Batch())));
+    } else if (more) {
+      executor.execute(this::run);
+    }
+  }
+
+  private synchronized boolean hasLargeBacklog() {
+    return queuedBytes >= ChunkFile.UNCACHED_PAYLOAD;
+  }
+
+  /** Adds what is queued, up to the limits of a batch. */
+  private synchronized Batch collect(Batch batch) {
+    while (!mail.isEmpty()) {
+      batch.tasks.add(mail.remove());
+    }
+    while (!actions.isEmpty() && batch.queued.size() < MAX_BATCH && batch.bytes < MAX_BATCH_BYTES) {
+      Queued next = actions.remove();
+      long bytes = bytes(next.action());
+      batch.queued.add(next);
+      batch.actions.add(next.action());
+      batch.bytes += bytes;
+      batch.streams |= bytes >= ChunkFile.UNCACHED_PAYLOAD;
+      batch.compacts |= next.action() instanceof Compact;
+    }
+    return batch;
+  }
+
+  /** Returns whether more is queued. If so, the caller must arrange for it to run. */
+  private boolean runBatch(Batch batch) {
+    try {
+      for (Runnable queuedTask : batch.tasks) {
+        queuedTask.run();
+      }
+      if (state.isRunning() && !batch.actions.isEmpty()) {
+        carryOut(batch.actions);
+      }
+    } catch (IOException | RuntimeException e) {
+      state.fail(e);
+    }
+    for (Queued done : batch.queued) {
+      if (done.action() instanceof Append append) {
+        done.payloads().release(append.mutation().payload());
+      }
+    }
+    synchronized (this) {
+      queuedBytes -= batch.bytes;
+      scheduled = !actions.isEmpty() || !mail.isEmpty();
+      return scheduled;
+    }
+  }
+
+  private void carryOut(List<DiskAction> batch) throws IOException {
     ByteBuffer scratch = scratchPool.take();
     try {
-      writer.write(Lists.transform(batch, Queued::action), scratch);
+      writer.write(batch, scratch);
     } finally {
       scratchPool.give(scratch);
     }
