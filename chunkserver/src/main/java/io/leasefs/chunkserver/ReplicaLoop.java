@@ -105,6 +105,7 @@ final class ReplicaLoop {
   private final ArrayDeque<AfterDisk> afterDisk = new ArrayDeque<>();
   private long lastDiskAction;
   private long lastDiskActionDone;
+  private long diskActionDoneAtWake;
   private boolean submitting;
   private boolean closed;
   private volatile ReplicaReport report;
@@ -458,7 +459,11 @@ final class ReplicaLoop {
     executor.execute(
         () -> {
           wakeAt = Long.MAX_VALUE;
-          if (lastDiskActionDone < lastDiskAction
+          // Asking the volume reads the device's statistics, which is needless while it works.
+          boolean advanced = lastDiskActionDone != diskActionDoneAtWake;
+          diskActionDoneAtWake = lastDiskActionDone;
+          if (!advanced
+              && lastDiskActionDone < lastDiskAction
               && volume.stalledNanos() > core.stallLimitNanos()) {
             step(new ReplicaEvent.DiskStalled());
           }
