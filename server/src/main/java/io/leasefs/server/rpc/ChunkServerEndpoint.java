@@ -4,6 +4,7 @@ import com.google.protobuf.MessageLite;
 import io.grpc.ServerServiceDefinition;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.FrameAnswer;
+import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -181,8 +182,13 @@ public final class ChunkServerEndpoint extends RpcService {
 
     PeerIntake(ServerStream<Envelope<PeerHeaderProto>, Envelope<PeerHeaderProto>> stream) {
       this.received = counter(stream);
-      this.messages = chunks.peer(answer -> stream.send(ChunkCodec.toProto(answer)), stream::end);
+      this.messages = chunks.peer(answer -> reply(stream, answer), stream::end);
       messages.onReady(stream::pull);
+    }
+
+    private synchronized void reply(
+        ServerStream<?, Envelope<PeerHeaderProto>> stream, PeerMessage answer) {
+      stream.send(codec.encode(answer));
     }
 
     @Override

@@ -75,14 +75,6 @@ public final class ChunkCodec {
 
   private ChunkCodec() {}
 
-  private static List<Integer> checksums(Checksums value) {
-    Integer[] values = new Integer[value.size()];
-    for (int i = 0; i < values.length; i++) {
-      values[i] = value.at(i);
-    }
-    return List.of(values);
-  }
-
   private static Checksums checksums(List<Integer> values) {
     int[] result = new int[values.size()];
     for (int i = 0; i < result.length; i++) {
@@ -109,8 +101,10 @@ public final class ChunkCodec {
             .setAfter(value.after())
             .setKind(MUTATION_KIND.toProto(value.kind()))
             .setOffset(value.offset())
-            .setSeals(value.seals())
-            .addAllChecksums(checksums(value.checksums()));
+            .setSeals(value.seals());
+    for (int i = 0; i < value.checksums().size(); i++) {
+      builder.addChecksums(value.checksums().at(i));
+    }
     value.birth().ifPresent(birth -> builder.setBirth(ProtoCodec.toProto(birth)));
     return new Envelope<>(builder.build(), value.payload());
   }
@@ -247,7 +241,11 @@ public final class ChunkCodec {
   }
 
   private static PartProto part(long offset, Checksums checksums) {
-    return PartProto.newBuilder().setOffset(offset).addAllChecksums(checksums(checksums)).build();
+    PartProto.Builder builder = PartProto.newBuilder().setOffset(offset);
+    for (int i = 0; i < checksums.size(); i++) {
+      builder.addChecksums(checksums.at(i));
+    }
+    return builder.build();
   }
 
   public static Envelope<ReadHeaderProto> toProto(ChunkApi.ReadPart value) {
@@ -363,7 +361,11 @@ public final class ChunkCodec {
   }
 
   static MutationProto toProto(Mutation value) {
-    return MutationProto.newBuilder()
+    MutationProto.Builder builder = MutationProto.newBuilder();
+    for (int i = 0; i < value.checksums().size(); i++) {
+      builder.addChecksums(value.checksums().at(i));
+    }
+    return builder
         .setVersion(value.version())
         .setSerial(value.serial())
         .setKind(MUTATION_KIND.toProto(value.kind()))
@@ -374,7 +376,6 @@ public final class ChunkCodec {
         .setFloor(value.floor())
         .setChunkLength(value.chunkLength())
         .setDetail(value.detail())
-        .addAllChecksums(checksums(value.checksums()))
         .setPayloadBytes(value.payloadBytes())
         .build();
   }
@@ -553,7 +554,7 @@ public final class ChunkCodec {
       case COMMITTED_ANSWER -> toModel(value.getCommittedAnswer());
       case PROMISE_QUERY -> toModel(value.getPromiseQuery());
       case PROMISE_ANSWER -> toModel(value.getPromiseAnswer());
-      case INTRODUCTION, MESSAGE_NOT_SET -> throw ClusterCodec.unknown("peer message");
+      case INTRODUCTION, CHAIN_SERIAL, MESSAGE_NOT_SET -> throw ClusterCodec.unknown("peer message");
     };
   }
 

@@ -1,6 +1,8 @@
 package io.leasefs.common.rpc.codec;
 
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.api.PeerMessage.ChainProgress;
+import io.leasefs.common.api.PeerMessage.MemberProgress;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Member;
 import io.leasefs.proto.v1.ForwardProto;
@@ -14,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * header describes its chunk and chain. That part is left out while it stays the same, once a reply
  * has shown that the receiver remembers it. Releases up to 0.5 do not.
  *
+ * <p>Likewise, an acknowledgement is only a serial number if the whole chain has reached that
+ * serial and nothing else has changed.
+ *
  * <p>One thread may encode while another decodes. Each must do so in the order of the stream.
  */
 public final class PeerStreamCodec {
@@ -22,8 +27,13 @@ public final class PeerStreamCodec {
   private volatile boolean peerRemembers;
   private @Nullable Route sent;
   private @Nullable Route received;
+  private @Nullable ChainProgress sentProgress;
+  private @Nullable ChainProgress receivedProgress;
 
   public Envelope<PeerHeaderProto> encode(PeerMessage message) {
+    if (message instanceof ChainProgress progress) {
+      return encodeProgress(progress);
+    }
     if (!(message instanceof PeerMessage.Forward forward)) {
       return ChunkCodec.toProto(message);
     }
@@ -42,13 +52,57 @@ public final class PeerStreamCodec {
         PeerHeaderProto.newBuilder().setForward(brief).build(), forward.mutation().payload());
   }
 
+  private Envelope<PeerHeaderProto> encodeProgress(ChainProgress progress) {
+    if (peerRemembers && sentProgress != null && onlyAdvances(sentProgress, progress)) {
+      long serial = progress.members().get(0).lastSerial();
+      return Envelope.of(PeerHeaderProto.newBuilder().setChainSerial(serial).build());
+    }
+    sentProgress = progress;
+    return ChunkCodec.toProto(progress);
+  }
+
+  private static boolean onlyAdvances(ChainProgress before, ChainProgress now) {
+    List<MemberProgress> members = now.members();
+    boolean same =
+        now.chunk().equals(before.chunk())
+            && now.version() == before.version()
+            && members.size() == before.members().size()
+            && !members.isEmpty();
+    for (int i = 0; same && i < members.size(); i++) {
+      MemberProgress member = members.get(i);
+      MemberProgress earlier = before.members().get(i);
+      same =
+          member.server().equals(earlier.server())
+              && member.health() == earlier.health()
+              && member.lastSerial() == members.get(0).lastSerial();
+    }
+    return same;
+  }
+
+  private ChainProgress advancedTo(long serial) {
+    ChainProgress before = receivedProgress;
+    if (before == null) {
+      throw new IllegalArgumentException("the first acknowledgement of a stream names no chunk");
+    }
+    MemberProgress[] members = new MemberProgress[before.members().size()];
+    for (int i = 0; i < members.length; i++) {
+      MemberProgress earlier = before.members().get(i);
+      members[i] = new MemberProgress(earlier.server(), serial, earlier.health());
+    }
+    return new ChainProgress(before.chunk(), before.version(), List.of(members));
+  }
+
   /** Decodes any message except an introduction. */
   public PeerMessage decode(Envelope<PeerHeaderProto> envelope) {
     PeerHeaderProto header = envelope.header();
+    if (header.hasChainSerial()) {
+      return advancedTo(header.getChainSerial());
+    }
     if (header.hasForward() && !header.getForward().hasSpec()) {
       if (received == null) {
         throw new IllegalArgumentException("the first mutation of a stream names no chunk");
       }
+      peerRemembers = true;
       return new PeerMessage.Forward(
           received.spec(),
           received.chain(),
@@ -58,8 +112,9 @@ public final class PeerStreamCodec {
     PeerMessage message = ChunkCodec.toModelMessage(envelope);
     if (message instanceof PeerMessage.Forward forward) {
       received = new Route(forward.spec(), forward.chain());
-    } else if (!peerRemembers && header.getChainProgress().getRemembersChain()) {
-      peerRemembers = true;
+    } else if (message instanceof ChainProgress progress) {
+      receivedProgress = progress;
+      peerRemembers = header.getChainProgress().getRemembersChain();
     }
     return message;
   }

@@ -18,7 +18,10 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.proto.v1.PeerHeaderProto;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
 
 class PeerStreamCodecTest {
@@ -58,6 +61,44 @@ class PeerStreamCodecTest {
     brief.getForwardBuilder().clearSpec().clearChain();
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new PeerStreamCodec().decode(Envelope.of(brief.build())));
+  }
+
+  @Test
+  void everyAcknowledgementArrivesUnchangedWhetherOrNotItIsShortened() {
+    Random random = new Random(1);
+    assertThat(forward(1, "a")).matches(PeerStreamCodecTest::isWhole);
+    assertThat(acknowledgeAtRandom(random)).as("shortened for a released sender").isZero();
+    assertThat(isWhole(forward(1, "a"))).isFalse();
+    assertThat(acknowledgeAtRandom(random)).isBetween(50, 950);
+  }
+
+  @Test
+  void aStreamCannotBeginWithAShortAcknowledgement() {
+    PeerHeaderProto brief = PeerHeaderProto.newBuilder().setChainSerial(1).build();
+    assertThatIllegalArgumentException().isThrownBy(() -> sender.decode(Envelope.of(brief)));
+  }
+
+  /** Sends 1,000 reports, each of whose fields sometimes differs. Counts the shortened ones. */
+  private int acknowledgeAtRandom(Random random) {
+    IntSupplier rarely = () -> random.nextInt(16) / 15;
+    int shortened = 0;
+    for (int i = 0; i < 1_000; i++) {
+      List<PeerMessage.MemberProgress> members = new ArrayList<>();
+      for (int member = rarely.getAsInt(); member < 2; member++) {
+        members.add(
+            new PeerMessage.MemberProgress(
+                new ServerId("s" + member + rarely.getAsInt()),
+                i % 5L + rarely.getAsInt(),
+                rarely.getAsInt() == 0 ? PeerMessage.Health.GOOD : PeerMessage.Health.DIVERGED));
+      }
+      PeerMessage progress =
+          new PeerMessage.ChainProgress(
+              new ChunkHandle(1L + rarely.getAsInt()), 1L + rarely.getAsInt(), members);
+      Envelope<PeerHeaderProto> sent = receiver.encode(progress);
+      assertThat(sender.decode(sent)).isEqualTo(progress);
+      shortened += sent.header().hasChainSerial() ? 1 : 0;
+    }
+    return shortened;
   }
 
   private static boolean isWhole(PeerHeaderProto header) {
