@@ -62,7 +62,6 @@ import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.server.events.EventLog;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -119,7 +118,7 @@ public final class ChunkServer implements ChunkApi {
       RandomSource random,
       PeerConnector peers,
       ClusterConnector masters,
-      Consumer<ByteBuffer> payloads) {}
+      PayloadReferences.Recycler payloads) {}
 
   /** How long {@link #stop} may take. After that, the leases are left to expire. */
   private static final long STOP_NANOS = 5_000_000_000L;
@@ -186,11 +185,11 @@ public final class ChunkServer implements ChunkApi {
     this.events = events;
     this.faults = faults;
     network = new FaultyNetwork(faults.orElseGet(Faults::new), edges.clock, edges.scheduler);
-    inboundFaults = new FaultyPeers(edges.peers, network, edges.payloads);
-    clientFaults = new FaultyClients(network, edges.payloads);
+    inboundFaults = new FaultyPeers(edges.peers, network, edges.payloads::recycle);
+    clientFaults = new FaultyClients(network, edges.payloads::recycle);
     frames = new FlightBudget(config.flightBytes());
     forwards = new FlightBudget(config.flightBytes());
-    payloads = new PayloadReferences(edges.payloads.andThen(_ -> clients.record()));
+    payloads = new PayloadReferences(edges.payloads, clients::record);
     ReplicaLoop.Context context =
         new ReplicaLoop.Context(
             config.name(),

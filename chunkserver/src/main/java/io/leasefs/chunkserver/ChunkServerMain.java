@@ -617,7 +617,7 @@ public final class ChunkServerMain {
             toPeers,
             host.clock(),
             threads.chunk()),
-        PayloadPool::release);
+        new PooledPayloads());
   }
 
   /** Opens the listeners, and returns the addresses to advertise. */

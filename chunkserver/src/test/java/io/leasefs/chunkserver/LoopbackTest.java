@@ -30,7 +30,6 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.channel.Channels;
-import io.leasefs.common.rpc.data.PayloadPool;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLog;
 import io.leasefs.server.rpc.ChunkServerEndpoint;
@@ -136,7 +135,7 @@ class LoopbackTest {
                 new SecureRandomSource(),
                 (peer, address) -> new RemoteChunkServer(peers, address, 5_000_000_000L),
                 address -> master,
-                PayloadPool::release),
+                new PooledPayloads()),
             new VolumeSet(List.of(store), new Random(1)::nextLong),
             ServerRecord.open(local),
             new EventLog(id, clock::nanos, clock::wallMillis, 1_000, event -> {}),

@@ -4,7 +4,6 @@ import java.nio.ByteBuffer;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -18,38 +17,59 @@ import java.util.stream.Stream;
 public final class PayloadReferences {
   private static final int STRIPES = 16;
 
-  private final Consumer<ByteBuffer> recycle;
+  /** Takes back the payloads that are no longer referenced. */
+  public interface Recycler {
+    void recycle(ByteBuffer payload);
+
+    /** If false, references to heap buffers need not be counted. */
+    default boolean reusesHeapBuffers() {
+      return true;
+    }
+  }
+
+  private final Recycler recycler;
+  private final boolean countsHeapBuffers;
+  private final Runnable onActivity;
 
   /** Each map is guarded by itself. */
   private final List<Map<ByteBuffer, Integer>> stripes =
       Stream.<Map<ByteBuffer, Integer>>generate(IdentityHashMap::new).limit(STRIPES).toList();
 
-  /**
-   * Creates the counter. {@code recycle} receives each adopted payload that is no longer
-   * referenced.
-   */
-  public PayloadReferences(Consumer<ByteBuffer> recycle) {
-    this.recycle = recycle;
+  public PayloadReferences(Recycler recycler) {
+    this(recycler, () -> {});
+  }
+
+  /** Creates a counter that also runs {@code onActivity} once for each received payload. */
+  public PayloadReferences(Recycler recycler, Runnable onActivity) {
+    this.recycler = recycler;
+    this.countsHeapBuffers = recycler.reusesHeapBuffers();
+    this.onActivity = onActivity;
   }
 
   /** Takes the first reference to a payload that has just been received. */
   public void adopt(ByteBuffer payload) {
-    if (payload.hasRemaining()) {
+    if (!payload.hasRemaining()) {
+      return;
+    }
+    if (isCounted(payload)) {
       Map<ByteBuffer, Integer> counts = stripe(payload);
       synchronized (counts) {
         counts.merge(payload, 1, Integer::sum);
       }
+    } else {
+      onActivity.run();
     }
   }
 
   /** Recycles a received payload that was not adopted. */
   public void discard(ByteBuffer payload) {
-    recycle.accept(payload);
+    recycler.recycle(payload);
+    onActivity.run();
   }
 
   /** Takes another reference. An existing one must be held throughout the call. */
   public void retain(ByteBuffer payload) {
-    if (payload.capacity() > 0) {
+    if (isCounted(payload)) {
       Map<ByteBuffer, Integer> counts = stripe(payload);
       synchronized (counts) {
         counts.computeIfPresent(payload, (_, count) -> count + 1);
@@ -59,9 +79,13 @@ public final class PayloadReferences {
 
   /** Gives up a reference taken by {@link #adopt} or {@link #retain}. */
   public void release(ByteBuffer payload) {
-    if (payload.capacity() > 0 && releaseWasLast(payload)) {
-      recycle.accept(payload);
+    if (isCounted(payload) && releaseWasLast(payload)) {
+      discard(payload);
     }
+  }
+
+  private boolean isCounted(ByteBuffer payload) {
+    return payload.capacity() > 0 && (countsHeapBuffers || !payload.hasArray());
   }
 
   private boolean releaseWasLast(ByteBuffer payload) {
