@@ -84,6 +84,7 @@ final class InboundStreams {
 
     // Guarded by the enclosing object.
     private final Set<FlightBudget> subscribed = new LinkedHashSet<>();
+    private int neededForLane = Lanes.CONTROL;
     private boolean closed;
 
     Inbound(Consumer<PeerMessage> answers, Consumer<String> broken) {
@@ -123,21 +124,25 @@ final class InboundStreams {
           return false;
         }
         streams.computeIfAbsent(sender, _ -> new LinkedHashSet<>()).addLast(this);
-        needed = budgetsOf(message);
-        for (FlightBudget budget : needed) {
-          if (subscribed.add(budget)) {
-            budget.onOpen(wake);
+        boolean hasPayload = PeerPayloads.of(message).hasRemaining();
+        int lane = hasPayload ? Math.max(1, Lanes.of(message, self)) : Lanes.CONTROL;
+        if (lane != neededForLane) {
+          neededForLane = lane;
+          needed = budgetsOf(lane);
+          for (FlightBudget budget : needed) {
+            if (subscribed.add(budget)) {
+              budget.onOpen(wake);
+            }
           }
         }
         return true;
       }
     }
 
-    private List<FlightBudget> budgetsOf(PeerMessage message) {
-      if (!PeerPayloads.of(message).hasRemaining()) {
+    private List<FlightBudget> budgetsOf(int lane) {
+      if (lane == Lanes.CONTROL) {
         return List.of();
       }
-      int lane = Lanes.of(message, self);
       return lane > 1 ? List.of(diskBudget, lanes.queued(lane - 1)) : List.of(diskBudget);
     }
 

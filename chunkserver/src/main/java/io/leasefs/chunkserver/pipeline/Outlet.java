@@ -39,16 +39,28 @@ final class Outlet {
     this.payloads = payloads;
   }
 
-  /** Queues a message. Returns false, and drops it, if the queue is closed or over its limit. */
+  /**
+   * Sends or queues a message. Returns false, and drops it, if the queue is closed or over its
+   * limit. The caller holds a reference to the payload.
+   */
   boolean put(PeerMessage message) {
+    boolean atOnce;
     synchronized (this) {
       if (closed || queuedBytes > maxQueuedBytes) {
         return false;
       }
-      payloads.retain(PeerPayloads.of(message));
-      queues.computeIfAbsent(message.chunk(), _ -> new ArrayDeque<>()).addLast(message);
-      queuedBytes += bytes(message);
-      budget.take(bytes(message));
+      atOnce = !sending && queues.isEmpty() && ready.getAsBoolean();
+      if (atOnce) {
+        sending = true;
+      } else {
+        payloads.retain(PeerPayloads.of(message));
+        queues.computeIfAbsent(message.chunk(), _ -> new ArrayDeque<>()).addLast(message);
+        queuedBytes += bytes(message);
+        budget.take(bytes(message));
+      }
+    }
+    if (atOnce) {
+      send(message);
     }
     drain();
     return true;
@@ -58,12 +70,19 @@ final class Outlet {
   void drain() {
     for (PeerMessage next = take(); next != null; next = take()) {
       try {
-        stream.accept(next);
+        send(next);
       } finally {
-        synchronized (this) {
-          sending = false;
-        }
         release(next);
+      }
+    }
+  }
+
+  private void send(PeerMessage message) {
+    try {
+      stream.accept(message);
+    } finally {
+      synchronized (this) {
+        sending = false;
       }
     }
   }

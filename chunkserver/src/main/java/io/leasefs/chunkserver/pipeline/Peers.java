@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,8 +63,8 @@ public final class Peers {
    */
   private final Map<ServerId, KnownAddress> directory = new TreeMap<>();
 
-  /** Incremented whenever an address changes. Guarded by this. */
-  private long addressVersion;
+  /** Incremented whenever an address changes, under this object's lock. */
+  private final AtomicLong addressVersion = new AtomicLong();
 
   /** The streams that this server opened. Guarded by this. */
   private final Map<ServerId, Outbound> outbound = new HashMap<>();
@@ -136,7 +137,7 @@ public final class Peers {
       }
       if (before == null || !before.address.equals(each.getValue())) {
         unreachableUntil.remove(each.getKey());
-        addressVersion++;
+        addressVersion.incrementAndGet();
       }
     }
   }
@@ -192,12 +193,12 @@ public final class Peers {
     Outbound stream;
     Outbound replaced = null;
     synchronized (this) {
-      ServerAddress address = addressOf(to);
       stream = outbound.get(to);
-      if (stream != null && (address == null || stream.address.equals(address))) {
+      if (stream != null && stream.hasCurrentAddress()) {
         stream.used = true;
         return stream;
       }
+      ServerAddress address = addressOf(to);
       Long until = unreachableUntil.get(to);
       if (closed || address == null || (until != null && clock.nanos() - until < 0)) {
         return null;
@@ -296,8 +297,9 @@ public final class Peers {
     private volatile boolean ended;
     private volatile boolean used;
 
-    /** Guarded by the enclosing object. */
+    // Guarded by the enclosing object.
     private int idleSeconds;
+    private long checkedAddressVersion = -1;
 
     private volatile @Nullable PeerMessage lastAnswer;
 
@@ -308,6 +310,14 @@ public final class Peers {
       this.watch =
           detector.watch(
               address, server, why -> brokenOutbound(this, StreamEnd.TIMEOUT.describe(why)));
+    }
+
+    boolean hasCurrentAddress() {
+      if (checkedAddressVersion != addressVersion.get() && !address.equals(addressOf(to))) {
+        return false;
+      }
+      checkedAddressVersion = addressVersion.get();
+      return true;
     }
 
     boolean put(PeerMessage message) {
@@ -370,6 +380,7 @@ public final class Peers {
     private final Set<ServerId> introduced = new HashSet<>();
 
     private long sentAddressVersion = -1;
+    private List<Member> lastChain = List.of();
 
     Lane(int number) {
       outlet =
@@ -389,9 +400,13 @@ public final class Peers {
 
     private void deliver(PeerMessage message) {
       ChunkApi.PeerStream open = Objects.requireNonNull(stream);
-      Map<ServerId, ServerAddress> unsent = unsentAddresses(chainOf(message));
-      if (!unsent.isEmpty()) {
-        open.introduce(self, unsent);
+      List<Member> chain = chainOf(message);
+      if (sentAddressVersion != addressVersion.get() || !Objects.equals(chain, lastChain)) {
+        lastChain = chain;
+        Map<ServerId, ServerAddress> unsent = unsentAddresses(chain);
+        if (!unsent.isEmpty()) {
+          open.introduce(self, unsent);
+        }
       }
       open.send(message);
     }
@@ -399,8 +414,8 @@ public final class Peers {
     private Map<ServerId, ServerAddress> unsentAddresses(List<Member> chain) {
       Map<ServerId, ServerAddress> unsent = new TreeMap<>();
       synchronized (Peers.this) {
-        if (sentAddressVersion != addressVersion) {
-          sentAddressVersion = addressVersion;
+        if (sentAddressVersion != addressVersion.get()) {
+          sentAddressVersion = addressVersion.get();
           introduced.clear();
           addIfUnsent(self, unsent);
         }

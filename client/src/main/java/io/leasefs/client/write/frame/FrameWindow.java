@@ -75,7 +75,8 @@ final class FrameWindow {
   }
 
   private boolean fits(Share share, Frame frame, long now) {
-    return share.unansweredBytes + frame.payload().remaining()
+    return share.unanswered.isEmpty()
+        || share.unansweredBytes + frame.payload().remaining()
             <= Math.max(MIN_BYTES, recentBytes(now)) / shares.size()
         || share.unanswered.stream().noneMatch(isCurrent);
   }

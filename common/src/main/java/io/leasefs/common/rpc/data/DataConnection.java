@@ -170,12 +170,33 @@ public final class DataConnection {
 
   /** Adds a packet to those that {@link #flush} sends. The payload may be reused at once. */
   public void send(PacketType type, byte[] header, ByteBuffer payload) {
-    addPacket(type, header.length, out -> out.write(header), payload);
+    if (!gatherWhole(type, header, payload)) {
+      addPacket(type, header.length, out -> out.write(header), payload);
+    }
+  }
+
+  /** Adds a small packet in few steps. Returns false if it does not fit. */
+  private synchronized boolean gatherWhole(PacketType type, byte[] header, ByteBuffer payload) {
+    int bytes = payload.remaining();
+    if (!sendable || bytes > gathered.remaining() - DataFormat.PREFIX_BYTES - header.length) {
+      return false;
+    }
+    ticksSinceSend = 0;
+    gathered.putInt(type.code << 24 | header.length).putInt(bytes).put(header);
+    if (bytes > 0) {
+      int at = gathered.position();
+      gathered.put(at, payload, payload.position(), bytes).position(at + bytes);
+    }
+    return true;
   }
 
   /** Adds a message without a payload. It is serialized in pieces, because it may be large. */
   public void sendMessage(MessageLite message) {
     int bytes = message.getSerializedSize();
+    if (bytes <= GATHER_BYTES) {
+      send(PacketType.MESSAGE, message.toByteArray());
+      return;
+    }
     Header header =
         out -> {
           CodedOutputStream coded =
