@@ -4,7 +4,9 @@ import io.leasefs.client.CacheOptions;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.fuse.fs.ClusterFileSystem;
 import io.leasefs.fuse.fs.LocalOwner;
 import io.leasefs.fuse.kernel.ErrnoException;
@@ -14,10 +16,12 @@ import io.leasefs.fuse.kernel.Operations;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Makes the requests that the kernel sends for common programs, to train the start-up caches. It
@@ -26,6 +30,7 @@ import java.util.OptionalLong;
 public final class MountRehearsal implements AutoCloseable {
   private static final int PAGE_BYTES = 4 << 10;
   private static final int READ_FILES = 4;
+  private static final int BURST_CALLS = 32;
   private static final long LOCK_OWNER = 1;
   private static final OptionalInt SAME = OptionalInt.empty();
   private static final Operations.Route PAGED = new Operations.Route(true, false);
@@ -63,6 +68,7 @@ public final class MountRehearsal implements AutoCloseable {
    * Unpacks a directory of small files, lists it, reads and renames some of them, and removes it.
    */
   public void run(int files) {
+    sendBurst();
     long directory = fs.makeDirectory(caller, Operations.ROOT, "tree", 0755).inode();
     for (int i = 0; i < files; i++) {
       unpack(directory, "file" + i);
@@ -72,6 +78,17 @@ public final class MountRehearsal implements AutoCloseable {
     names.stream().limit(READ_FILES).forEach(name -> read(directory, name));
     names.forEach(name -> remove(directory, name));
     remove(Operations.ROOT, "tree");
+  }
+
+  /**
+   * A burst moves the client's calls to the master's direct port. On a busy machine, the unpacking
+   * alone would be too slow for that.
+   */
+  private void sendBurst() {
+    MasterRouter router = InternalAccess.files(client).router();
+    CompletableFuture<?>[] calls = new CompletableFuture<?>[BURST_CALLS];
+    Arrays.setAll(calls, _ -> router.ask("stat", master -> master.stat(FilePath.ROOT)));
+    CompletableFuture.allOf(calls).join();
   }
 
   private void unpack(long directory, String name) {
