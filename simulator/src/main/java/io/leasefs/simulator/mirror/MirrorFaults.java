@@ -21,24 +21,29 @@ final class MirrorFaults {
     SUSPEND_MIRROR,
     /** Its messages to one server arrive late, perhaps after another mirror has taken over. */
     CLOG_MIRROR,
-    CUT_OFF_SITE
+    CUT_OFF_SITE,
+    /** The same, and the site's writers get no answers until its lease has run out. */
+    LOSE_ANSWERS
   }
 
   private final EventLoop loop;
   private final Sites sites;
   private final List<SimulatedWorld> worlds;
   private final List<MirrorProcess> processes;
+  private final Writers writers;
   private final Random random;
   private final long ttlNanos;
   private final List<String> injected = new ArrayList<>();
   private final Set<Runnable> reverts = new LinkedHashSet<>();
   private int maxFaults;
 
-  MirrorFaults(EventLoop loop, Sites sites, List<MirrorProcess> processes, Random random) {
+  MirrorFaults(
+      EventLoop loop, Sites sites, List<MirrorProcess> processes, Writers writers, Random random) {
     this.loop = loop;
     this.sites = sites;
     this.worlds = sites.both();
     this.processes = processes;
+    this.writers = writers;
     this.random = random;
     this.ttlNanos = worlds.getFirst().terms().ttlNanos();
   }
@@ -96,7 +101,19 @@ final class MirrorFaults {
       case SUSPEND_MIRROR -> forAWhile(host::suspend, host::thaw);
       case CLOG_MIRROR -> clog(process, site);
       case CUT_OFF_SITE -> forAWhile(() -> sites.cutOff(site), () -> sites.reconnect(site));
+      case LOSE_ANSWERS -> writers.hostIn(site).ifPresent(user -> loseAnswers(site, user));
     }
+  }
+
+  /** The writers then repeat requests that were applied while the lease was valid. */
+  private void loseAnswers(SimulatedWorld site, Host user) {
+    long nanos = random.nextLong(4 * ttlNanos, 7 * ttlNanos);
+    List<Host> servers = List.copyOf(site.hosts());
+    during(nanos + 2 * ttlNanos, () -> sites.cutOff(site), () -> sites.reconnect(site));
+    during(
+        nanos,
+        () -> servers.forEach(server -> site.network().clog(server, user)),
+        () -> servers.forEach(server -> site.network().unclog(server, user, false)));
   }
 
   private void clog(MirrorProcess process, SimulatedWorld site) {
@@ -107,11 +124,14 @@ final class MirrorFaults {
   }
 
   private void forAWhile(Runnable fault, Runnable undo) {
+    long nanos = random.nextLong(random.nextInt(3) == 0 ? 8 * ttlNanos : 2 * ttlNanos);
+    during(nanos > 7 * ttlNanos ? nanos + CLIENT_TIMEOUT_NANOS : nanos, fault, undo);
+  }
+
+  private void during(long nanos, Runnable fault, Runnable undo) {
     fault.run();
     reverts.add(undo);
-    long nanos = random.nextLong(random.nextInt(3) == 0 ? 8 * ttlNanos : 2 * ttlNanos);
-    loop.post(
-        nanos > 7 * ttlNanos ? nanos + CLIENT_TIMEOUT_NANOS : nanos, "undo", () -> revert(undo));
+    loop.post(nanos, "undo", () -> revert(undo));
   }
 
   private void revert(Runnable undo) {

@@ -73,7 +73,7 @@ public final class MirrorScenario {
     this.writes = new WriteRules(loop, rounds, own);
     this.writers = new Writers(loop, writes, random);
     this.operator = new MirrorOperator(loop, sites, plan, rounds, random);
-    this.faults = new MirrorFaults(loop, sites, operator.processes(), random);
+    this.faults = new MirrorFaults(loop, sites, operator.processes(), writers, random);
     this.inspector = sites.addSharedHost("inspector");
     second.masters().letProposalsStray(random);
     second.startAll();

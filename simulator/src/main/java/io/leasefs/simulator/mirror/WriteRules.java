@@ -8,7 +8,8 @@ import java.util.Optional;
 
 /**
  * Judges the writes that either site acknowledges. A reply can be late on the wire, so it is the
- * start of a write that must lie within the site's right to write.
+ * start of a write that must lie within the site's right to write. {@link LateSuccessRules} judges
+ * the time at which the reply is sent.
  */
 final class WriteRules {
   static final String EXCLUSIVE = "MIRROR.exclusive";
@@ -59,6 +60,21 @@ final class WriteRules {
     }
   }
 
+  /** Whether the side's site lease has run out, and no switch has saved its writes. */
+  boolean hasLostLease(MirroredDirectory side) {
+    List<Epoch> own = epochsOf(side);
+    if (own.isEmpty() || own.getLast().leaseNanos == 0 || !swarm.clocksInBound()) {
+      return false;
+    }
+    Epoch epoch = own.getLast();
+    if (epoch.endNanos != Epoch.NEVER) {
+      return epoch.promoted;
+    }
+    // A round that shortens the lease does not take back what heartbeats have already allowed.
+    return loop.now() > epoch.mirroredUntilNanos() + onSlowClock(epoch.leaseNanos)
+        && loop.now() > epoch.lastRoundCompletedNanos + onSlowClock(swarm.ttlNanos());
+  }
+
   /** Whether a promotion may have left the write behind, in a snapshot of the former source. */
   boolean mayBeLeftBehind(Write write) {
     List<Epoch> own = epochsOf(write.side);
@@ -84,12 +100,15 @@ final class WriteRules {
     if (startNanos > epoch.endNanos && (leased || !epoch.promoted)) {
       return Optional.of(EXCLUSIVE);
     }
-    // The lease is measured on the source's clocks, which may be slow.
-    long leaseEnd =
-        epoch.mirroredUntilNanos() + (long) (epoch.leaseNanos / (1 - swarm.driftPpm() / 1e6));
+    long leaseEnd = epoch.mirroredUntilNanos() + onSlowClock(epoch.leaseNanos);
     return leased && startNanos > Math.max(leaseEnd, epoch.lastRoundCompletedNanos)
         ? Optional.of(LAG)
         : Optional.empty();
+  }
+
+  /** The lease is measured on the source's clocks, which may be slow. */
+  private long onSlowClock(long nanos) {
+    return (long) (nanos / (1 - swarm.driftPpm() / 1e6));
   }
 
   private List<Epoch> epochsOf(MirroredDirectory side) {

@@ -10,8 +10,9 @@ import io.leasefs.simulator.workload.MarkWriter;
 import io.leasefs.simulator.workload.PlainClient;
 import io.leasefs.simulator.workload.TreeChurn;
 import io.leasefs.simulator.world.SimulatedWorld;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
@@ -24,7 +25,7 @@ final class Writers {
   private final EventLoop loop;
   private final WriteRules rules;
   private final Random random;
-  private final List<Runnable> kills = new ArrayList<>();
+  private final Map<SimulatedWorld, Host> hosts = new LinkedHashMap<>();
   private long lastMark;
 
   Writers(EventLoop loop, WriteRules rules, Random random) {
@@ -37,7 +38,8 @@ final class Writers {
     SimulatedWorld world = side.world();
     Host host = world.addClientHost("user");
     SimulatedProcess process = host.begin(this);
-    kills.add(() -> world.kill(host));
+    hosts.put(world, host);
+    new LateSuccessRules(loop, rules, side).watch(host);
     long ttl = world.terms().ttlNanos();
     for (int i = 0; i < CHURNERS; i++) {
       var churn =
@@ -58,7 +60,11 @@ final class Writers {
 
   /** Kills them, so that their files stay open. */
   void stop() {
-    kills.forEach(Runnable::run);
+    hosts.forEach(SimulatedWorld::kill);
+  }
+
+  Optional<Host> hostIn(SimulatedWorld site) {
+    return Optional.ofNullable(hosts.get(site));
   }
 
   private CompletableFuture<?> write(MirroredDirectory side, MarkWriter writer) {

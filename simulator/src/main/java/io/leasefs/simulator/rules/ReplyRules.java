@@ -11,10 +11,12 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
+import io.leasefs.simulator.runtime.Host;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +42,8 @@ public final class ReplyRules implements Checks.LogObserver {
   /** Clients from before a restore, whose last requests may still arrive. */
   private final Set<ClientId> outdated = new HashSet<>();
 
+  private final Map<Host, SuccessObserver> observers = new HashMap<>();
+
   ReplyRules(EventLoop loop, ClusterView cluster) {
     this.loop = loop;
     this.cluster = cluster;
@@ -61,6 +65,22 @@ public final class ReplyRules implements Checks.LogObserver {
       if (refused.containsKey(request)) {
         loop.violated("I9", operation + " is applied after the reply " + refused.get(request));
       }
+    }
+  }
+
+  public void observe(Host client, SuccessObserver observer) {
+    observers.put(client, observer);
+  }
+
+  public Optional<SuccessObserver> observerOf(Host client) {
+    return Optional.ofNullable(observers.get(client));
+  }
+
+  /** Called when a master answers a change with a success. */
+  public void succeeded(Host client, RequestId id) {
+    Applied change = applied.get(new Request(id));
+    if (change != null) {
+      observerOf(client).ifPresent(one -> one.changed(change.operation(), change.value()));
     }
   }
 

@@ -61,6 +61,8 @@ public enum Exemption {
   I9_LOST_OPENING("I9.lost-opening", 0.29),
   /** A refusal is not committed, and its chunk may have changed while the task was paused. */
   I9_PAUSED("I9.paused", 0.01),
+  /** A success was decided within the site lease, by a task that was then paused. */
+  MIRROR_PAUSED("MIRROR.paused", 0.01),
   /** An orphan replica stays, because not all members of its chunk are healthy. */
   I10_ORPHAN_KEPT("I10.orphan-kept", 0.01),
   /** A replica that was rebuilt from parity lacks earlier results and versions. */

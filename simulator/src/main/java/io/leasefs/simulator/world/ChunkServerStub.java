@@ -3,6 +3,7 @@ package io.leasefs.simulator.world;
 import io.leasefs.chunkserver.pipeline.PeerPayloads;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
@@ -16,6 +17,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.rules.MessageObserver;
 import io.leasefs.simulator.rules.ReadRules;
+import io.leasefs.simulator.rules.SuccessObserver;
 import io.leasefs.simulator.runtime.SimulatedNetwork;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import java.nio.ByteBuffer;
@@ -88,6 +90,9 @@ final class ChunkServerStub implements ChunkApi {
                               return;
                             }
                             watch.acknowledges(server, answer);
+                            if (answer.answer() instanceof FrameAnswer.Applied) {
+                              succeeds(observer -> observer.applied(answer.chunk()));
+                            }
                             line.up(
                                 answer.answer().getClass().getSimpleName(),
                                 () -> answers.accept(answer));
@@ -129,6 +134,10 @@ final class ChunkServerStub implements ChunkApi {
         stream.line().abort();
       }
     };
+  }
+
+  private void succeeds(Consumer<SuccessObserver> report) {
+    watch.replies().observerOf(from.host()).ifPresent(report);
   }
 
   /** A receiver has its own buffer. */
@@ -466,7 +475,11 @@ final class ChunkServerStub implements ChunkApi {
             ChunkApi.class,
             "sync",
             CALL_NANOS,
-            (ChunkApi chunks) -> chunks.sync(chunk, version, seal).thenApply(_ -> true))
+            (ChunkApi chunks) ->
+                chunks
+                    .sync(chunk, version, seal)
+                    .thenRun(() -> succeeds(observer -> observer.synced(chunk)))
+                    .thenApply(_ -> true))
         .thenAccept(_ -> {});
   }
 

@@ -102,6 +102,9 @@ final class MasterStub implements ClusterApi {
                                   if (!ProcessDied.caused(failure)) {
                                     watch.replies().replied(method.getName(), id, reply, failure);
                                   }
+                                  if (failure == null) {
+                                    watch.replies().succeeded(from.host(), id);
+                                  }
                                 });
                       }
                       return answer;

@@ -38,6 +38,7 @@ class MirrorRunTest {
             RoundRules.SNAPSHOTS,
             WriteRules.EXCLUSIVE,
             WriteRules.LAG,
+            LateSuccessRules.LATE,
             MirrorAudit.WRITES,
             MirrorScenario.PROGRESS);
 
