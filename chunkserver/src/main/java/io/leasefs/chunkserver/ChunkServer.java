@@ -148,6 +148,7 @@ public final class ChunkServer implements ChunkApi {
   private final FaultyPeers inboundFaults;
   private final FaultyClients clientFaults;
   private final MasterSession session;
+  private final Permits permits;
   private final ClientActivity clients = new ClientActivity();
   private final CopyThrottle throttle;
   private final ChunkCopier copier;
@@ -281,6 +282,7 @@ public final class ChunkServer implements ChunkApi {
             throttle::setRate,
             events);
     commands.reportTo(session);
+    permits = new Permits(edges.clock, session::permitEndNanos, session::leader, table::terms);
     DiskReaders readers = new DiskReaders(volumes.all(), READ_THREADS);
     BufferPool buffers = new BufferPool(ReadService.BUFFER_BYTES, READ_THREADS);
     reads = new ReadService(table, volumes, readers, buffers, OPEN_READS);
@@ -400,7 +402,7 @@ public final class ChunkServer implements ChunkApi {
   }
 
   private FrameStream openStream(Consumer<NamedAnswer> answers) {
-    return new ClientStream(table, frames, payloads, this::acceptsWrites, answers);
+    return new ClientStream(table, frames, payloads, permits, this::acceptsWrites, answers);
   }
 
   private boolean acceptsWrites() {
@@ -460,7 +462,7 @@ public final class ChunkServer implements ChunkApi {
 
   @Override
   public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return degraded.sync(chunk, seal, queries.sync(chunk, version, seal));
+    return permits.confirm(chunk, degraded.sync(chunk, seal, queries.sync(chunk, version, seal)));
   }
 
   @Override

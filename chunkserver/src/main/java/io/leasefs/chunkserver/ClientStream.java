@@ -4,6 +4,7 @@ import io.leasefs.chunkserver.pipeline.FlightBudget;
 import io.leasefs.chunkserver.pipeline.PayloadReferences;
 import io.leasefs.chunkserver.replica.ReplicaAction;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.ChunkApi.FrameStream;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.Frame;
@@ -49,6 +50,7 @@ final class ClientStream implements FrameStream {
   private final ReplicaTable table;
   private final FlightBudget budget;
   private final PayloadReferences payloads;
+  private final Permits permits;
   private final BooleanSupplier takesMutations;
   private final Consumer<NamedAnswer> answers;
 
@@ -73,11 +75,13 @@ final class ClientStream implements FrameStream {
       ReplicaTable table,
       FlightBudget budget,
       PayloadReferences payloads,
+      Permits permits,
       BooleanSupplier takesMutations,
       Consumer<NamedAnswer> answers) {
     this.table = table;
     this.budget = budget;
     this.payloads = payloads;
+    this.permits = permits;
     this.takesMutations = takesMutations;
     this.answers = answers;
   }
@@ -127,7 +131,7 @@ final class ClientStream implements FrameStream {
       settle(pending, refusal(ErrorCode.NOT_PRIMARY, "the chunk is not here any more"));
       return;
     }
-    long ticket = loop.admit(decision -> decided(pending, decision));
+    long ticket = loop.admit(decision -> decided(pending, loop, decision));
     pending.loop = loop;
     pending.ticket = ticket;
     boolean gone;
@@ -146,17 +150,34 @@ final class ClientStream implements FrameStream {
   }
 
   /** Runs on the chunk's executor. */
-  private void decided(Pending pending, ReplicaAction decision) {
+  private void decided(Pending pending, ReplicaLoop loop, ReplicaAction decision) {
     boolean mine;
     synchronized (this) {
       mine = awaitingReplica.remove(pending);
     }
     if (mine) {
-      settle(
+      settleIfPermitted(
           pending,
+          loop,
           decision instanceof ReplicaAction.Answer answer
               ? answer.answer()
               : refusal(ErrorCode.NOT_PRIMARY, "the chunk is not here any more"));
+    }
+  }
+
+  /**
+   * After NOT_PRIMARY, a client treats the outcome as unknown and repeats the frame, so it gets the
+   * stored result when the site lease is back. Runs on the chunk's executor.
+   */
+  private void settleIfPermitted(Pending pending, ReplicaLoop loop, FrameAnswer answer) {
+    if (answer instanceof FrameAnswer.Applied applied
+        && !permits.covers(loop.core(), applied.version())) {
+      permits.request(
+          Acknowledgement.of(pending.frame),
+          table.stripe(pending.frame.chunk()),
+          may -> settle(pending, may ? answer : refusal(ErrorCode.NOT_PRIMARY, Permits.REFUSAL)));
+    } else {
+      settle(pending, answer);
     }
   }
 

@@ -99,7 +99,8 @@ final class FakeMaster implements ClusterApi {
             terms.readingErrorNanos(),
             terms.guardNanos(),
             terms.stallNanos(),
-            List.of()));
+            List.of(),
+            false));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.leasefs.master;
 
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.ClusterApi.HeartbeatStream;
@@ -27,6 +28,7 @@ import io.leasefs.master.service.ClientService;
 import io.leasefs.master.service.IdentityService;
 import io.leasefs.master.service.KeySender;
 import io.leasefs.master.service.Layouts;
+import io.leasefs.master.service.PermitService;
 import io.leasefs.master.service.ReservationReplies;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlQueue;
@@ -133,6 +135,11 @@ public final class Master {
           @Override
           public CompletableFuture<Registration.Response> register(Registration.Request request) {
             return loop.register(request);
+          }
+
+          @Override
+          public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
+            return PermitService.permit(loop, acknowledgement);
           }
 
           @Override

@@ -1,6 +1,7 @@
 package io.leasefs.chunkserver.fault;
 
 import io.leasefs.chunkserver.session.ClusterConnector;
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
@@ -57,6 +58,11 @@ public final class FaultyMasters implements ClusterConnector {
                           faults.dropsFrom(Faults.MASTER)
                               ? network.unanswered(Faults.MASTER)
                               : CompletableFuture.completedFuture(response)));
+    }
+
+    @Override
+    public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
+      return call(() -> master.permit(acknowledgement));
     }
 
     @Override

@@ -21,7 +21,7 @@ import java.util.function.ToLongFunction;
  * accept or refuse. Expiry is measured from when the heartbeat was <em>sent</em>.
  *
  * <p><b>Threads.</b> All methods run on the session's executor, except that any thread may use
- * {@link #endNanos} and the returned {@link LeaseValidity} objects.
+ * {@link #endNanos}, {@link #permitEndNanos} and the returned {@link LeaseValidity} objects.
  */
 public final class HeldLeases {
   /** The number of send times kept. A response to an older heartbeat is dropped. */
@@ -32,6 +32,7 @@ public final class HeldLeases {
   private final ToLongFunction<ChunkHandle> promised;
 
   private volatile long end = Long.MIN_VALUE;
+  private volatile long permitEnd = Long.MAX_VALUE;
   private long highestTerm;
   private long answeredTerm;
   private long answeredNumber = -1;
@@ -190,6 +191,10 @@ public final class HeldLeases {
     if (sent != null && response.ttlNanos() > 0 && response.answersSequence() > incompleteThrough) {
       end = Math.max(end, terms.holderEnd(sent, response.ttlNanos()));
     }
+    if (sent != null) {
+      permitEnd =
+          response.permitNanos().map(nanos -> terms.holderEnd(sent, nanos)).orElse(Long.MAX_VALUE);
+    }
     List<Granted> granted = new ArrayList<>();
     response.grants().forEach(grant -> grant(grant, granted, over));
     return new Outcome(true, false, List.copyOf(granted), List.copyOf(over));
@@ -281,6 +286,11 @@ public final class HeldLeases {
     answeredNumber = -1;
   }
 
+  /** Takes back the permit for all files, until a response brings a new one. */
+  public void endPermit() {
+    permitEnd = Long.MIN_VALUE;
+  }
+
   // ---- queries -----------------------------------------------------------------------------
 
   /** The highest term in which a master has answered. */
@@ -291,6 +301,14 @@ public final class HeldLeases {
   /** When all leases expire, or {@code Long.MIN_VALUE} if there is no session. */
   public long endNanos() {
     return end;
+  }
+
+  /**
+   * Until when the site leases let this server acknowledge writes to all files, or {@code
+   * Long.MAX_VALUE} if the cluster has none.
+   */
+  public long permitEndNanos() {
+    return permitEnd;
   }
 
   /** Whether this lease is held and valid. */

@@ -783,6 +783,11 @@ public final class ReplicaCore {
     return primary != null && primary.leadsAt(now);
   }
 
+  /** Like {@link #leads}, for the lease of one version. */
+  public boolean leadsIn(long version, long now) {
+    return primary != null && primary.version() == version && primary.leadsAt(now);
+  }
+
   /**
    * Whether this replica is healthy and holds all acknowledged writes: up to the given seal if
    * there is one, and otherwise those of the given version.

@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.session;
 
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
@@ -30,6 +31,11 @@ public record KeyReceiver(ClusterApi master, TokenVerifier verifier) implements 
                   }
                 });
     return result;
+  }
+
+  @Override
+  public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
+    return master.permit(acknowledgement);
   }
 
   @Override

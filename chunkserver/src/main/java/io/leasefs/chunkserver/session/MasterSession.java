@@ -126,6 +126,11 @@ public final class MasterSession {
     return core.leaseEndNanos();
   }
 
+  /** See {@link SessionCore#permitEndNanos}. Thread-safe. */
+  public long permitEndNanos() {
+    return core.permitEndNanos();
+  }
+
   /** The leases that are valid now. Call on the session's executor, or while that is idle. */
   public List<Heartbeat.HeldLease> validLeases() {
     return core.validLeases(clock.nanos());

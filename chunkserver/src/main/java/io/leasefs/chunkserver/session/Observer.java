@@ -1,6 +1,7 @@
 package io.leasefs.chunkserver.session;
 
 import io.leasefs.chunkserver.pipeline.PeerConnector;
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
@@ -40,6 +41,11 @@ public final class Observer implements ClusterConnector {
     @Override
     public CompletableFuture<Registration.Response> register(Registration.Request request) {
       return master.register(request);
+    }
+
+    @Override
+    public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
+      return master.permit(acknowledgement);
     }
 
     @Override

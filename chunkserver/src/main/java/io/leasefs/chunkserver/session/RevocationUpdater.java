@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.session;
 
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
@@ -44,6 +45,11 @@ public final class RevocationUpdater {
         return hasList()
             ? master.register(request)
             : fetch(identities).thenCompose(_ -> master.register(request));
+      }
+
+      @Override
+      public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
+        return master.permit(acknowledgement);
       }
 
       @Override

@@ -217,10 +217,14 @@ public final class SessionCore {
     if (known == null) {
       // No promised versions are passed here, because each replica itself refuses a grant below the
       // version it has promised.
-      leases = new HeldLeases(self.clusterId(), terms, log.term(), chunk -> 0);
+      known = new HeldLeases(self.clusterId(), terms, log.term(), chunk -> 0);
     } else {
       known.newSession();
     }
+    if (response.needsPermits()) {
+      known.endPermit();
+    }
+    leases = known;
     actions.add(new SessionAction.Joined(self.clusterId(), session, terms));
     exchange.sessionStarted();
     connect();
@@ -516,6 +520,12 @@ public final class SessionCore {
   public long leaseEndNanos() {
     HeldLeases known = leases;
     return known == null ? Long.MIN_VALUE : known.endNanos();
+  }
+
+  /** See {@link HeldLeases#permitEndNanos}. Thread-safe. */
+  public long permitEndNanos() {
+    HeldLeases known = leases;
+    return known == null ? Long.MIN_VALUE : known.permitEndNanos();
   }
 
   /** The leases that are held and valid at this instant. */

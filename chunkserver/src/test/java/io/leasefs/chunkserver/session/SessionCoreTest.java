@@ -103,7 +103,8 @@ class SessionCoreTest {
         TERMS.readingErrorNanos(),
         TERMS.guardNanos(),
         TERMS.stallNanos(),
-        List.of());
+        List.of(),
+        false);
   }
 
   private void answer(Status status) {

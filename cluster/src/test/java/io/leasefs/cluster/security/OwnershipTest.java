@@ -86,7 +86,7 @@ class OwnershipTest {
   /** {@link RpcAccessTest} refuses these to users, and to servers that give another's name. */
   private static final String NOT_FOR_USERS =
       """
-      ChangeMirror ReportMirror TakeTicket
+      ChangeMirror ReportMirror TakeTicket PermitAcknowledgement
       SetQuota Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
       AcceptMixedFiles ClientLeases SetErasurePolicy ErasurePolicies Reconstruction FindReservation
       DeleteQuarantined CacheHolders Rebalance MoveLease AddMaster RemoveMaster TransferLeader

@@ -82,7 +82,7 @@ class RpcAccessTest {
       uacm IdentityService WhoAmI
       -acm IdentityService ListRevoked
       -a-m IdentityService SetRevoked
-      --c- ClusterService Register Heartbeat Reconstruction FindReservation
+      --c- ClusterService Register Heartbeat Reconstruction FindReservation PermitAcknowledgement
       uacm ChunkService Read Sync Probe StoreChunks
       ua-m ChunkService Mutate Inspect
       --c- ChunkService Peer Copy

@@ -37,6 +37,14 @@ public interface ClusterApi {
     return SmallFiles.unsupported();
   }
 
+  /**
+   * For how many nanoseconds from this call the site leases let the server send such a success. The
+   * answer is 0 if it must not.
+   */
+  default CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
+    return CompletableFuture.completedFuture(0L);
+  }
+
   /** The server's side of an open stream. */
   interface HeartbeatStream {
     /** Sends without blocking. The request is dropped if the stream is broken. */

@@ -381,6 +381,8 @@ public final class Heartbeat {
    * @param appliedOrdinal the position of the last applied log entry; 0 if not reported
    * @param sessionChanges replaces {@code deadWatermark} and {@code deadExceptions} if the server
    *     accepts it
+   * @param permitNanos how long the site leases let the server acknowledge writes to all files,
+   *     counted like {@code ttlNanos}; empty if there is no limit
    */
   public record Response(
       String clusterId,
@@ -403,7 +405,8 @@ public final class Heartbeat {
       Copies.Rate copyRate,
       FeatureLevel featureLevel,
       List<ProbeTarget> probeTargets,
-      Optional<SessionChanges> sessionChanges) {
+      Optional<SessionChanges> sessionChanges,
+      Optional<Long> permitNanos) {
     /** A response without changes of sessions. */
     public Response(
         String clusterId,
@@ -447,6 +450,7 @@ public final class Heartbeat {
           copyRate,
           featureLevel,
           probeTargets,
+          Optional.empty(),
           Optional.empty());
     }
 
@@ -552,7 +556,8 @@ public final class Heartbeat {
           copyRate,
           featureLevel,
           probeTargets,
-          sessionChanges);
+          sessionChanges,
+          permitNanos);
     }
   }
 

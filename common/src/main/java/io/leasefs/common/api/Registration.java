@@ -65,7 +65,11 @@ public final class Registration {
     }
   }
 
-  /** The new session and the cluster's lease parameters. */
+  /**
+   * The new session and the cluster's lease parameters.
+   *
+   * @param needsPermits whether a site lease limits which writes the server may acknowledge
+   */
   public record Response(
       String clusterId,
       int generation,
@@ -78,7 +82,8 @@ public final class Registration {
       long readingErrorNanos,
       long guardNanos,
       long stallNanos,
-      List<ChunkTokens.SigningKey> tokenKeys) {
+      List<ChunkTokens.SigningKey> tokenKeys,
+      boolean needsPermits) {
 
     public Response withTokenKeys(List<ChunkTokens.SigningKey> keys) {
       return new Response(
@@ -93,7 +98,8 @@ public final class Registration {
           readingErrorNanos,
           guardNanos,
           stallNanos,
-          keys);
+          keys,
+          needsPermits);
     }
   }
 }

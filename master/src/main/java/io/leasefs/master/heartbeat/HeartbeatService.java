@@ -502,7 +502,8 @@ public final class HeartbeatService {
             copyPolicy.rate(),
             metadata.read(StateView::featureLevel),
             probes.targets(server.id(), now),
-            ended.changes()));
+            ended.changes(),
+            fence.permitNanos()));
   }
 
   /** A server passes each notice to all its primaries, so it gets at most two per interval. */

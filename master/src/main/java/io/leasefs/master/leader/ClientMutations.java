@@ -125,7 +125,9 @@ final class ClientMutations {
       sessions.clientActive(id.client());
       leaderCheck.answer(
           result,
-          () -> replies.complete(result, known.get(), () -> operation.apply(call(id, caller))));
+          () ->
+              replies.complete(
+                  id.client(), result, known.get(), () -> operation.apply(call(id, caller))));
       return;
     }
     if (isOverloaded(id.client())) {
@@ -191,7 +193,9 @@ final class ClientMutations {
                   view -> ExpiredOpenings.blocking(made, committed.result(), caller, view));
           if (expired.isEmpty()) {
             Runnable reply =
-                () -> replies.complete(result, committed.result(), () -> made, committed.ordinal());
+                () ->
+                    replies.complete(
+                        id.client(), result, committed.result(), () -> made, committed.ordinal());
             seal(committed.toSeal(), () -> caches.allowances().reclaim(committed.result(), reply));
           } else {
             recover(expired, result, () -> mutate(id, caller, operation, result));
@@ -224,7 +228,14 @@ final class ClientMutations {
           if (committed.result().equals(rejected)) {
             result.completeExceptionally(refusal); // The stored result has no hint.
           } else {
-            result.complete(committed.result());
+            // An earlier attempt was logged first, and its operation can no longer be built.
+            replies.complete(
+                request.client,
+                result,
+                committed.result(),
+                () -> {
+                  throw refusal;
+                });
           }
         });
   }

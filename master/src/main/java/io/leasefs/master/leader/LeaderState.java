@@ -267,6 +267,7 @@ public final class LeaderState {
             replicas,
             reconfigurator,
             sessions,
+            sites,
             rollbackGuard::detect);
     heartbeats =
         new HeartbeatService(
@@ -308,7 +309,7 @@ public final class LeaderState {
             heap,
             chunkUpdates,
             writePauses,
-            new LateReplies(metadata, sites),
+            new LateReplies(sites),
             caches,
             reconfigurator,
             closer,

@@ -27,6 +27,7 @@ import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.Leadership;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
+import io.leasefs.master.term.SiteLeases;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.server.events.EventSink;
@@ -57,6 +58,7 @@ final class ServerRegistrar {
   private final ReplicaMap replicas;
   private final Reconfigurator reconfigurator;
   private final SessionMonitor sessions;
+  private final SiteLeases sites;
   private final Runnable detectRollback;
 
   ServerRegistrar(
@@ -74,6 +76,7 @@ final class ServerRegistrar {
       ReplicaMap replicas,
       Reconfigurator reconfigurator,
       SessionMonitor sessions,
+      SiteLeases sites,
       Runnable detectRollback) {
     this.settings = settings;
     this.clock = clock;
@@ -89,6 +92,7 @@ final class ServerRegistrar {
     this.replicas = replicas;
     this.reconfigurator = reconfigurator;
     this.sessions = sessions;
+    this.sites = sites;
     this.detectRollback = detectRollback;
   }
 
@@ -211,7 +215,8 @@ final class ServerRegistrar {
                   terms.readingErrorNanos(),
                   terms.guardNanos(),
                   terms.stallNanos(),
-                  List.of()));
+                  List.of(),
+                  sites.permitNanos().isPresent()));
         });
   }
 

@@ -16,6 +16,7 @@ import io.leasefs.master.term.TermTasks;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Keeps heartbeat responses from granting or renewing chunk leases in directories in which nobody
@@ -79,6 +80,11 @@ public final class ChunkLeaseFence {
     }
     toRevoke.addAll(forbidden);
     return forbidden.isEmpty();
+  }
+
+  /** The permit that a response carries; see {@link SiteLeases#permitNanos()}. */
+  public Optional<Long> permitNanos() {
+    return sites.permitNanos();
   }
 
   private static boolean isForbidden(

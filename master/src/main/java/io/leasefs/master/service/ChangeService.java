@@ -13,6 +13,7 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.FileEdits;
+import io.leasefs.master.leader.LateReplies;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
@@ -111,7 +112,7 @@ final class ChangeService {
       BiFunction<LeaderState, ClientCall, Operation> operation,
       BiFunction<StateView, Value, T> reply) {
     Set<ChunkHandle> open = new LinkedHashSet<>();
-    List<CompletableFuture<Boolean>> seals = new ArrayList<>();
+    List<CompletableFuture<?>> seals = new ArrayList<>();
     CompletableFuture<T> logged =
         loop.mutate(
             id,
@@ -126,15 +127,20 @@ final class ChangeService {
             },
             (leader, value) -> {
               open.forEach(chunk -> seals.add(sealIfDeleted(leader, chunk)));
+              if (!seals.stream().allMatch(CompletableFuture::isDone)) {
+                Runnable check = () -> LateReplies.checkAgain(leader.sites(), id.client(), changes);
+                seals.add(allOf(seals).thenRun(check));
+              }
               return leader.metadata().read(view -> reply.apply(view, value));
             });
     // A caller can withdraw a queued request only by cancelling the control loop's own future.
     return changes.stream().noneMatch(ChangeService::deletesPermanently)
         ? logged
-        : logged.thenCompose(
-            answer ->
-                CompletableFuture.allOf(seals.toArray(CompletableFuture<?>[]::new))
-                    .thenApply(_ -> answer));
+        : logged.thenCompose(answer -> allOf(seals).thenApply(_ -> answer));
+  }
+
+  private static CompletableFuture<Void> allOf(List<CompletableFuture<?>> futures) {
+    return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
   }
 
   private static boolean deletesPermanently(SmallFiles.Change change) {

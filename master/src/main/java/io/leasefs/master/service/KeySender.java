@@ -1,5 +1,6 @@
 package io.leasefs.master.service;
 
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
@@ -17,6 +18,11 @@ public record KeySender(ClusterApi master, TokenSigner signer) implements Cluste
   @Override
   public CompletableFuture<Registration.Response> register(Registration.Request request) {
     return master.register(request).thenApply(response -> response.withTokenKeys(signer.keys()));
+  }
+
+  @Override
+  public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
+    return master.permit(acknowledgement);
   }
 
   @Override

@@ -17,6 +17,9 @@ import java.util.Optional;
  * a change of leader neither ends a lease nor restarts the wait for one. Thread-safe.
  */
 public final class MirrorTimers {
+  /** How long the writers of a former source are expected to repeat their requests. */
+  private static final long RETRIES_NANOS = 600_000_000_000L;
+
   private final Clock clock;
   private final RandomSource random;
   private final LeaseTerms terms;
@@ -28,6 +31,9 @@ public final class MirrorTimers {
   /** When this master applied or loaded each lease, by the lease's ordinal. */
   private Map<Long, Long> learnedNanos = Map.of();
 
+  /** When this master learned that each former source is a standby. */
+  private volatile Map<MirrorEntry.Pairing, Long> demotedNanos = Map.of();
+
   public MirrorTimers(Clock clock, RandomSource random, LeaseTerms terms) {
     this.clock = clock;
     this.random = random;
@@ -37,9 +43,14 @@ public final class MirrorTimers {
   /** Must be called whenever the logged mirrors change, before any reader sees that. */
   public synchronized void update(StateView view) {
     Map<Long, Long> learned = new HashMap<>();
+    Map<MirrorEntry.Pairing, Long> demoted = new HashMap<>();
     for (MirrorEntry mirror : view.mirrors().all()) {
       learned.put(mirror.lease().ordinal(), learnedAt(mirror.lease()));
+      if (mirror.role().receives() && mirror.epoch() > 1) {
+        demoted.put(mirror.pairing(), demotedNanos.getOrDefault(mirror.pairing(), clock.nanos()));
+      }
     }
+    demotedNanos = demoted;
     learnedNanos = learned;
     mirrors = view.mirrors().all();
   }
@@ -64,6 +75,11 @@ public final class MirrorTimers {
   /** The time until a standby can be sure that the source's lease has ended. */
   synchronized long promisedNanos(SiteLease lease) {
     return Math.max(0, learnedAt(lease) + lease.grantorValidityNanos(terms) - clock.nanos());
+  }
+
+  boolean wasRecentlyDemoted(MirrorEntry mirror) {
+    Long since = demotedNanos.get(mirror.pairing());
+    return since != null && clock.nanos() - since < RETRIES_NANOS;
   }
 
   private long learnedAt(SiteLease lease) {

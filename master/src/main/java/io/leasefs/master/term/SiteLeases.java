@@ -1,5 +1,6 @@
 package io.leasefs.master.term;
 
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.Touch;
 import io.leasefs.common.edge.Clock;
@@ -11,11 +12,14 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.state.ChangeRules;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.mirror.MirrorEntry;
 import io.leasefs.master.state.mirror.MirrorGuard;
 import io.leasefs.master.state.mirror.SiteLease;
+import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -77,11 +81,75 @@ public final class SiteLeases implements ProposalGate {
     return clock.nanos() - term.startNanos() < TICKET_WAIT_NANOS ? Phase.UNKNOWN : Phase.ENDED;
   }
 
-  /** Whether this is a source whose standby may have been promoted by now. */
+  /**
+   * Whether the other side may have been promoted without this side's last writes. That remains so
+   * for a while after the source has become the standby, because their writers may still retry.
+   */
   public boolean hasEnded(MirrorEntry mirror) {
-    return !mirror.role().receives()
-        && mirror.lease().isInForce()
-        && timers.heldNanos(mirror.lease()).orElse(0L) <= 0;
+    return permitOf(mirror).filter(nanos -> nanos == 0).isPresent();
+  }
+
+  /** How long a chunkserver may acknowledge writes to all files; empty if there is no limit. */
+  public Optional<Long> permitNanos() {
+    return mirrors().stream().flatMap(one -> permitOf(one).stream()).min(Long::compare);
+  }
+
+  /** How long a chunkserver may send such a success; 0 if it must not. */
+  public long permitNanos(Acknowledgement acknowledgement) {
+    return mirrors().stream()
+        .filter(one -> metadata.read(view -> governs(view, one, acknowledgement)))
+        .flatMap(one -> permitOf(one).stream())
+        .reduce(renewalNanos, Math::min);
+  }
+
+  /** A permit is as short as a chunk lease, so that a site lease can be started or shortened. */
+  private Optional<Long> permitOf(MirrorEntry mirror) {
+    if (mirror.role().receives()) {
+      return Optional.of(0L).filter(_ -> mirror.wantsLease() && timers.wasRecentlyDemoted(mirror));
+    }
+    if (!mirror.lease().isInForce()) {
+      return Optional.of(renewalNanos).filter(_ -> mirror.wantsLease());
+    }
+    long held = timers.heldNanos(mirror.lease()).orElse(0L);
+    return Optional.of(Math.clamp(held, 0, renewalNanos));
+  }
+
+  private static boolean governs(StateView view, MirrorEntry mirror, Acknowledgement success) {
+    // Only the mirror has openings in a drained standby. Its syncs look like anyone else's.
+    boolean drained = mirror.role().receives() && !mirror.isDraining();
+    Acknowledgement.Writer writer = success.writer().orElse(null);
+    if (writer == null) {
+      return !drained
+          && view.chunkOrSpare(success.chunk())
+              .filter(chunk -> view.mirrors().contains(mirror, chunk.spec().file()))
+              .isPresent();
+    }
+    return mayHaveContained(view, mirror, writer.file()) && !(drained && hasOpening(view, writer));
+  }
+
+  private static boolean hasOpening(StateView view, Acknowledgement.Writer writer) {
+    return view.file(writer.file()).stream()
+        .flatMap(file -> file.openings().stream())
+        .anyMatch(opening -> opening.session().equals(writer.session()));
+  }
+
+  /** In a former source, the mirror deletes the files that the promoted site lacks. */
+  private static boolean mayHaveContained(StateView view, MirrorEntry mirror, FileId file) {
+    return view.mirrors().contains(mirror, file)
+        || (mirror.role().receives()
+            && view.file(file).filter(one -> one.place() == FileEntry.Place.VISIBLE).isEmpty());
+  }
+
+  /** Whether an applied change may have been in the directory, even if it was undone since. */
+  public boolean mayHaveChanged(MirrorEntry mirror, Touch touch) {
+    return metadata.read(
+        view ->
+            switch (touch) {
+              case Touch.Limits _ -> false;
+              case Touch.OfFile it -> mayHaveContained(view, mirror, it.file());
+              case Touch.OfPath it ->
+                  it.path().isWithin(mirror.directory()) || view.mirrors().wasChanged(mirror, it);
+            });
   }
 
   public boolean isWritable(MirrorEntry mirror) {

@@ -15,12 +15,14 @@ import io.leasefs.common.api.MirrorApi.Role;
 import io.leasefs.common.api.MirrorApi.Settings;
 import io.leasefs.common.api.MirrorApi.Ticket;
 import io.leasefs.common.api.MirrorStep;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Both sides of a site lease of 60 s, with chunk leases of 10 s. */
@@ -85,6 +87,39 @@ class SiteLeaseScenariosTest {
 
     mirror.grant(mirror.tickets(), 0);
     world.get(world.client.mkdir(inside, late, false, 0755));
+  }
+
+  @Test
+  void aFormerSourceAcknowledgesRetriesOnlyToItsMirror() {
+    beginSource();
+    RequestId lost = user.request();
+    world.get(world.client.mkdir(lost, DATA.child("lost"), false, 0755));
+    world.pass(MAX_LAG);
+    mirror.take(new MirrorStep.Demote(2, Optional.of(ROUND), Progress.NONE));
+
+    assertThat(world.refusal(world.client.mkdir(lost, DATA.child("lost"), false, 0755)))
+        .isEqualTo(ErrorCode.OUTCOME_UNKNOWN);
+    world.get(user.mkdir("/data"));
+    RequestId own = mirror.request();
+    world.get(world.client.mkdir(own, DATA.child("copied"), false, 0755));
+    world.get(world.client.mkdir(own, DATA.child("copied"), false, 0755));
+  }
+
+  @Test
+  void aDeletionThatWaitsForASealUntilAfterTheLeaseIsNotAcknowledged() {
+    beginSource();
+    world.create("/data/f", 3);
+    world.log.loseQuorum();
+    world.log.alone = true;
+    var deletion = user.change("/data/f", new PathChange.Delete(true, true, false));
+    world.settle();
+    world.log.commitNext();
+    world.settle();
+    assertThat(world.state.exists(DATA.child("f"))).isFalse();
+    assertThat(deletion).isNotDone();
+
+    world.stall(MAX_LAG);
+    assertThat(world.refusal(deletion)).isEqualTo(ErrorCode.OUTCOME_UNKNOWN);
   }
 
   @Test

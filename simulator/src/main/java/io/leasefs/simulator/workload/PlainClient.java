@@ -3,6 +3,7 @@ package io.leasefs.simulator.workload;
 import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.write.append.AsyncAppender;
+import io.leasefs.client.write.frame.FileSync;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FilePath;
@@ -64,6 +65,13 @@ public final class PlainClient {
 
   public CompletableFuture<FileStatus> stat(FilePath path) {
     return stack.router.ask("stat " + path, master -> master.stat(path));
+  }
+
+  /** Has the file's replicas forced to disk. */
+  public CompletableFuture<Void> sync(FilePath path) {
+    return stat(path)
+        .thenApply(file -> new FileSync(stack.edges, stack.router, ClientStack.TIMEOUT_NANOS, file))
+        .thenCompose(sync -> sync.sync(Optional.empty()));
   }
 
   public CompletableFuture<ByteBuffer> read(FilePath path) {

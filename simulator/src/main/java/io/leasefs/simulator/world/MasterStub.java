@@ -1,5 +1,6 @@
 package io.leasefs.simulator.world;
 
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Erasure;
@@ -148,6 +149,17 @@ final class MasterStub implements ClusterApi {
     Set<ChunkHandle> both = new HashSet<>(one);
     both.addAll(other);
     return both;
+  }
+
+  @Override
+  public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
+    return network.call(
+        from,
+        address,
+        Services.class,
+        "permit",
+        CALL_NANOS,
+        (Services services) -> services.chunkservers().permit(acknowledgement));
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.leasefs.common.rpc.codec;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
@@ -11,6 +12,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -30,6 +32,7 @@ import io.leasefs.proto.v1.HeldLeasesProto;
 import io.leasefs.proto.v1.LeaseNameProto;
 import io.leasefs.proto.v1.MemberFailureProto;
 import io.leasefs.proto.v1.MendCommandProto;
+import io.leasefs.proto.v1.PermitAcknowledgementRequest;
 import io.leasefs.proto.v1.ProbeTargetProto;
 import io.leasefs.proto.v1.RecoverCommandProto;
 import io.leasefs.proto.v1.RegisterRequest;
@@ -103,6 +106,7 @@ public final class ClusterCodec {
         .setReadingErrorNanos(value.readingErrorNanos())
         .setGuardNanos(value.guardNanos())
         .setStallNanos(value.stallNanos())
+        .setNeedsPermits(value.needsPermits())
         .addAllTokenKeys(each(value.tokenKeys(), TokenCodec::toProto))
         .build();
   }
@@ -120,7 +124,27 @@ public final class ClusterCodec {
         value.getReadingErrorNanos(),
         value.getGuardNanos(),
         value.getStallNanos(),
-        each(value.getTokenKeysList(), TokenCodec::toModel));
+        each(value.getTokenKeysList(), TokenCodec::toModel),
+        value.getNeedsPermits());
+  }
+
+  public static PermitAcknowledgementRequest toProto(Acknowledgement value) {
+    PermitAcknowledgementRequest.Builder builder =
+        PermitAcknowledgementRequest.newBuilder().setChunk(value.chunk().value());
+    value
+        .writer()
+        .ifPresent(by -> builder.setFile(by.file().value()).setSession(by.session().value()));
+    return builder.build();
+  }
+
+  public static Acknowledgement toModel(PermitAcknowledgementRequest value) {
+    return new Acknowledgement(
+        new ChunkHandle(value.getChunk()),
+        value.hasFile()
+            ? Optional.of(
+                new Acknowledgement.Writer(
+                    new FileId(value.getFile()), new SessionId(value.getSession())))
+            : Optional.empty());
   }
 
   public static HeartbeatRequest toProto(Heartbeat.Request value) {
@@ -435,6 +459,7 @@ public final class ClusterCodec {
             .addAllTokenKeys(each(value.tokenKeys(), TokenCodec::toProto))
             .addAllDeadExceptions(each(value.deadExceptions(), SessionId::value))
             .setAppliedOrdinal(value.appliedOrdinal());
+    value.permitNanos().ifPresent(builder::setPermitNanos);
     value.sessionChanges().ifPresent(changes -> builder.setSessionChanges(toProto(changes)));
     value.pageRequest().ifPresent(page -> builder.setPageRequest(ReportPageCodec.toProto(page)));
     value.leaderHint().ifPresent(hint -> builder.setLeaderHint(ProtoCodec.toProto(hint)));
@@ -469,7 +494,8 @@ public final class ClusterCodec {
         each(value.getProbeTargetsList(), ClusterCodec::toModel),
         value.hasSessionChanges()
             ? Optional.of(toModel(value.getSessionChanges()))
-            : Optional.empty());
+            : Optional.empty(),
+        value.hasPermitNanos() ? Optional.of(value.getPermitNanos()) : Optional.empty());
   }
 
   private static SessionChangesProto toProto(SessionChanges value) {

@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc.table;
 
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Registration;
@@ -14,6 +15,8 @@ import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.common.security.Caller;
 import io.leasefs.proto.v1.ClusterServiceGrpc;
 import io.leasefs.proto.v1.FindReservationRequest;
+import io.leasefs.proto.v1.PermitAcknowledgementRequest;
+import io.leasefs.proto.v1.PermitAcknowledgementResponse;
 import io.leasefs.proto.v1.ReconstructionRequest;
 import io.leasefs.proto.v1.RegisterRequest;
 import java.util.Optional;
@@ -61,6 +64,19 @@ public interface ClusterRpcs extends ClusterApi {
             .setChunk(chunk.value())
             .setServer(server.name())
             .build());
+  }
+
+  Rpc<PermitAcknowledgementRequest, Long> PERMIT_ACKNOWLEDGEMENT =
+      TABLE.add(
+          ClusterServiceGrpc.getPermitAcknowledgementMethod(),
+          Access.CHUNKSERVERS,
+          (cluster, request) -> cluster.permit(ClusterCodec.toModel(request)),
+          nanos -> PermitAcknowledgementResponse.newBuilder().setPermitNanos(nanos).build(),
+          PermitAcknowledgementResponse::getPermitNanos);
+
+  @Override
+  default CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
+    return PERMIT_ACKNOWLEDGEMENT.call(calls(), ClusterCodec.toProto(acknowledgement));
   }
 
   Rpc<FindReservationRequest, SmallFiles.Reservation> FIND_RESERVATION =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
@@ -76,6 +77,8 @@ class ProtoCodecTest {
             Registration.Request.class, v -> ClusterCodec.toModel(bytes(ClusterCodec.toProto(v)))),
         new RoundTrip<>(
             Registration.Response.class, v -> ClusterCodec.toModel(bytes(ClusterCodec.toProto(v)))),
+        new RoundTrip<>(
+            Acknowledgement.class, v -> ClusterCodec.toModel(bytes(ClusterCodec.toProto(v)))),
         new RoundTrip<>(
             Heartbeat.Request.class, v -> ClusterCodec.toModel(bytes(ClusterCodec.toProto(v)))),
         new RoundTrip<>(

@@ -5,6 +5,7 @@ import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.common.api.MirrorApi.Role;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorApi.State;
+import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import java.util.Optional;
@@ -45,6 +46,16 @@ public record MirrorEntry(
   /** Whether the mirror waits until former writers can no longer write. */
   public boolean isDraining() {
     return role.receives() && isStopped();
+  }
+
+  /** Whether the settings ask for a site lease, which may not be in force yet. */
+  public boolean wantsLease() {
+    return admission.settings().maxLagNanos() > 0;
+  }
+
+  /** Whether the client is the admitted mirror, or one that it has replaced. */
+  public boolean isMirror(ClientId client) {
+    return client.high() == admission.client() || admission.hasFenced(client);
   }
 
   public State state() {

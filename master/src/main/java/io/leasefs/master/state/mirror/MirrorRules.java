@@ -94,7 +94,7 @@ public final class MirrorRules {
 
   /** The lost entries may have started a lease, or made a source the standby. */
   MirrorEntry afterRestore() {
-    boolean leased = mirror.lease().isInForce() || wantsLease();
+    boolean leased = mirror.lease().isInForce() || mirror.wantsLease();
     return (leased && !mirror.role().receives() ? expire() : mirror).asRestored();
   }
 
@@ -126,7 +126,7 @@ public final class MirrorRules {
 
   private MirrorEntry grant(MirrorStep.Grant step) {
     requireRole(mirror, Role.SOURCE, Role.FROZEN);
-    if (step.leaseNanos() == 0 && mirror.lease().isInForce() && wantsLease()) {
+    if (step.leaseNanos() == 0 && mirror.lease().isInForce() && mirror.wantsLease()) {
       // It may be a delayed request from before the lease began.
       throw refusal("its site lease cannot end while its settings ask for one");
     }
@@ -166,7 +166,7 @@ public final class MirrorRules {
     requireRole(mirror, Role.STANDBY, Role.PROMOTING);
     var _ = requireRound();
     if (mirror.role() == Role.STANDBY
-        && wantsLease()
+        && mirror.wantsLease()
         && !mirror.lease().isInForce()
         && !step.force()) {
       throw refusal("the site lease is not in force yet, so the other side may be writable");
@@ -206,10 +206,6 @@ public final class MirrorRules {
 
   private MirrorEntry stopped(MirrorEntry next) {
     return next.isStopped() ? next : next.withStoppedAt(ordinal);
-  }
-
-  private boolean wantsLease() {
-    return mirror.admission().settings().maxLagNanos() > 0;
   }
 
   private Round requireRound() {
