@@ -72,7 +72,8 @@ public final class DataServer {
       Servers servers, List<ServerServiceDefinition> all) {
     return BatchServer.of(all.stream().map(servers::restricted).toList(), servers.tracers(all))
         .stream()
-        .flatMap(service -> servers.restricted(service).getMethods().stream());
+        .map(servers::restricted)
+        .flatMap(service -> servers.stoppedGracefully(service).getMethods().stream());
   }
 
   private DataServer(

@@ -58,6 +58,7 @@ public final class Servers implements AutoCloseable {
   private final boolean ownsLoops;
 
   private final List<Server> servers = new ArrayList<>();
+  private final RunningCalls directCalls = new RunningCalls();
 
   private final List<ListenerExtension> extensions = new ArrayList<>();
   private final @Nullable ServerIdentity identity;
@@ -183,6 +184,11 @@ public final class Servers implements AutoCloseable {
     return access == null ? service : ServerInterceptors.intercept(service, access);
   }
 
+  /** Makes {@link #closeGracefully} apply to a service of the direct port too. */
+  ServerServiceDefinition stoppedGracefully(ServerServiceDefinition service) {
+    return ServerInterceptors.intercept(service, directCalls);
+  }
+
   private static String rootMessage(Throwable failure) {
     Throwable root = failure;
     while (root.getCause() != null) {
@@ -195,6 +201,7 @@ public final class Servers implements AutoCloseable {
   public synchronized void closeGracefully(long timeoutNanos) throws InterruptedException {
     servers.forEach(Server::shutdown);
     long end = System.nanoTime() + timeoutNanos;
+    directCalls.stop(timeoutNanos);
     for (Server server : servers) {
       server.awaitTermination(Math.max(0, end - System.nanoTime()), TimeUnit.NANOSECONDS);
     }

@@ -24,8 +24,10 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -186,6 +188,33 @@ class BatchTest {
     assertFails(hold(master), ErrorCode.TIMED_OUT);
     token.complete(7L);
     assertThat(waiter.get()).isEqualTo(7);
+  }
+
+  @Test
+  void aGracefulStopWaitsForUnansweredCalls() throws Exception {
+    CompletableFuture<?> call = hold(connect(100));
+    FutureTask<Void> stop =
+        new FutureTask<>(
+            () -> {
+              servers.closeGracefully(TimeUnit.HOURS.toNanos(1));
+              killMaster();
+              return null;
+            });
+    Thread.ofPlatform().daemon().start(stop);
+    assertThatThrownBy(() -> stop.get(500, TimeUnit.MILLISECONDS))
+        .isInstanceOf(TimeoutException.class);
+
+    held.take().completeExceptionally(new LeaseFsException(ErrorCode.NOT_FOUND, "gone"));
+    assertFails(call, ErrorCode.NOT_FOUND);
+    stop.get();
+  }
+
+  @Test
+  void aGracefulStopEndsAtItsTimeout() throws Exception {
+    CompletableFuture<?> call = hold(connect(100));
+    servers.closeGracefully(TimeUnit.MILLISECONDS.toNanos(10));
+    killMaster();
+    assertFails(call, ErrorCode.UNREACHABLE);
   }
 
   @Test

@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.rpc.RemoteMaster;
 import io.leasefs.common.rpc.data.DataLoops;
+import io.leasefs.common.rpc.data.DirectReadFormat;
 import io.leasefs.server.rpc.direct.DirectPort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -23,16 +27,15 @@ class DirectBatchTest extends BatchTest {
   private final CompletableFuture<Void> testEnded = new CompletableFuture<>();
   private int maxConnections = 16;
   private boolean offered = true;
+  private DataServer batches;
   private DirectPort port;
 
   @Override
   RpcService served(RpcService master) {
     channels.withDataProtocol(clientLoops);
     try {
-      port =
-          DirectPort.forMaster(
-              ChunkFixture.ANY,
-              DataServer.forBatches(servers, master, serverLoops, maxConnections));
+      batches = DataServer.forBatches(servers, master, serverLoops, maxConnections);
+      port = DirectPort.forMaster(ChunkFixture.ANY, batches);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -94,6 +97,22 @@ class DirectBatchTest extends BatchTest {
     RemoteMaster master = connect(100);
     port.close();
     assertCarriedBy(GRPC_THREAD, master);
+  }
+
+  @Test
+  void callsDoNotWaitForAPortThatDoesNotAnswer() throws Exception {
+    RemoteMaster master = connect(100);
+    DataServer silent = batches;
+    // The server needs its lock to begin a handshake.
+    synchronized (silent) {
+      long halfOfTheWait = DirectReadFormat.HANDSHAKE_NANOS / 2;
+      while (silent.connections() == 0) {
+        CompletableFuture<?>[] burst = new CompletableFuture<?>[16];
+        Arrays.setAll(burst, _ -> master.stat(FilePath.ROOT));
+        CompletableFuture.allOf(burst).get();
+      }
+      assertThat(master.stat(FilePath.ROOT)).succeedsWithin(Duration.ofNanos(halfOfTheWait));
+    }
   }
 
   @Test
