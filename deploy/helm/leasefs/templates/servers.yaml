@@ -48,6 +48,7 @@ spec:
             - {name: LEASEFS_ID, value: $(NUMBER)}
             - {name: LEASEFS_PEERS, value: {{ include "leasefs.peers" $ | quote }}}
             - {name: LEASEFS_LISTEN_RAFT, value: "0.0.0.0:9803"}
+            - {name: LEASEFS_DIRECT_PORT, value: "9804"}
             # Replacing a crashed pod can take minutes.
             - {name: LEASEFS_REPAIR_DELAY_CRASH, value: 5m}
             - {name: LEASEFS_NEW_CLUSTER_ASK, value: {{ include "leasefs.firstChunkservers" $ | quote }}}
@@ -69,7 +70,10 @@ spec:
           ports:
             - {name: rpc, containerPort: 9800}
             - {name: admin, containerPort: 9801}
-            - {name: {{ $isMaster | ternary "raft" "direct" }}, containerPort: 9803}
+            - {name: direct, containerPort: {{ $isMaster | ternary 9804 9803 }}}
+            {{- if $isMaster }}
+            - {name: raft, containerPort: 9803}
+            {{- end }}
           {{- include "leasefs.probes" . | nindent 10 }}
           volumeMounts:
             {{- include "leasefs.mounts" . | nindent 12 }}

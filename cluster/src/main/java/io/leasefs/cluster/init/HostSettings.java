@@ -20,6 +20,7 @@ record HostSettings(Inventory inventory, Host host, DiskOptions disks) {
   private static final int MASTER_PORT = 9800;
   private static final int MASTER_ADMIN_PORT = 9801;
   private static final int RAFT_PORT = 9803;
+  private static final int MASTER_DIRECT_PORT = 9804;
   private static final int CHUNKSERVER_PORT = 9810;
   private static final int CHUNKSERVER_ADMIN_PORT = 9811;
   private static final int DIRECT_PORT = 9812;
@@ -72,9 +73,10 @@ record HostSettings(Inventory inventory, Host host, DiskOptions disks) {
             .toList();
     return """
         # 'leasefs init' rewrites this file. To override a variable, set it in master.env.
+        LEASEFS_DIRECT_PORT=%s
         LEASEFS_NEW_CLUSTER_ASK=%s
         """
-        .formatted(String.join(",", asked));
+        .formatted(MASTER_DIRECT_PORT, String.join(",", asked));
   }
 
   String chunkServer() {

@@ -190,6 +190,13 @@ class InitCommandTest {
   }
 
   @Test
+  void theMastersDirectPortIsFixedByAVariableThatOldReleasesIgnore() {
+    init("a").mustBe(0);
+    assertThat(file("hosts/a/master.init.env")).content().contains("\nLEASEFS_DIRECT_PORT=9804\n");
+    assertThat(file("hosts/a/master.conf")).content().doesNotContain("direct.port");
+  }
+
+  @Test
   void mastersAskTheFirstChunkServersBeforeTheyBeginACluster() throws IOException {
     init("a", "b", "c").mustBe(0);
     Path variables = file("hosts/b/master.init.env");
