@@ -20,6 +20,9 @@ final class DirectorySync implements AutoCloseable {
   /** The file is kept open, so that a new segment of the same name cannot get the same key. */
   private record Segment(Path path, FileChannel file, @Nullable Object key) {}
 
+  /** The segment that Ratis is writing, with its present size in bytes. */
+  record OpenSegment(Path path, long size) {}
+
   private final Path directory;
   private final AtomicLong count = new AtomicLong();
   private volatile @Nullable Segment synced;
@@ -36,19 +39,28 @@ final class DirectorySync implements AutoCloseable {
     count.incrementAndGet();
   }
 
-  /** Syncs once for each open segment. Only the thread that writes the segments may call it. */
-  void syncIfSegmentIsNew() throws IOException {
+  /**
+   * Syncs once for each open segment, and returns that segment if there is one. Only the thread
+   * that writes the segments may call it.
+   */
+  @Nullable OpenSegment syncIfSegmentIsNew() throws IOException {
     Segment known = synced;
-    if (known != null && known.key() != null && known.key().equals(key(known.path()))) {
-      return;
+    if (known != null && known.key() != null) {
+      BasicFileAttributes now = attributes(known);
+      if (now != null && known.key().equals(now.fileKey())) {
+        return new OpenSegment(known.path(), now.size());
+      }
     }
     close();
     sync();
     try (Stream<Path> files = Files.list(directory)) {
       Path open = files.filter(LogDirectory::isOpenSegment).findFirst().orElse(null);
-      if (open != null) {
-        synced = new Segment(open, FileChannel.open(open), key(open));
+      if (open == null) {
+        return null;
       }
+      BasicFileAttributes found = Files.readAttributes(open, BasicFileAttributes.class);
+      synced = new Segment(open, FileChannel.open(open), found.fileKey());
+      return new OpenSegment(open, found.size());
     }
   }
 
@@ -66,9 +78,9 @@ final class DirectorySync implements AutoCloseable {
     }
   }
 
-  private static @Nullable Object key(Path file) throws IOException {
+  private static @Nullable BasicFileAttributes attributes(Segment segment) throws IOException {
     try {
-      return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
+      return Files.readAttributes(segment.path(), BasicFileAttributes.class);
     } catch (NoSuchFileException e) {
       return null;
     }

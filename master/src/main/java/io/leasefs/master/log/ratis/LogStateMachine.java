@@ -169,7 +169,10 @@ final class LogStateMachine extends BaseStateMachine {
   @Override
   public CompletableFuture<Void> flush(long index) {
     try {
-      directory.syncIfSegmentIsNew();
+      DirectorySync.OpenSegment open = directory.syncIfSegmentIsNew();
+      if (open != null) {
+        Preallocation.complete(open.path(), open.size());
+      }
       return CompletableFuture.completedFuture(null);
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);

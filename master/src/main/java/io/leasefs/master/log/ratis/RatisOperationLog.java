@@ -230,7 +230,8 @@ public final class RatisOperationLog implements OperationLog {
     // Logging the commit index costs a second entry and fsync per commit. A new leader's first
     // entry establishes it anyway.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(to, false);
-    RaftServerConfigKeys.Log.setPreallocatedSize(to, SizeInBytes.valueOf("1MB"));
+    RaftServerConfigKeys.Log.setPreallocatedSize(
+        to, SizeInBytes.valueOf(Preallocation.PIECE_BYTES));
     RaftServerConfigKeys.Log.setPurgeGap(to, 1);
     RaftServerConfigKeys.Log.setCorruptionPolicy(
         to, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);

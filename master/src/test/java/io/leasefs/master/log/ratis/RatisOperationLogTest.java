@@ -312,6 +312,29 @@ class RatisOperationLogTest {
   }
 
   @Test
+  void theOpenSegmentGrowsInWholeStepsAndKeepsItsEntries() throws Exception {
+    RatisOperationLog log = open(1_000_000);
+    Path segment = only("log_inprogress_0");
+    String missing = ("/" + "x".repeat(200)).repeat(15);
+    int before = TornTail.entries(Files.readAllBytes(segment)).orElseThrow();
+    int appended = 0;
+    while (Files.size(segment) == Preallocation.STEP_BYTES) {
+      get(log.append(mkdir(missing)));
+      appended++;
+    }
+    assertThat(segment).hasSize(2L * Preallocation.STEP_BYTES);
+    assertThat(TornTail.entries(Files.readAllBytes(segment))).hasValue(before + appended);
+  }
+
+  @Test
+  void preallocationAddsOnlyZerosAfterAnUnevenEnd() throws Exception {
+    byte[] entries = {1, 2, 3};
+    Path segment = Files.write(folder.resolve("log_inprogress_5"), entries);
+    Preallocation.complete(segment, entries.length);
+    assertThat(segment).hasBinaryContent(Arrays.copyOf(entries, Preallocation.STEP_BYTES));
+  }
+
+  @Test
   void directoryIsSyncedForANewSegmentOfTheSameName() throws Exception {
     try (DirectorySync directory = new DirectorySync(folder)) {
       for (int i = 1; i <= 2; i++) {
