@@ -37,7 +37,7 @@ public final class HeapLimit {
    * @param objects the number of files, directories, chunks and trash entries in memory
    */
   public static HeapLimit ofThisJvm(LongSupplier objects) {
-    return new HeapLimit(new LiveHeap()::fraction, objects);
+    return new HeapLimit(new LiveHeap().recentFraction(), objects);
   }
 
   public boolean isReached() {
