@@ -2,9 +2,11 @@ package io.leasefs.master.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.master.log.OperationLog.Committed;
+import io.leasefs.proto.v1.OperationBatchProto;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -123,6 +125,14 @@ class GroupCommitTest {
     sent.getFirst().committed();
     assertThat(sent.getLast().encode().length).isLessThan(2 * large.length);
     assertThat(log.append(large)).isNotDone();
+  }
+
+  @Test
+  void anEntryHasTheBytesOfItsProtobufMessage() {
+    List<byte[]> operations = List.of(OperationCodec.encode(operation(7)), new byte[300]);
+    OperationBatchProto.Builder batch = OperationBatchProto.newBuilder();
+    operations.forEach(bytes -> batch.addOperations(ByteString.copyFrom(bytes)));
+    assertThat(LogEntryCodec.encode(operations)).isEqualTo(batch.build().toByteArray());
   }
 
   @Test
