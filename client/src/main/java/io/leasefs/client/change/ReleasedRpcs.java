@@ -16,9 +16,11 @@ import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
@@ -26,6 +28,9 @@ import java.util.function.Supplier;
  * times lose their nanoseconds, and a precondition is only a lookup. Thread-safe; never blocks.
  */
 public final class ReleasedRpcs {
+  /** Has one entry for each kind of change. */
+  private static final Map<Class<?>, String> NAMES = new ConcurrentHashMap<>();
+
   /** Other kinds of change need a batch. */
   private static final Set<Class<?>> KINDS =
       Set.of(
@@ -77,10 +82,13 @@ public final class ReleasedRpcs {
 
   /** Names a change in errors, as in "set owner /a". */
   static String describe(PathChange.At at) {
-    String kind = at.change().getClass().getSimpleName();
-    return CaseFormat.UPPER_CAMEL.to(CaseFormat.LOWER_HYPHEN, kind).replace('-', ' ')
-        + " "
-        + at.path();
+    return NAMES.computeIfAbsent(at.change().getClass(), ReleasedRpcs::name) + " " + at.path();
+  }
+
+  private static String name(Class<?> kind) {
+    return CaseFormat.UPPER_CAMEL
+        .to(CaseFormat.LOWER_HYPHEN, kind.getSimpleName())
+        .replace('-', ' ');
   }
 
   /** Stops at the first failure. */
