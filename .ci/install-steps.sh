@@ -3,7 +3,7 @@
 
 all_steps() {
   # A new cluster on data disks.
-  step install kill_primary add_user expiring_user add_disk reinstall
+  step install kill_primary add_user expiring_user add_disk mirror reinstall
   # A cluster, and a directory leasefs-cluster, from release 0.5.
   step install_previous upgrade move_master go_back finalize renew lose_two_masters lose_all_masters
   step replace_running_host replace_dead_host
@@ -130,6 +130,19 @@ step_add_user() {
   page users Connect "" client
   grep -x 'etl role=user groups=data' "$scratch/out"
   on client 'leasefs context ls | grep fs1:9800,fs2:9800,fs3:9800'
+}
+
+step_mirror() { # Both contexts name the one cluster.
+  on desk '
+    echo mirrored | leasefs put -p - /site-a/file
+    leasefs context export | tee main.context >dr.context'
+  page mirror "With systemd" 's|main:/data|main:/site-a|; s|dr:/data|dr:/site-b|'
+  on desk '
+    retry leasefs mirror verify /site-a /site-b
+    [[ $(leasefs cat /site-b/file) == mirrored ]]
+    sudo systemctl disable --now leasefs-mirror@data
+    [[ $(systemctl show --value -p Result leasefs-mirror@data) == success ]]
+    leasefs mirror end /site-a /site-b --yes'
 }
 
 step_expiring_user() {

@@ -259,6 +259,34 @@ describe("a mini-cluster", () => {
     await shown(/Chunk leases/);
   });
 
+  it("shows both sides of a mirror, in its card and in the gauges", async () => {
+    await leasefs("mkdir", "/site-a");
+    await leasefs("mirror", "run", "/site-a", "/site-b", "--once", "--max-lag", "1h");
+    await page.goto(origin);
+    const mirrors = page.getByRole("region", { name: "Mirrors" });
+    await mirrors.getByRole("row", { name: /site-a source \/site-b in cluster/ }).waitFor();
+    await mirrors.getByRole("row", { name: /site-b standby \/site-a in cluster/ }).waitFor();
+    await mirrors.getByRole("progressbar", { name: "Time left" }).nth(1).waitFor();
+    assert.doesNotMatch(await mirrors.innerText(), /NaN|undefined|first copy/);
+
+    const sidesByCondition = {
+      "round == 1": "source,standby",
+      "writable == 1": "source",
+      "writable == 0": "standby",
+      "lag_seconds > 0 < 300": "source,standby",
+      "report_age_seconds > 0 < 300": "source,standby",
+      "remaining_bytes == 0": "source,standby",
+      "lease_seconds == 3600": "source,standby",
+      "lease_remaining_seconds > 3000 < 4000": "source,standby",
+    };
+    for (const [condition, sides] of Object.entries(sidesByCondition)) {
+      await until(`${sides} with ${condition}`, async () => {
+        const found = (await query(`leasefs_mirror_${condition}`)).map(({ metric }) => metric.side);
+        return found.sort().join() === sides;
+      });
+    }
+  });
+
   it("fits a phone, and says when the master is gone", async () => {
     await page.setViewportSize({ width: 390, height: 800 });
     await page.screenshot({ path: "target/screenshots/phone.png", fullPage: true });
