@@ -38,7 +38,7 @@ class BatchTest {
   final Servers servers = new Servers("test-server", 1);
   final Channels channels = new Channels("test-client", 1);
   final LinkedBlockingQueue<CompletableFuture<?>> held = new LinkedBlockingQueue<>();
-  private final AtomicInteger batched = new AtomicInteger();
+  final AtomicInteger batched = new AtomicInteger();
   private final CompletableFuture<Long> token = new CompletableFuture<>();
 
   ServerAddress at;

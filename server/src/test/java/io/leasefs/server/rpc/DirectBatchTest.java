@@ -81,6 +81,33 @@ class DirectBatchTest extends BatchTest {
   }
 
   @Test
+  void afterAPauseOneCallReopensABusyStream() throws Exception {
+    RemoteMaster master = connect(100);
+    boolean firstBatched;
+    // A pause of this machine may spoil an attempt.
+    do {
+      for (int goal = batched.get() + 16; batched.get() < goal; ) {
+        burst(master);
+      }
+      Thread.sleep(700);
+      firstBatched = isBatched(master);
+    } while (firstBatched || !isBatched(master));
+    assertThat(batches.connections()).isPositive();
+  }
+
+  private boolean isBatched(RemoteMaster master) throws Exception {
+    int before = batched.get();
+    master.stat(FilePath.ROOT).get();
+    return batched.get() > before;
+  }
+
+  private static void burst(RemoteMaster master) throws Exception {
+    CompletableFuture<?>[] calls = new CompletableFuture<?>[16];
+    Arrays.setAll(calls, _ -> master.stat(FilePath.ROOT));
+    CompletableFuture.allOf(calls).get();
+  }
+
+  @Test
   void aReleasedMasterGetsTheStreamOverGrpc() throws Exception {
     offered = false;
     assertCarriedBy(GRPC_THREAD, connect(100));
@@ -107,9 +134,7 @@ class DirectBatchTest extends BatchTest {
     synchronized (silent) {
       long halfOfTheWait = DirectReadFormat.HANDSHAKE_NANOS / 2;
       while (silent.connections() == 0) {
-        CompletableFuture<?>[] burst = new CompletableFuture<?>[16];
-        Arrays.setAll(burst, _ -> master.stat(FilePath.ROOT));
-        CompletableFuture.allOf(burst).get();
+        burst(master);
       }
       assertThat(master.stat(FilePath.ROOT)).succeedsWithin(Duration.ofNanos(halfOfTheWait));
     }

@@ -37,6 +37,9 @@ final class BatchClient {
   /** How often deadlines and idleness are checked. */
   private static final long TICK_NANOS = 250_000_000L;
 
+  /** For this long after a busy direct stream has become idle, one call opens the next. */
+  private static final long RESUME_NANOS = 5_000_000_000L;
+
   private static final long UNSUPPORTED_NANOS = 60_000_000_000L;
   private static final int MAX_REQUEST_BYTES = 16 << 10;
 
@@ -46,6 +49,7 @@ final class BatchClient {
   private volatile @Nullable CallStream current;
   private long burstStart = System.nanoTime();
   private int burstCalls;
+  private long resumeUntil = System.nanoTime();
 
   private record Pending<R>(
       MethodDescriptor<?, R> method, ClientCall.Listener<R> listener, long deadline) {
@@ -84,9 +88,10 @@ final class BatchClient {
         burstStart = now;
         burstCalls = 0;
       }
-      if (++burstCalls != BURST) {
+      if (++burstCalls != BURST && now - resumeUntil >= 0) {
         return false;
       }
+      resumeUntil = now;
       opened = new CallStream();
       current = opened;
     }
@@ -244,6 +249,9 @@ final class BatchClient {
         expired = removeExpired();
         // Retiring after a timeout bounds what can queue up for a server that does not read.
         if (!expired.isEmpty() || lastId == lastIdAtTick) {
+          if (equals(current) && reusable && lastId >= BURST) {
+            resumeUntil = System.nanoTime() + RESUME_NANOS;
+          }
           retire();
         }
         lastIdAtTick = lastId;
