@@ -37,13 +37,15 @@ public final class DirectWriter {
   /** The descriptors that no write is using, oldest first. Guarded by itself. */
   private static final SequencedMap<DirectWriter, FileChannel> KEPT = new LinkedHashMap<>();
 
+  private final Path diskRoot;
   private final Path path;
 
   /** Detects that the path names another file. Null once direct writes are disabled. */
   private volatile @Nullable Object fileKey;
 
   /** The file at {@code path} must stay open for as long as this is used. */
-  DirectWriter(Path path) {
+  DirectWriter(Path diskRoot, Path path) {
+    this.diskRoot = diskRoot;
     this.path = path;
     try {
       fileKey = currentKey();
@@ -110,8 +112,18 @@ public final class DirectWriter {
       if (fileKey == null || KEPT.putIfAbsent(this, channel) != null) {
         return channel;
       }
-      return KEPT.size() > MAX_KEPT ? KEPT.pollFirstEntry().getValue() : null;
+      return KEPT.size() > MAX_KEPT ? KEPT.remove(oldestOnThisDisk()) : null;
     }
+  }
+
+  /** Closing a file can block on its disk, and that must not stop a write to another disk. */
+  private DirectWriter oldestOnThisDisk() {
+    for (DirectWriter writer : KEPT.keySet()) {
+      if (writer.diskRoot.equals(diskRoot)) {
+        return writer;
+      }
+    }
+    return this;
   }
 
   /** An error of the file is also reported by the fsync of its first descriptor. */

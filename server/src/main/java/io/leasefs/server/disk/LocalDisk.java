@@ -75,7 +75,7 @@ public final class LocalDisk implements Disk {
     Path path = path(name);
     try {
       FileChannel channel = FileChannel.open(path, create ? CREATE : OPEN);
-      return new LocalFile(path, channel, directWrites ? new DirectWriter(path) : null);
+      return new LocalFile(path, channel, directWrites ? new DirectWriter(root, path) : null);
     } catch (IOException e) {
       throw named("open", path, e);
     }

@@ -37,7 +37,7 @@ class DirectWriterTest {
   @Test
   void writesTheLeadingAlignedBuffers() throws IOException {
     Path path = Files.createFile(directory.resolve("f"));
-    DirectWriter writer = new DirectWriter(path);
+    DirectWriter writer = new DirectWriter(directory, path);
     ByteBuffer[] sources =
         all(randomBytes(2 * PAGE, true), randomBytes(PAGE, true), randomBytes(100, true));
 
@@ -46,6 +46,7 @@ class DirectWriterTest {
     assertThat(writer.write(sources, 1)).isEqualTo(1);
     assertThat(writer.write(all(randomBytes(PAGE + 1, true).position(1)), 0)).isZero();
     assertThat(writer.write(sources, 0)).isEqualTo(3 * PAGE);
+    writer.close();
 
     assertThat(sources).extracting(ByteBuffer::remaining).containsExactly(0, 0, 100);
     assertThat(path).hasSize(3 * PAGE);
@@ -54,11 +55,12 @@ class DirectWriterTest {
 
   @Test
   void leavesHeapBuffersToThePageCache() throws IOException {
-    DirectWriter writer = new DirectWriter(Files.createFile(directory.resolve("f")));
+    DirectWriter writer = new DirectWriter(directory, Files.createFile(directory.resolve("f")));
 
     assertThat(writer.write(all(randomBytes(PAGE, false)), 0)).isZero();
     assertThat(writer.write(all(randomBytes(PAGE, true), randomBytes(PAGE, false)), 0))
         .isEqualTo(PAGE);
+    writer.close();
   }
 
   @Test
@@ -119,6 +121,22 @@ class DirectWriterTest {
       file.close();
     }
     assertThat(openDescriptors()).isZero();
+  }
+
+  @Test
+  void aWriteClosesNoDescriptorOfAnotherDisk(@TempDir Path otherDirectory) throws IOException {
+    LocalDisk other = new LocalDisk(otherDirectory, true);
+    List<DiskFile> files = new ArrayList<>();
+    for (int i = 0; i <= DirectWriter.MAX_KEPT; i++) {
+      files.add((i == 0 ? new LocalDisk(directory, true) : other).open("f" + i, true));
+      files.getLast().writeUncached(all(randomBytes(PAGE, true)), 0);
+    }
+    int onFirstDisk = openDescriptors();
+    for (DiskFile file : files) {
+      file.close();
+    }
+
+    assertThat(onFirstDisk).isEqualTo(2);
   }
 
   private int openDescriptors() throws IOException {
