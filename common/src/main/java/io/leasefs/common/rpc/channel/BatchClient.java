@@ -38,7 +38,7 @@ final class BatchClient {
   private static final long TICK_NANOS = 250_000_000L;
 
   /** For this long after a busy direct stream has become idle, one call opens the next. */
-  private static final long RESUME_NANOS = 5_000_000_000L;
+  private static final long RESUME_NANOS = 10_000_000_000L;
 
   private static final long UNSUPPORTED_NANOS = 60_000_000_000L;
   private static final int MAX_REQUEST_BYTES = 16 << 10;
