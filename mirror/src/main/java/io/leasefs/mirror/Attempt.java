@@ -31,7 +31,11 @@ final class Attempt {
   /** Ends the present wait or transfer. An attempt has one at a time. */
   private volatile Runnable interrupt = () -> {};
 
-  Attempt(ClientEdges edges, MirrorOptions options, Consumer<MirrorEvent> events, AtomicLong lockToken) {
+  Attempt(
+      ClientEdges edges,
+      MirrorOptions options,
+      Consumer<MirrorEvent> events,
+      AtomicLong lockToken) {
     this.edges = edges;
     this.options = options;
     this.events = events;

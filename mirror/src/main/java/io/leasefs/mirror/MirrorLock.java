@@ -111,9 +111,7 @@ final class MirrorLock {
 
   private CompletableFuture<Void> revoke(long token) {
     return Async.tolerate(
-        site.ask(master -> master.revokeLock(name, token)),
-        ErrorCode.NOT_FOUND,
-        ErrorCode.FENCED);
+        site.ask(master -> master.revokeLock(name, token)), ErrorCode.NOT_FOUND, ErrorCode.FENCED);
   }
 
   private CompletableFuture<Optional<LockApi.LockStatus>> holder() {

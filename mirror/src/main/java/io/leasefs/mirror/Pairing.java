@@ -174,7 +174,8 @@ final class Pairing {
   private static CompletableFuture<States> pairStandby(Found source, State paired, Site standby) {
     var step = new MirrorStep.Pair(paired.pair(), Role.STANDBY, source.identity, paired.settings());
     CompletableFuture<States> both =
-        standby.change((master, id) -> master.mkdir(id, standby.directory(), true, 0755))
+        standby
+            .change((master, id) -> master.mkdir(id, standby.directory(), true, 0755))
             .thenCompose(_ -> standby.pair(step))
             .thenApply(status -> new States(paired, status.state()));
     return both.exceptionallyCompose(

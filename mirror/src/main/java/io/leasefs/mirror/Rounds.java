@@ -101,7 +101,10 @@ final class Rounds {
     long now = attempt.now();
     return maxLagNanos() == 0
         ? completedFuture(new Start(now, List.of()))
-        : source.site.named(source.site.mirrors().tickets()).thenApply(tickets -> new Start(now, tickets));
+        : source
+            .site
+            .named(source.site.mirrors().tickets())
+            .thenApply(tickets -> new Start(now, tickets));
   }
 
   private CompletableFuture<Void> snapshotAndSend(Start start) {

@@ -38,8 +38,8 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
 
   /**
    * Fences a running mirror, makes the directory an ordinary one, and deletes the mirror's
-   * snapshots. If a standby holds
-   * part of a round, the snapshot of its last complete round is kept, and its path returned.
+   * snapshots. If a standby holds part of a round, the snapshot of its last complete round is kept,
+   * and its path returned.
    */
   public CompletableFuture<Optional<FilePath>> end() {
     return logEnd(MAX_ADMISSIONS)
@@ -119,7 +119,8 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
   }
 
   CompletableFuture<Peer> identity() {
-    return named(router().greeting()).thenApply(greeting -> new Peer(greeting.clusterId(), directory));
+    return named(router().greeting())
+        .thenApply(greeting -> new Peer(greeting.clusterId(), directory));
   }
 
   CompletableFuture<Boolean> isEmpty() {

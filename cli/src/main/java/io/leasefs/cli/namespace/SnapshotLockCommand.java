@@ -48,10 +48,7 @@ final class SnapshotLockCommand extends SnapshotCommand.OnSnapshot {
             .filter(snapshot -> snapshot.name().equals(name))
             .mapToLong(SnapshotStatus::lockedMillis)
             .sum();
-    out()
-        .answer(
-            Json.object("locked", path),
-            Printable.of(path) + " " + outcome(time, leftMillis));
+    out().answer(Json.object("locked", path), Printable.of(path) + " " + outcome(time, leftMillis));
     return ExitCode.DONE;
   }
 

@@ -128,7 +128,8 @@ class MirrorCommandsTest {
             .doesNotContain("context 'dr'", "context rm");
       }
     }
-    assertThat(run("mirror run dr:/absent /copy").mustBe(3).err()).contains("dr:/absent: ", "--context NAME ls");
+    assertThat(run("mirror run dr:/absent /copy").mustBe(3).err())
+        .contains("dr:/absent: ", "--context NAME ls");
   }
 
   private void createWithFile(String directory) {

@@ -156,7 +156,11 @@ final class CopyPlacer {
             .limit(least)
             .count();
     String problem =
-        "chunk " + source.handle() + " is shared, and its copy needs " + least + (least == 1 ? " chunkserver" : " chunkservers");
+        "chunk "
+            + source.handle()
+            + " is shared, and its copy needs "
+            + least
+            + (least == 1 ? " chunkserver" : " chunkservers");
     return places.size() + full >= least
         ? new LeaseFsException(
             ErrorCode.NO_SPACE,

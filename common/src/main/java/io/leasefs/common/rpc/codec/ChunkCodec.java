@@ -554,7 +554,8 @@ public final class ChunkCodec {
       case COMMITTED_ANSWER -> toModel(value.getCommittedAnswer());
       case PROMISE_QUERY -> toModel(value.getPromiseQuery());
       case PROMISE_ANSWER -> toModel(value.getPromiseAnswer());
-      case INTRODUCTION, CHAIN_SERIAL, MESSAGE_NOT_SET -> throw ClusterCodec.unknown("peer message");
+      case INTRODUCTION, CHAIN_SERIAL, MESSAGE_NOT_SET ->
+          throw ClusterCodec.unknown("peer message");
     };
   }
 
