@@ -493,6 +493,8 @@ class MirrorProceduresTest {
 
     assertHolds(drUser, "first");
     assertThat(lockedSnapshot().isWithin(DATA)).isFalse();
+    FileStatus root = script.await(drUser.stack.router.ask("stat", it -> it.stat(FilePath.ROOT)));
+    assertThat(names(drUser, FilePath.ROOT)).hasSize(root.chunkCount());
   }
 
   @Test

@@ -182,8 +182,7 @@ public final class FileReads {
     }
     return switch (inode) {
       case Inode.Directory directory ->
-          directory.children.size() - (SnapshotTable.of(directory) == null ? 0 : 1)
-              == namespace.visibleChildren(directory);
+          namespace.unreservedChildren(directory) == namespace.visibleChildren(directory);
       case Inode.File _, Inode.Link _ -> namespace.writers().fenceFloor(new FileId(inode.id)) == 0;
     };
   }

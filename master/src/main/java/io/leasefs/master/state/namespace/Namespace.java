@@ -376,9 +376,18 @@ public final class Namespace {
     return trash;
   }
 
+  /** Children other than the directories with reserved names. Unfinished puts count. */
+  int unreservedChildren(Inode.Directory directory) {
+    int snapshots = SnapshotTable.of(directory) == null ? 0 : 1;
+    boolean putAside =
+        directory.id == root.id
+            && directory.children.get(bytes(FilePath.PUT_ASIDE.name())) instanceof Inode.Directory;
+    return directory.children.size() - snapshots - (putAside ? 1 : 0);
+  }
+
   /** Children that a listing shows. */
   int visibleChildren(Inode.Directory directory) {
-    int count = directory.children.size() - (SnapshotTable.of(directory) == null ? 0 : 1);
+    int count = unreservedChildren(directory);
     if (writers.hasUnfinishedPuts()) {
       // Their names have a common prefix, so they are adjacent.
       for (Iterator<Inode> rest = directory.children.from(HIDDEN); rest.hasNext(); ) {
