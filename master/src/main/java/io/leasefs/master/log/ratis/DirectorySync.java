@@ -54,6 +54,7 @@ final class DirectorySync implements AutoCloseable {
    * Syncs once for each open segment, and returns that segment if there is one. Only the thread
    * that writes the segments may call it.
    */
+  @SuppressWarnings("StreamResourceLeak") // close() closes the listing
   synchronized @Nullable OpenSegment syncIfSegmentIsNew() throws IOException {
     Segment known = synced;
     if (known != null && known.key() != null) {
