@@ -9,6 +9,7 @@ import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.meta.RoutedMirrors;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.read.ChunkReads;
 import io.leasefs.client.retry.RetryPolicy;
@@ -18,6 +19,8 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.MirrorApi;
+import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.api.Tolerance;
 import io.leasefs.common.model.ClientId;
@@ -206,6 +209,57 @@ class ErasureScenariosTest {
     assertThat(status().erasure().stripes()).isZero();
     script.pass(45 * SECOND);
     assertThat(status().erasure().stripes()).isEqualTo(2);
+  }
+
+  @Test
+  void anEncodingThatDoesNotEndLetsOtherStripesBeRemovedAndDissolved() {
+    convert(5);
+    await(router.askAdmin("rate", 0, admin -> admin.setCopyRate(Optional.of(1024L))));
+    writeFiles(FILES, FILES + 3);
+    script.pass(4 * SECOND);
+    assertThat(status().erasure().convertingStripes()).isOne();
+
+    Stream.of(0, 1, 2).forEach(this::delete);
+    assertThat(script.chunks()).as("one stripe and the new files").hasSize(5 + 3);
+    assertThat(status().erasure().convertingStripes()).isOne();
+
+    Stream.of(4, 5).forEach(this::delete);
+    assertThat(status().erasure().convertingStripes()).isEqualTo(2);
+  }
+
+  @Test
+  void encodingAndRepairNeedNoSiteLease() {
+    write(6);
+    var mirrors = new RoutedMirrors(router);
+    var round = new MirrorApi.Round(1, "round", 0);
+    long lease = 6 * SECOND;
+    await(
+        router.change(
+            "snapshot", (master, id) -> master.createSnapshot(id, ARCHIVE, round.snapshot())));
+    var pair =
+        new MirrorStep.Pair(
+            "pair",
+            MirrorApi.Role.SOURCE,
+            new MirrorApi.Peer("dr", ARCHIVE),
+            new MirrorApi.Settings(SECOND, lease));
+    MirrorApi.State source = await(mirrors.pair(ARCHIVE, pair)).state();
+    var grant =
+        new MirrorStep.Grant(round, MirrorApi.Progress.NONE, lease, await(mirrors.tickets()), 0);
+    await(mirrors.step(source, grant));
+    script.pass(lease);
+
+    setPolicy(new ErasurePolicy(SCHEME, 0));
+    script.pass(4 * SECOND);
+    assertThat(status().erasure().stripes()).isEqualTo(2);
+    assertThatThrownBy(
+            () -> await(new FileSync(edges, router, SECOND, stat(0)).sync(Optional.empty())))
+        .hasMessageContaining("site lease");
+
+    ChunkNode lost = holder(0);
+    kill(lost);
+    readAll();
+    script.pass(15 * SECOND);
+    assertThat(holder(0)).isNotSameAs(lost);
   }
 
   @Test
@@ -768,7 +822,11 @@ class ErasureScenariosTest {
 
   private void writeFiles() {
     await(router.change("mkdir", (master, id) -> master.mkdir(id, ARCHIVE, true, 0755)));
-    for (int file = 0; file < FILES; file++) {
+    writeFiles(0, FILES);
+  }
+
+  private void writeFiles(int first, int end) {
+    for (int file = first; file < end; file++) {
       Script.Writer creator = script.writer(1, path(file), 0);
       creator.close();
       creator.kill();

@@ -114,7 +114,7 @@ final class MemberBuilder {
                 "the parity does not match the seal of chunk " + source.chunk()));
       }
       ChunkApi server = context.servers.connect(source.server(), source.address());
-      syncs.add(server.sync(source.chunk(), source.version(), Optional.of(source.seal())));
+      syncs.add(server.syncForPeer(source.chunk(), source.version(), Optional.of(source.seal())));
     }
     return CompletableFuture.allOf(syncs.toArray(CompletableFuture<?>[]::new));
   }

@@ -221,6 +221,12 @@ public final class FaultyPeers implements PeerConnector {
     }
 
     @Override
+    public CompletableFuture<Void> syncForPeer(
+        ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+      return network.call(name, () -> peer.syncForPeer(chunk, version, seal));
+    }
+
+    @Override
     public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
       return network.call(name, () -> peer.sync(chunk, version, seal));
     }

@@ -189,6 +189,12 @@ public interface ChunkApi {
         new LeaseFsException(ErrorCode.INTERNAL, "this chunkserver does not support sync"));
   }
 
+  /** Like {@link #sync}, for a chunkserver. It acknowledges no write, so it needs no site lease. */
+  default CompletableFuture<Void> syncForPeer(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    return sync(chunk, version, seal);
+  }
+
   /** Opens a stream to a peer; messages of one chunk keep their order. */
   PeerStream peer(Consumer<PeerMessage> answers, Consumer<String> broken);
 

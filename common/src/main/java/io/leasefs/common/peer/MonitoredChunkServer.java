@@ -46,6 +46,12 @@ record MonitoredChunkServer(FailureDetector detector, ServerAddress address, Chu
   }
 
   @Override
+  public CompletableFuture<Void> syncForPeer(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    return unary(() -> server.syncForPeer(chunk, version, seal));
+  }
+
+  @Override
   public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
     return unary(() -> server.sync(chunk, version, seal));
   }

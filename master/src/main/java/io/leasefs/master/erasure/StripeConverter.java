@@ -52,6 +52,9 @@ public final class StripeConverter {
   /** The pause after a pass, for each of its slices. */
   private static final long REST_NANOS = 3 * STEP_NANOS;
 
+  /** How long the encoding of a batch may keep the existing stripes from being checked. */
+  private static final long MAX_PAUSE_NANOS = 15_000_000_000L;
+
   private static final int MIN_BATCH = 4_096;
 
   /** A batch of cold chunks lasts for several rounds of encodings, as few run at its end. */
@@ -91,6 +94,11 @@ public final class StripeConverter {
   private ChunkHandle cursor = FIRST;
   private long slices;
   private long nextPassNanos = Long.MIN_VALUE;
+
+  /** The position of {@link #checkStripes}, which continues from one slow batch to the next. */
+  private ChunkHandle stripeCursor = FIRST;
+
+  private long nextStripeCheckNanos;
 
   /** The replicated bytes under a policy, as found by the last whole pass and by the latest one. */
   private long waitingBytes;
@@ -185,6 +193,9 @@ public final class StripeConverter {
         waits += encodeLongest() ? 0 : 1;
       }
       encodesCollected = !collected.isEmpty() || encoder.running() > 0;
+      if (clock.nanos() >= nextStripeCheckNanos) {
+        checkStripes();
+      }
     } else if (clock.nanos() >= nextPassNanos) {
       scan();
     }
@@ -214,6 +225,7 @@ public final class StripeConverter {
     slices++;
     boolean passEnded = page.size() < SLICE && !chunks.hasNext();
     encodesCollected = passEnded || collected.size() >= batchSize();
+    nextStripeCheckNanos = clock.nanos() + MAX_PAUSE_NANOS;
     if (passEnded) {
       cursor = FIRST;
       waitingBytes = waitingInPass;
@@ -221,6 +233,24 @@ public final class StripeConverter {
       nextPassNanos =
           clock.nanos() + Math.max(settings.terms().heartbeatNanos(), slices * REST_NANOS);
     }
+  }
+
+  /** Lets stripes be removed and dissolved while the scan waits for slow or failing encodings. */
+  private void checkStripes() {
+    List<ChunkEntry> page = metadata.read(view -> view.chunksAfter(stripeCursor, SLICE));
+    Iterator<ChunkEntry> chunks = page.iterator();
+    Slice slice = new Slice(clock, SLICE);
+    while (chunks.hasNext() && dissolver.hasRoom() && slice.take()) {
+      stripeCursor = chunks.next().handle();
+      metadata
+          .stripe(stripeCursor)
+          .filter(found -> found.id().equals(stripeCursor))
+          .ifPresent(dissolver::checkOutsidePass);
+    }
+    if (page.size() < SLICE && !chunks.hasNext()) {
+      stripeCursor = FIRST;
+    }
+    nextStripeCheckNanos = clock.nanos() + STEP_NANOS + REST_NANOS;
   }
 
   private void examine(ChunkEntry chunk) {

@@ -152,6 +152,13 @@ final class StripeDissolver {
     withoutRoomInPass = 0;
   }
 
+  /** Like {@link #check}, but leaves it to the pass to count a stripe without room. */
+  void checkOutsidePass(Stripe stripe) {
+    long counted = withoutRoomInPass;
+    check(stripe);
+    withoutRoomInPass = counted;
+  }
+
   /** Starts the step that the stripe needs, if any. */
   void check(Stripe stripe) {
     List<ChunkEntry> members = metadata.read(view -> view.stripes().members(stripe.id()));

@@ -467,6 +467,20 @@ final class ChunkServerStub implements ChunkApi {
   }
 
   @Override
+  public CompletableFuture<Void> syncForPeer(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    return network
+        .monitoredCall(
+            from,
+            address,
+            ChunkApi.class,
+            "sync",
+            CALL_NANOS,
+            (ChunkApi chunks) -> chunks.syncForPeer(chunk, version, seal).thenApply(_ -> true))
+        .thenAccept(_ -> {});
+  }
+
+  @Override
   public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
     return network
         .monitoredCall(

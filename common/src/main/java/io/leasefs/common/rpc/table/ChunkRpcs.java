@@ -53,23 +53,38 @@ public interface ChunkRpcs extends ChunkApi {
       TABLE.add(
           ChunkServiceGrpc.getSyncMethod(),
           Access.EVERYONE,
-          (chunks, request) ->
-              chunks.sync(
-                  new ChunkHandle(request.getChunk()),
-                  request.getVersion(),
-                  request.hasSeal()
-                      ? Optional.of(ProtoCodec.toModel(request.getSeal()))
-                      : Optional.empty()),
+          (chunks, request) -> {
+            ChunkHandle chunk = new ChunkHandle(request.getChunk());
+            Optional<ChunkSeal> seal =
+                request.hasSeal()
+                    ? Optional.of(ProtoCodec.toModel(request.getSeal()))
+                    : Optional.empty();
+            return request.getForPeer()
+                ? chunks.syncForPeer(chunk, request.getVersion(), seal)
+                : chunks.sync(chunk, request.getVersion(), seal);
+          },
           done -> SyncResponse.getDefaultInstance(),
           MethodTable::nothing);
 
   @Override
   default CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    return callSync(chunk, version, seal, /* forPeer= */ false);
+  }
+
+  @Override
+  default CompletableFuture<Void> syncForPeer(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    return callSync(chunk, version, seal, /* forPeer= */ true);
+  }
+
+  private CompletableFuture<Void> callSync(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal, boolean forPeer) {
     SyncRequest.Builder request =
         SyncRequest.newBuilder()
             .setAccessToken(accessToken())
             .setChunk(chunk.value())
-            .setVersion(version);
+            .setVersion(version)
+            .setForPeer(forPeer);
     seal.ifPresent(known -> request.setSeal(ProtoCodec.toProto(known)));
     return SYNC.call(calls(), request.build(), FailureDetector.MAX_WAIT_NANOS);
   }
