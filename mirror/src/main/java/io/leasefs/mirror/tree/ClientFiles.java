@@ -10,6 +10,7 @@ import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.write.append.AsyncAppender;
+import io.leasefs.client.write.frame.FileSync;
 import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.DirectoryComparison;
@@ -17,6 +18,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -117,7 +119,14 @@ public final class ClientFiles implements ClusterFiles {
   public CompletableFuture<FileStatus> put(
       SmallFiles.Create file, ByteBuffer content, Xattrs xattrs) {
     PublishOptions options = PublishOptions.NONE.withSkipTrash(true).withXattrs(xattrs);
-    return client.smallFiles().put(file, content, /* replace= */ true, Optional.empty(), options);
+    return client
+        .smallFiles()
+        .put(file, content, /* replace= */ true, Optional.empty(), options, /* synced= */ true);
+  }
+
+  @Override
+  public CompletableFuture<Void> sync(FileStatus file, List<ChunkLayout> chunks) {
+    return new FileSync(edges(), router(), client.timeoutNanos(), file).sync(chunks);
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -45,8 +46,11 @@ public interface ClusterFiles {
   /** Applies an atomic group, and returns the last status, which has no extended attributes. */
   CompletableFuture<FileStatus> apply(List<PathChange.At> group);
 
-  /** Creates a small file. A file that it replaces skips the trash. */
+  /** Creates a small file whose content is on disk. A file that it replaces skips the trash. */
   CompletableFuture<FileStatus> put(SmallFiles.Create file, ByteBuffer content, Xattrs xattrs);
+
+  /** Has the replicas fsync some chunks of a file, which are given in order. */
+  CompletableFuture<Void> sync(FileStatus file, List<ChunkLayout> chunks);
 
   /** Creates a file that shares the chunks of another. */
   CompletableFuture<FileStatus> cloneFile(FilePath source, FilePath target);

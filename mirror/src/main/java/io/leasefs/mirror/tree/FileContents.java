@@ -88,8 +88,26 @@ final class FileContents {
   /** A copy gets its modification time last. */
   private CompletableFuture<Boolean> isFinished(ChunkMap wanted, FileStatus copy) {
     return Attributes.sameTimeAndLength(wanted.status(), copy)
-        ? target.chunks(copy.path()).thenApply(has -> has.isSealed() && has.hasChecksumOf(wanted))
+        ? target
+            .chunks(copy.path())
+            .thenCompose(
+                has ->
+                    has.isSealed() && has.hasChecksumOf(wanted)
+                        ? isOnDisk(has)
+                        : completedFuture(false))
         : completedFuture(false);
+  }
+
+  /**
+   * The master also has the checksums of chunks that are not synced, or were lost for that reason.
+   */
+  private CompletableFuture<Boolean> isOnDisk(ChunkMap copy) {
+    if (sameCluster) {
+      return completedFuture(true); // It is a clone from a complete round.
+    }
+    CompletableFuture<Void> synced = new CopySync(transfer, copy.status()).sync(copy.all());
+    return tolerate(synced.thenApply(_ -> true), ErrorCode.OUTCOME_UNKNOWN)
+        .thenApply(Optional::isPresent);
   }
 
   /** Gives up on a copy that has a fencing token or an exclusive writer, or is too short. */

@@ -31,6 +31,7 @@ import java.util.function.Function;
  * <p>A range that reaches the end is cut off and appended, and the others are overwritten. In a
  * sparse file all ranges first become holes, into which the data is written. Pieces are sent in
  * order, and the offset reached is saved now and then, so that a later run continues there.
+ * Everything before a saved offset is synced, and so is the whole copy at the end.
  */
 final class RangeCopy {
   private static final int PIECES_IN_FLIGHT = 16;
@@ -47,6 +48,8 @@ final class RangeCopy {
   private final FileStatus copy;
   private final FilePath progress;
   private final Counters.Share share;
+  private final CopySync copySync;
+  private final RangeSet<Long> unsynced = TreeRangeSet.create();
 
   /** Completes when the writes of all pieces so far have begun. */
   private CompletableFuture<Void> begun = done();
@@ -54,6 +57,11 @@ final class RangeCopy {
   /** Completes when they have ended. */
   private CompletableFuture<Void> written = done();
 
+  /** Completes when the offsets so far are saved. Writes do not wait for it. */
+  private CompletableFuture<Void> saved = done();
+
+  private long offsetToSave;
+  private boolean saveWaits;
   private long pieces;
   private Optional<SealedChunk> seal = Optional.empty();
 
@@ -73,17 +81,24 @@ final class RangeCopy {
     this.copy = copy;
     this.progress = transfer.staging().progress(copy);
     this.share = share;
+    this.copySync = new CopySync(transfer, copy);
   }
 
   /** Completes with whether the whole copy then has the checksum of the original. */
   CompletableFuture<Boolean> run(RangeSet<Long> changed) {
     return savedOffset()
-        .thenCompose(offset -> write(changed.subRangeSet(Range.atLeast(offset))))
+        .thenCompose(
+            offset -> steps.closing(write(changed.subRangeSet(Range.atLeast(offset))), () -> saved))
         .thenCompose(_ -> target.sealedChunks(copy.path()))
-        .thenApply(wanted::hasChecksumOf);
+        .thenCompose(
+            has ->
+                wanted.hasChecksumOf(has)
+                    ? syncBefore(lengthBytes).thenApply(_ -> true)
+                    : completedFuture(false));
   }
 
   private CompletableFuture<Void> write(RangeSet<Long> ranges) {
+    unsynced.addAll(ranges);
     RangeSet<Long> stored = TreeRangeSet.create(ranges);
     stored.removeAll(wanted.holes());
     share.setLeft(
@@ -144,10 +159,13 @@ final class RangeCopy {
     }
     return steps
         .call(() -> editor.write(offset, bytes))
-        .thenApply(AsyncEditor.Part::bytes)
         .thenCompose(
-            count ->
-                writeFully(editor, offset + count, bytes.slice(count, bytes.remaining() - count)));
+            part -> {
+              int count = part.bytes();
+              part.place().ifPresent(place -> copySync.overwritten(place, bytes.slice(0, count)));
+              return writeFully(
+                  editor, offset + count, bytes.slice(count, bytes.remaining() - count));
+            });
   }
 
   private CompletableFuture<Void> append(RangeSet<Long> tail) {
@@ -184,6 +202,9 @@ final class RangeCopy {
 
   /** Reads may end in any order, but each write begins after that of the previous piece. */
   private CompletableFuture<Void> sendPiece(DataRange piece, Writer writer) {
+    if (saved.isCompletedExceptionally()) {
+      return saved;
+    }
     var read = new CompletableFuture<ByteBuffer>();
     var ended = new CompletableFuture<Void>();
     CompletableFuture<Void> started =
@@ -201,9 +222,29 @@ final class RangeCopy {
         moved, _ -> share.sent(piece.end() - piece.start()), read::completeExceptionally);
     written = CompletableFuture.allOf(written, moved);
     if (++pieces % PIECES_PER_SAVE == 0) {
-      written = written.thenCompose(_ -> saveOffset(piece.end()));
+      written = written.thenRun(() -> saveSoon(piece.end()));
     }
     return written;
+  }
+
+  /** One save runs at a time, and the next one takes the newest offset. */
+  private void saveSoon(long offset) {
+    offsetToSave = offset;
+    if (!saveWaits) {
+      saveWaits = true;
+      saved = saved.thenCompose(_ -> syncAndSave(offsetToSave));
+    }
+  }
+
+  private CompletableFuture<Void> syncAndSave(long offset) {
+    saveWaits = false;
+    return syncBefore(offset).thenCompose(_ -> saveOffset(offset));
+  }
+
+  private CompletableFuture<Void> syncBefore(long offset) {
+    RangeSet<Long> ranges = TreeRangeSet.create(unsynced.subRangeSet(Range.lessThan(offset)));
+    unsynced.removeAll(ranges);
+    return copySync.sync(ranges);
   }
 
   private CompletableFuture<Long> savedOffset() {

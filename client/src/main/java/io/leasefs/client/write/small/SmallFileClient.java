@@ -213,6 +213,21 @@ public final class SmallFileClient {
       boolean replace,
       Optional<Long> modifiedMillis,
       PublishOptions options) {
+    return put(file, content, replace, modifiedMillis, options, /* synced= */ false);
+  }
+
+  /**
+   * Like {@link #put(Create, ByteBuffer, boolean, Optional, PublishOptions)}.
+   *
+   * @param synced whether the replicas must be on disk before the commit, whatever the durability
+   */
+  public CompletableFuture<FileStatus> put(
+      Create file,
+      ByteBuffer content,
+      boolean replace,
+      Optional<Long> modifiedMillis,
+      PublishOptions options,
+      boolean synced) {
     if (file.chunkBytes() < ChunkSpec.MIN_CAPACITY || file.chunkBytes() > ChunkSpec.MAX_CAPACITY) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
@@ -225,7 +240,7 @@ public final class SmallFileClient {
             file.chunkBytes(),
             file.durability(),
             content,
-            false);
+            synced);
     Write write =
         new Write(
             file.path(),
