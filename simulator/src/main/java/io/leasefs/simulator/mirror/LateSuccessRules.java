@@ -109,6 +109,9 @@ final class LateSuccessRules implements SuccessObserver {
           .flatMap(member -> Touch.of(member).stream())
           .toList();
     }
+    if (operation instanceof Operation.AttachSpare && value instanceof OperationResult.Done) {
+      return List.of(); // The reply says that the spare will never be in the file.
+    }
     return ChangeRules.touches(operation);
   }
 }
