@@ -9,6 +9,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,8 +18,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Appends through handles, with two frame buffers to share. */
+/** Writes through handles, with two frame buffers to share. */
 @SuppressWarnings("FutureReturnValueIgnored") // Interceptors return futures as Object.
 class FileHandleTest extends ClientFixture {
   private final StreamBuffers buffers = StreamBuffers.forHeap(16 * MIB);
@@ -49,18 +52,50 @@ class FileHandleTest extends ClientFixture {
 
   @Test
   void appendIsOneFrameWhileAllSharedBuffersAreInUse() {
-    List<BoundedBufferPool.Loan> taken = new ArrayList<>();
-    for (BoundedBufferPool pool : List.of(buffers.frames(), buffers.smallFiles())) {
-      while (!pool.isExhausted()) {
-        taken.add(pool.tryTake());
-      }
-    }
+    List<BoundedBufferPool.Loan> taken = takeAllBuffers();
     try (FileHandle handle = client.handles().open(file)) {
       handle.writeThrough(FileHandle.APPEND, ByteBuffer.allocate(200_000));
       handle.write(FileHandle.APPEND, ByteBuffer.allocate(300_000));
       assertThat(frames).containsExactly(200_000, 300_000);
     }
     taken.forEach(BoundedBufferPool.Loan::release);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @SuppressWarnings("ByteBufferBackingArray") // Only the identity of the array matters.
+  void openFileKeepsNoBytesOfAnAcknowledgedOverwrite(boolean lacksBuffer) throws Exception {
+    write("/large", new byte[MIB]);
+    List<WeakReference<byte[]>> payloads = new CopyOnWriteArrayList<>();
+    cluster.unanswered =
+        frame -> {
+          payloads.add(new WeakReference<>(frame.payload().array()));
+          return false;
+        };
+    List<BoundedBufferPool.Loan> taken = lacksBuffer ? takeAllBuffers() : List.of();
+    try (FileHandle handle = client.handles().open(fs.stat("/large"))) {
+      handle.writeThrough(0, ByteBuffer.allocate(MIB));
+
+      // The thread that has delivered the answer may still have the frame on its stack.
+      WeakReference<byte[]> payload = payloads.get(0);
+      for (int i = 0; i < 10 && !payload.refersTo(null); i++) {
+        Thread.sleep(100L * i);
+        System.gc();
+      }
+      assertThat(payload.refersTo(null)).as("the payload has been collected").isTrue();
+    } finally {
+      taken.forEach(BoundedBufferPool.Loan::release);
+    }
+  }
+
+  private List<BoundedBufferPool.Loan> takeAllBuffers() {
+    List<BoundedBufferPool.Loan> taken = new ArrayList<>();
+    for (BoundedBufferPool pool : List.of(buffers.frames(), buffers.smallFiles())) {
+      while (!pool.isExhausted()) {
+        taken.add(pool.tryTake());
+      }
+    }
+    return taken;
   }
 
   @Test

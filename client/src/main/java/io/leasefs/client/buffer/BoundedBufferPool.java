@@ -37,6 +37,11 @@ public final class BoundedBufferPool {
   public interface Loan {
     ByteBuffer buffer();
 
+    /** Whether the buffer may be lent again after this loan. */
+    default boolean isPooled() {
+      return false;
+    }
+
     /** Ends the loan. Neither the buffer nor any view of it may be used afterwards. */
     default void release() {}
 
@@ -100,6 +105,11 @@ public final class BoundedBufferPool {
     @Override
     public ByteBuffer buffer() {
       return buffer;
+    }
+
+    @Override
+    public boolean isPooled() {
+      return true;
     }
 
     @Override

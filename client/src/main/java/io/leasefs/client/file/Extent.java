@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Extent {
   private static final int MIN_BYTES = 256;
+  private static final Loan ENDED = Loan.unpooled(ByteBuffer.allocate(0));
 
   /** The place in the file, or {@link Descriptor#APPEND}. */
   final long offset;
@@ -141,6 +142,11 @@ final class Extent {
     return loan.buffer().slice(0, length);
   }
 
+  /** Like {@link #bytes}, but still valid after the extent's end. Copies only a shared buffer. */
+  ByteBuffer unsharedBytes() {
+    return loan.isPooled() ? ByteBuffer.allocate(length).put(bytes()).flip() : bytes();
+  }
+
   /** Returns true for the first caller, who must then {@link #finish} or {@link #fail} it. */
   boolean claim() {
     return claimed.compareAndSet(false, true);
@@ -175,5 +181,6 @@ final class Extent {
     } else {
       loan.discard();
     }
+    loan = ENDED; // No limit counts the buffer any more, and the extent may stay reachable.
   }
 }

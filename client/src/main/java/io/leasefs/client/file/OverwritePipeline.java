@@ -119,7 +119,7 @@ final class OverwritePipeline {
     final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     private final AsyncEditor editor;
-    private final ByteBuffer unwritten;
+    private ByteBuffer unwritten;
     private boolean pastEnd;
 
     Write(AsyncEditor editor, Extent extent) {
@@ -127,7 +127,7 @@ final class OverwritePipeline {
       this.extent = extent;
       this.lengthens = extent.end() > editor.knownLength();
       // The editor's frames can outlive the write, so they must not use a shared buffer.
-      this.unwritten = ByteBuffer.allocate(extent.length()).put(extent.bytes()).flip();
+      this.unwritten = extent.unsharedBytes();
     }
 
     void start() {
@@ -181,6 +181,8 @@ final class OverwritePipeline {
     }
 
     private void end(@Nullable Throwable failure) {
+      // The write stays in the window until the file's next call, but its bytes must not.
+      unwritten = ByteBuffer.allocate(0);
       if (failure == null) {
         extent.finish(true);
       } else {
