@@ -122,6 +122,9 @@ public final class Simulation {
       chaos.enable(Swarm.Fault.RACK_OUTAGE);
       chaos.enable(Swarm.Fault.CLEAN_STOP);
     }
+    if (scenario.runs(Workload.LOST_ANSWERS)) {
+      chaos.enable(Swarm.Fault.ANSWERS_LOST);
+    }
     world.startAll();
     boolean ready =
         checked.pass(10 * SECOND, () -> world.liveServers() == scenario.swarm.chunkServers());

@@ -94,6 +94,7 @@ record PlantedBug(
           Workload.LIMITED_RATES,
           Workload.RACKS,
           Workload.MIRROR,
+          Workload.LOST_ANSWERS,
           Workload.OVERLOAD);
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();

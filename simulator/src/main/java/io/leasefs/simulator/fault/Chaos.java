@@ -141,6 +141,7 @@ public final class Chaos {
       case RESET -> links.reset(targets.anyHost(), targets.anyHost());
       case SLOW -> links.slow(targets.anyHost(), targets.anyHost());
       case CLOG -> links.clog(targets.anyHost(), targets.anyHost());
+      case ANSWERS_LOST -> links.loseAnswers();
       case FRAME_LATE -> world.network().breakBehindFrame();
       case GRANT_HELD -> timed.holdUpcomingGrant();
       case AT_DECISION -> timed.disturbUpcomingProposal();

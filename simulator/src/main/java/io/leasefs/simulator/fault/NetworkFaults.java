@@ -103,6 +103,37 @@ final class NetworkFaults {
         });
   }
 
+  /**
+   * Drops what the chunkservers send to one client. Half of the time, that client also cannot reach
+   * the masters until its session has expired. It reaches them again before the chunkservers.
+   */
+  void loseAnswers() {
+    List<Host> clients = withRole(Host.Role.CLIENT);
+    List<Host> client = List.of(clients.get(loop.random().nextInt(clients.size())));
+    long nanos = 0;
+    if (loop.random().nextBoolean()) {
+      nanos = swarm.clientTtlNanos() + schedule.duration();
+      cutFor(nanos, client, withRole(Host.Role.MASTER));
+    }
+    nanos += swarm.ttlNanos() + schedule.duration();
+    cutFor(nanos, withRole(Host.Role.CHUNKSERVER), client);
+  }
+
+  private List<Host> withRole(Host.Role role) {
+    return world.hosts().stream().filter(host -> host.role() == role).toList();
+  }
+
+  private void cutFor(long nanos, List<Host> senders, List<Host> receivers) {
+    loop.note("CUT " + senders + " to " + receivers);
+    senders.forEach(from -> receivers.forEach(to -> world.network().cut(from, to)));
+    schedule.undoAfter(
+        nanos,
+        () -> {
+          loop.note("HEAL " + senders + " " + receivers);
+          senders.forEach(from -> receivers.forEach(to -> world.network().heal(from, to)));
+        });
+  }
+
   private static void both(Set<Host> here, Set<Host> there, BiConsumer<Host, Host> way) {
     for (Host one : here) {
       for (Host other : there) {

@@ -137,7 +137,9 @@ public record Swarm(
     /** All chunkservers of a rack are killed or frozen, often until repair has begun. */
     RACK_OUTAGE,
     /** A chunkserver shuts down in order, and starts again later. */
-    CLEAN_STOP
+    CLEAN_STOP,
+    /** The chunkservers apply a client's writes, but none of their answers reaches it. */
+    ANSWERS_LOST
   }
 
   /** The faults that every seed may draw. The others occur only in some seeds. */

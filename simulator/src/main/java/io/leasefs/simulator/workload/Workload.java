@@ -57,7 +57,9 @@ public enum Workload {
   /** An {@link #UPGRADE} starts at any older level. Without this, it starts at the oldest. */
   ANY_OLDER_LEVEL(1),
   /** A directory is mirrored to or from a second cluster, and an operator changes the roles. */
-  MIRROR(4);
+  MIRROR(4),
+  /** Clients miss the answers to their writes, while chunks are sealed and sessions expire. */
+  LOST_ANSWERS(10);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 
