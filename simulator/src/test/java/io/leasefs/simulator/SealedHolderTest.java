@@ -28,7 +28,7 @@ class SealedHolderTest {
    */
   @Test
   void sealedHolderThatHearsNothingHidesNothingOfWhatIsWrittenElsewhere() {
-    try (Script script = new Script(1737, 3, Durability.REPLICATED, false)) {
+    try (Script script = new Script(1739, 3, Durability.REPLICATED, false)) {
       Writer first = script.writer(1);
       first.appendAndWait(SECOND);
       first.appendAndWait(SECOND);
