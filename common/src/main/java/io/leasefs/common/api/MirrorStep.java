@@ -45,7 +45,8 @@ public sealed interface MirrorStep {
   /**
    * Ensures that a SOURCE or FROZEN directory has a lease of at most this length. If it has none,
    * the lease starts at the tickets. Otherwise the tickets are ignored, so this never lets a source
-   * write for longer.
+   * write for longer. It succeeds only once no earlier chunk lease can outlast the lease that this
+   * round will grant.
    */
   record Restrict(long leaseNanos, List<Ticket> tickets) implements MirrorStep {
     public Restrict {

@@ -65,6 +65,10 @@ final class MirrorService implements MirrorApi {
             find(leader, transition.directory())
                 .ifPresent(mirror -> leader.mirrors().heard(mirror, Optional.empty()));
           }
+          if (transition.step() instanceof MirrorStep.Restrict restrict) {
+            find(leader, transition.directory())
+                .ifPresent(mirror -> requireRestricted(leader, mirror, restrict));
+          }
           return token;
         });
   }
@@ -81,6 +85,17 @@ final class MirrorService implements MirrorApi {
       requireLeaseEnded(leader, mirror);
     }
     return new Operation.ChangeMirror(call, transition, leader.clock().wallMillis());
+  }
+
+  /** The mirror repeats the request, and completes its round only after a success. */
+  private static void requireRestricted(
+      LeaderState leader, MirrorEntry mirror, MirrorStep.Restrict step) {
+    if (!leader.sites().canKeep(mirror, step)) {
+      throw LeaseFsException.at(
+          mirror.directory().text(),
+          ErrorCode.OUTCOME_UNKNOWN,
+          "waits for the chunk leases that would outlast its site lease");
+    }
   }
 
   /** In any other role, a round that is on its way to the log could still extend the lease. */

@@ -8,9 +8,11 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.mirror.MirrorEntry;
 import io.leasefs.master.state.mirror.SiteLease;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Times the site leases on this master's own clock. Followers do so too, and it outlasts terms, so
@@ -31,6 +33,9 @@ public final class MirrorTimers {
   /** When this master applied or loaded each lease, by the lease's ordinal. */
   private Map<Long, Long> learnedNanos = Map.of();
 
+  /** The ordinals of the leases that this master has seen to extend an earlier one. */
+  private Set<Long> renewals = Set.of();
+
   /** When this master learned that each former source is a standby. */
   private volatile Map<MirrorEntry.Pairing, Long> demotedNanos = Map.of();
 
@@ -44,7 +49,11 @@ public final class MirrorTimers {
   public synchronized void update(StateView view) {
     Map<Long, Long> learned = new HashMap<>();
     Map<MirrorEntry.Pairing, Long> demoted = new HashMap<>();
+    Set<Long> renewed = new HashSet<>();
     for (MirrorEntry mirror : view.mirrors().all()) {
+      if (isRenewal(mirror)) {
+        renewed.add(mirror.lease().ordinal());
+      }
       learned.put(mirror.lease().ordinal(), learnedAt(mirror.lease()));
       if (mirror.role().receives() && mirror.epoch() > 1) {
         demoted.put(mirror.pairing(), demotedNanos.getOrDefault(mirror.pairing(), clock.nanos()));
@@ -52,6 +61,7 @@ public final class MirrorTimers {
     }
     demotedNanos = demoted;
     learnedNanos = learned;
+    renewals = renewed;
     mirrors = view.mirrors().all();
   }
 
@@ -77,9 +87,28 @@ public final class MirrorTimers {
     return Math.max(0, learnedAt(lease) + lease.grantorValidityNanos(terms) - clock.nanos());
   }
 
+  /** How long a chunk lease can still last that predates the start or shortening of this lease. */
+  synchronized long earlierLeasesNanos(SiteLease lease, long ttlNanos) {
+    return renewals.contains(lease.ordinal())
+        ? 0
+        : Math.max(0, learnedAt(lease) + terms.grantorValidityNanos(ttlNanos) - clock.nanos());
+  }
+
   boolean wasRecentlyDemoted(MirrorEntry mirror) {
     Long since = demotedNanos.get(mirror.pairing());
     return since != null && clock.nanos() - since < RETRIES_NANOS;
+  }
+
+  /** A checkpoint can skip entries, but the settings cannot change without the token. */
+  private boolean isRenewal(MirrorEntry next) {
+    SiteLease lease = next.lease();
+    if (learnedNanos.containsKey(lease.ordinal())) {
+      return renewals.contains(lease.ordinal());
+    }
+    return mirrors.stream()
+        .filter(one -> one.admission().token() == next.admission().token())
+        .filter(one -> one.epoch() == next.epoch() && one.lease().isInForce())
+        .anyMatch(one -> one.lease().lengthNanos() <= lease.lengthNanos());
   }
 
   private long learnedAt(SiteLease lease) {

@@ -2,6 +2,7 @@ package io.leasefs.master.term;
 
 import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.api.Touch;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
@@ -176,6 +177,17 @@ public final class SiteLeases implements ProposalGate {
       return timers.promisedNanos(lease);
     }
     return lease.expired() ? 0 : Math.max(0, timers.heldNanos(lease).orElse(0L) - renewalNanos);
+  }
+
+  /**
+   * Whether all chunk leases, delegations and permits end within the lease that this applied step's
+   * round will grant. Those from before a lease was started or shortened may not.
+   */
+  public boolean canKeep(MirrorEntry mirror, MirrorStep.Restrict step) {
+    SiteLease lease = mirror.lease();
+    SiteLease next = lease.granted(step.leaseNanos(), step.tickets(), 0, lease.ordinal());
+    long earlier = timers.earlierLeasesNanos(lease, renewalNanos);
+    return earlier == 0 || earlier <= timers.heldNanos(next).orElse(0L);
   }
 
   /** A holder knows nothing of mirrors, so it gets no directory in which one refuses a change. */

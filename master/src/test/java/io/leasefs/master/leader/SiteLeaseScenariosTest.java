@@ -192,6 +192,45 @@ class SiteLeaseScenariosTest {
   }
 
   @Test
+  void aLateRoundThatStartsALeaseWaitsForEarlierChunkLeases() {
+    mirror.pair(Role.SOURCE, LEASED);
+    assertLateRoundWaits(MAX_LAG);
+  }
+
+  @Test
+  void aLateRoundThatShortensALeaseWaitsForEarlierChunkLeases() {
+    beginSource();
+    assertLateRoundWaits(30 * SECOND);
+  }
+
+  @Test
+  void aLateRoundThatRenewsALeaseDoesNotWait() {
+    beginSource();
+    List<Ticket> tickets = mirror.tickets();
+    world.pass(MAX_LAG);
+    mirror.grant(tickets, 0);
+
+    assertThat(world.get(mirror.attempt(new MirrorStep.Restrict(MAX_LAG, tickets)))).isNotNull();
+  }
+
+  private void assertLateRoundWaits(long leaseNanos) {
+    var late = new MirrorStep.Restrict(leaseNanos, mirror.tickets());
+    world.pass(leaseNanos - SECOND);
+    ChunkHandle chunk = world.create("/data/f", 3).last().orElseThrow().handle();
+    assertThat(world.refusal(mirror.attempt(late))).isEqualTo(ErrorCode.OUTCOME_UNKNOWN);
+
+    world.log.lead();
+    world.pass(9 * SECOND);
+    mirror.admit(LEASED);
+    var resumed = new MirrorStep.Restrict(leaseNanos, List.of());
+    assertThat(world.refusal(mirror.attempt(resumed))).isEqualTo(ErrorCode.OUTCOME_UNKNOWN);
+
+    world.pass(3 * SECOND);
+    mirror.take(resumed);
+    assertThat(world.servers.values()).noneMatch(server -> server.isValid(chunk));
+  }
+
+  @Test
   void aLeaseIsTurnedOffOnlyWithTheSettings() {
     beginSource();
     world.pass(MAX_LAG);

@@ -53,7 +53,8 @@ public record SiteLease(long lengthNanos, long ordinal, List<Start> starts, bool
             + terms.grantorValidityNanos(nanos % HOUR_NANOS);
   }
 
-  SiteLease granted(long newLengthNanos, List<Ticket> tickets, long lateNanos, long at) {
+  /** The lease after a grant. A master without a new ticket keeps its old one. */
+  public SiteLease granted(long newLengthNanos, List<Ticket> tickets, long lateNanos, long at) {
     if (newLengthNanos == 0) {
       return NONE;
     }
