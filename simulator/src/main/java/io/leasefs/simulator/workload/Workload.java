@@ -59,7 +59,7 @@ public enum Workload {
   /** A directory is mirrored to or from a second cluster, and an operator changes the roles. */
   MIRROR(4),
   /** Clients miss the answers to their writes, while chunks are sealed and sessions expire. */
-  LOST_ANSWERS(10);
+  LOST_ANSWERS(5);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 
