@@ -17,6 +17,9 @@ import java.util.Optional;
  * added the chunk to the file.
  */
 final class SpareChunk<T> {
+  /** Half of the time after which a primary releases an idle lease, which discards a spare. */
+  private static final long KEEP_ALIVE_NANOS = 30_000_000_000L;
+
   final ChunkLayout layout;
   final Optional<LeaseGrant> grant;
   final ServerAddress primary;
@@ -26,6 +29,7 @@ final class SpareChunk<T> {
 
   private final Map<Long, FrameAnswer.Applied> answers = new HashMap<>();
   private long sentBytes;
+  private long sentAtNanos;
 
   /** A frame was refused, or the stream to the primary broke. */
   boolean failed;
@@ -46,11 +50,28 @@ final class SpareChunk<T> {
         && sentBytes + write.length() < layout.spec().capacityBytes();
   }
 
-  void add(PendingWrite<T> write) {
+  void add(PendingWrite<T> write, long now) {
+    sentAtNanos = now;
     sent.add(write);
     sentBytes += write.length();
     write.sendings++;
     write.unknown = claimed;
+  }
+
+  /** Whether it has data, and has long been waiting for a slow predecessor. */
+  boolean needsKeepAlive(long now) {
+    return !failed
+        && !claimed
+        && answers.containsKey(lastSequence())
+        && now - sentAtNanos >= KEEP_ALIVE_NANOS;
+  }
+
+  /** Records that the first write is sent again, and returns it. */
+  PendingWrite<T> repeatFirst(long now) {
+    sentAtNanos = now;
+    PendingWrite<T> first = sent.get(0);
+    first.sendings++;
+    return first;
   }
 
   long lastSequence() {

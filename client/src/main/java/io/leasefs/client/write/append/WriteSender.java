@@ -88,7 +88,7 @@ final class WriteSender<T> {
       fillWindow();
       sendUnsent(now, false);
     }
-    sendAhead();
+    sendAhead(now);
     cursor.askLayout();
   }
 
@@ -145,7 +145,7 @@ final class WriteSender<T> {
   /**
    * Sends the writes that follow the end of the current chunk to its spare, within the same window.
    */
-  private void sendAhead() {
+  private void sendAhead(long now) {
     SpareChunk<T> spare = cursor.spare;
     if (spare == null || sessionLost) {
       return;
@@ -159,6 +159,13 @@ final class WriteSender<T> {
     if (!spare.holdsPrefixOf(next)) {
       return;
     }
+    if (spare.needsKeepAlive(now)) {
+      // The primary answers a repeated frame from its table, and counts it as a use of the lease.
+      PendingWrite<T> first = spare.repeatFirst(now);
+      actions.add(
+          new WriteAction.Send<>(
+              spare.primary, frame(first, spare.layout, 0, /* seals= */ false, spare.grant)));
+    }
     for (PendingWrite<T> write : next.subList(spare.sent.size(), next.size())) {
       if (write.outstanding || !spare.accepts(write)) {
         return;
@@ -167,7 +174,7 @@ final class WriteSender<T> {
           new WriteAction.Send<>(
               spare.primary,
               frame(write, spare.layout, spare.lastSequence(), /* seals= */ false, spare.grant)));
-      spare.add(write);
+      spare.add(write, now);
     }
   }
 
