@@ -137,6 +137,11 @@ public enum ErrorReason {
     return code == null || code == other;
   }
 
+  /** Whether this is the message with which every release denies a whole RPC to a caller. */
+  public static boolean deniesMethod(String message) {
+    return message.matches("\\w+ \\S+ may not call \\w+");
+  }
+
   /** Returns the reason with this name. Without a known name, it is taken from the message. */
   public static ErrorReason decode(String name, ErrorCode code, String message) {
     for (ErrorReason reason : values()) {

@@ -22,6 +22,7 @@ import io.leasefs.proto.v1.ChunkServiceGrpc;
 import io.leasefs.proto.v1.DiagnosticsServiceGrpc;
 import io.leasefs.proto.v1.DirectCallServiceGrpc;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
+import io.leasefs.proto.v1.MirrorServiceGrpc;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -45,7 +46,8 @@ public final class Connection extends Channel {
           BatchServiceGrpc.SERVICE_NAME,
           DirectCallServiceGrpc.SERVICE_NAME,
           DirectReadServiceGrpc.SERVICE_NAME,
-          DiagnosticsServiceGrpc.SERVICE_NAME);
+          DiagnosticsServiceGrpc.SERVICE_NAME,
+          MirrorServiceGrpc.SERVICE_NAME);
 
   private static final Logger log = LoggerFactory.getLogger(Connection.class);
 

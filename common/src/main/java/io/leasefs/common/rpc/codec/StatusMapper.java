@@ -210,6 +210,10 @@ public final class StatusMapper {
       String hint = info.getMetadataOrDefault(HINT, "");
       String whole = status.getDescription(); // A file name in it may span several lines.
       String message = whole == null || whole.isEmpty() ? description : whole;
+      if (code == ErrorCode.PERMISSION && hint.isEmpty() && ErrorReason.deniesMethod(message)) {
+        // A secure server denies a service that it does not know, and can name no role for it.
+        return toModel(Status.UNIMPLEMENTED, null, address, call, timeoutNanos);
+      }
       return new LeaseFsException(
           code,
           ErrorReason.decode(info.getMetadataOrDefault(REASON, ""), code, message),

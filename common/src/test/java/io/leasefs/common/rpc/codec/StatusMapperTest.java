@@ -31,6 +31,21 @@ class StatusMapperTest {
   }
 
   @Test
+  void methodThatASecureServerDeniesToEveryRoleIsUnsupported() {
+    String denial = "user etl may not call Stat";
+    assertThat(received(ErrorCode.PERMISSION, ErrorReason.UNSPECIFIED, denial))
+        .isEqualTo(ErrorReason.UNSUPPORTED);
+
+    StatusMapper.Closing sent =
+        StatusMapper.toStatus(
+            new LeaseFsException(ErrorCode.PERMISSION, denial, "use another role"), "Stat");
+    LeaseFsException failure =
+        StatusMapper.toModel(
+            sent.status(), sent.trailers(), ServerAddress.parse("m1:9000"), "Stat", 1);
+    assertThat(failure.code()).isEqualTo(ErrorCode.PERMISSION);
+  }
+
+  @Test
   void pathTravelsAsAField() {
     StatusMapper.Closing sent = StatusMapper.toStatus(ErrorReason.NO_SUCH_PATH.at("/a: b"), "Stat");
     LeaseFsException failure =
