@@ -86,7 +86,10 @@ public record DirectOffer(
 
   /** Returns how long to use gRPC after a request that ended with this status and no offer. */
   public static long pauseNanos(Status status) {
-    return status.isOk() || status.getCode() == Status.Code.UNIMPLEMENTED
+    // A secure server denies a method that it does not know. Other denials do not end soon either.
+    return status.isOk()
+            || status.getCode() == Status.Code.UNIMPLEMENTED
+            || status.getCode() == Status.Code.PERMISSION_DENIED
         ? UNAVAILABLE_NANOS
         : RETRY_NANOS;
   }
