@@ -172,6 +172,13 @@ public final class ChunkServerMain {
   private static final int CORES = Runtime.getRuntime().availableProcessors();
   private static final int EVENT_LOOPS = Math.clamp(CORES / 2, 1, 16);
 
+  /**
+   * TLS handshakes run on the event loops, and all clients connect at once after a restart. On a
+   * busy machine, a single loop would need seconds for them, and the peers whose probes wait behind
+   * them would report this server as failed.
+   */
+  private static final int SECURE_EVENT_LOOPS = Math.max(4, EVENT_LOOPS);
+
   // These threads wait for disks, so even a small machine needs several.
   private static final int CORE_THREADS = Math.max(8, CORES);
   private static final int DISK_THREADS = Math.max(48, 4 * CORES);
@@ -350,13 +357,14 @@ public final class ChunkServerMain {
     TimerThread timer = untilStop(process, "timer", new TimerThread("timer"));
     List<ThreadPool> disks = new CopyOnWriteArrayList<>();
     process.onStop("disk threads", () -> disks.forEach(ThreadPool::close));
+    int networkLoops = process.tls().isPresent() ? SECURE_EVENT_LOOPS : EVENT_LOOPS;
     return new Threads(
         timer,
         disks,
         untilStop(process, "background threads", new ThreadPool("background", DISK_THREADS)),
         untilStop(process, "chunk threads", new ThreadPool("chunk", CORE_THREADS)),
         untilStop(process, "heartbeat thread", new ThreadPool("heartbeat", 1)),
-        untilStop(process, "event loops", new EventLoops("network", EVENT_LOOPS)),
+        untilStop(process, "event loops", new EventLoops("network", networkLoops)),
         untilStop(process, "data loops", new DataLoops("data", EVENT_LOOPS)));
   }
 
