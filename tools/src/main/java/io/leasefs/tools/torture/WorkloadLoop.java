@@ -11,6 +11,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
@@ -109,7 +110,12 @@ final class WorkloadLoop implements Runnable {
   private boolean runRound(CheckedDirectory directory) throws InterruptedException {
     while (!stopping.await(pause.toNanos() + extraPauseNanos, TimeUnit.NANOSECONDS)) {
       extraPauseNanos = 0;
-      if (heldBack.getAsBoolean() || (hasRunEveryStep && catchingUp.getAsBoolean())) {
+      if (heldBack.getAsBoolean()) {
+        // Otherwise all workloads would resume at the same moment.
+        extraPauseNanos = ThreadLocalRandom.current().nextLong(FIRST_ROUND.limit().toNanos());
+        continue;
+      }
+      if (hasRunEveryStep && catchingUp.getAsBoolean()) {
         continue;
       }
       long startNanos = System.nanoTime();
