@@ -32,6 +32,7 @@ import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Step;
 import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.mirror.MirrorGuard;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileEntry.Opening;
 import io.leasefs.master.state.namespace.FileEntry.Place;
@@ -58,6 +59,7 @@ final class FileApplier {
   private final ChunkTable chunks;
   private final ChunkApplier chunkApplier;
   private final SessionApplier sessionApplier;
+  private final MirrorGuard mirrorGuard;
   private final FileReads reads;
   private final ModificationTimes times;
   private final PathChangeApplier pathChangeApplier;
@@ -66,11 +68,13 @@ final class FileApplier {
       Namespace namespace,
       ChunkTable chunks,
       ChunkApplier chunkApplier,
-      SessionApplier sessionApplier) {
+      SessionApplier sessionApplier,
+      MirrorGuard mirrorGuard) {
     this.namespace = namespace;
     this.chunks = chunks;
     this.chunkApplier = chunkApplier;
     this.sessionApplier = sessionApplier;
+    this.mirrorGuard = mirrorGuard;
     this.reads = new FileReads(namespace, chunks);
     this.pathChangeApplier = new PathChangeApplier(namespace, chunks);
     this.times = new ModificationTimes(namespace, chunks);
@@ -327,7 +331,10 @@ final class FileApplier {
           last.get(), operation.sealed().orElseThrow().seal(), operation.wallMillis());
     }
     namespace.writers().close(operation.file(), session, operation.openNumber());
-    if (open && operation.writtenMillis().isPresent()) {
+    // A mirror that has stopped the writers may have sent the file's time in its last round.
+    if (open
+        && operation.writtenMillis().isPresent()
+        && mirrorGuard.refusalOfWriters(operation.file()).isEmpty()) {
       times.written(file, before, operation.writtenMillis().get(), operation.wallMillis());
     }
     operation

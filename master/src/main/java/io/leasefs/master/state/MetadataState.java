@@ -98,7 +98,7 @@ public final class MetadataState extends StateView {
     sessionApplier =
         new SessionApplier(sessions, history, identities, namespace, chunks, chunkApplier);
     cacheSessionApplier = new CacheSessionApplier(cacheSessions, history, identities, namespace);
-    fileApplier = new FileApplier(namespace, chunks, chunkApplier, sessionApplier);
+    fileApplier = new FileApplier(namespace, chunks, chunkApplier, sessionApplier, mirrorGuard);
     restoreApplier = new RestoreApplier(namespace, chunks, sessions);
     snapshotApplier = new SnapshotApplier(namespace, chunks, mirrors());
     lockApplier = new SnapshotLockApplier(namespace, snapshotApplier);

@@ -237,6 +237,21 @@ class MirrorRolesTest {
   }
 
   @Test
+  void aCloseAfterTheLastSnapshotOfASwitchKeepsTheModificationTime() {
+    mirror.pair(Role.SOURCE, UNLEASED);
+    MasterApi.OpenFile open = world.create("/data/f", 3);
+    mirror.take(new MirrorStep.Freeze());
+    world.get(world.client.createSnapshot(mirror.request(), DATA, "last"));
+    long sent = world.state.stat(open.status().path()).modifiedMillis();
+
+    world.get(
+        world.client.closeWritten(
+            world.request(), open.status().id(), open.openNumber(), Optional.empty(), sent + 5, false));
+
+    assertThat(world.state.stat(open.status().path()).modifiedMillis()).isEqualTo(sent);
+  }
+
+  @Test
   void aRestoredSourceHasNoLeaseUntilItsMirrorEnds() {
     mirror.pair(Role.SOURCE, LEASED);
     restore();
