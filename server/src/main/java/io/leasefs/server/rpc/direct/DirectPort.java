@@ -119,6 +119,7 @@ public final class DirectPort implements AutoCloseable {
           "choose another port, or stop what listens there",
           e);
     }
+    log.info("direct port is open port={}", listener.socket().getLocalPort());
     threads.newThread(this::acceptAll).start();
   }
 
