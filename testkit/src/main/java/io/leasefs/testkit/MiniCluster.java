@@ -47,12 +47,14 @@ public final class MiniCluster implements AutoCloseable {
   private static final String SERVICE_JARS = "leasefs.service.jars";
 
   private static final String MASTER = "master";
+  private static final String CHUNKSERVER = "chunkserver";
   private static final String MASTER_MAIN = "io.leasefs.master.MasterMain";
   private static final String CHUNKSERVER_MAIN = "io.leasefs.chunkserver.ChunkServerMain";
   private static final String ADMIN_SUFFIX = "-admin";
 
   private final MiniConfig config;
   private final Hosts hosts;
+  private final List<String> launcher;
   private final List<ServerChild> masters;
   private final List<ServerChild> chunkServers;
   private final Thread hook;
@@ -65,9 +67,10 @@ public final class MiniCluster implements AutoCloseable {
   private boolean stopped;
 
   private MiniCluster(
-      MiniConfig config, Hosts hosts, List<ServerChild> masters, List<ServerChild> chunkServers) {
+      MiniConfig config, Hosts hosts, List<String> launcher, List<ServerChild> masters, List<ServerChild> chunkServers) {
     this.config = config;
     this.hosts = hosts;
+    this.launcher = launcher;
     this.masters = masters;
     this.chunkServers = Collections.unmodifiableList(chunkServers);
 
@@ -87,16 +90,27 @@ public final class MiniCluster implements AutoCloseable {
 
   /** Like {@link #start(MiniConfig)}, on the given hosts. */
   public static MiniCluster start(MiniConfig config, Hosts hosts) throws IOException {
+    return start(config, hosts, List.of());
+  }
+
+  /**
+   * Like {@link #start(MiniConfig, Hosts)}, with the jars and JVM flags of a distribution.
+   *
+   * @param launcher the words that run its {@code bin/leasefs} without changing the process id. If
+   *     empty, the servers use {@link #javaCommand()}; only then do the configured JVM flags apply.
+   */
+  public static MiniCluster start(MiniConfig config, Hosts hosts, List<String> launcher)
+      throws IOException {
     hosts.require(config.masters(), config.chunkServers());
-    return startWith(config, hosts, config.chunkServers());
+    return startWith(config, hosts, List.copyOf(launcher), config.chunkServers());
   }
 
   /** Starts only the master, for callers that bring their own chunkservers. */
   public static MiniCluster startMasterOnly(MiniConfig config) throws IOException {
-    return startWith(config, Hosts.LOOPBACK, 0);
+    return startWith(config, Hosts.LOOPBACK, List.of(), 0);
   }
 
-  private static MiniCluster startWith(MiniConfig config, Hosts hosts, int count)
+  private static MiniCluster startWith(MiniConfig config, Hosts hosts, List<String> launcher, int count)
       throws IOException {
     Files.createDirectories(config.folder().resolve("log"));
     if (config.secure()) {
@@ -115,10 +129,10 @@ public final class MiniCluster implements AutoCloseable {
       if (!flags.contains("--rack")) {
         flags.addAll(List.of("--rack", "r" + (i + 1) / 2));
       }
-      chunkServers.add(child(config, hosts, name, CHUNKSERVER_MAIN, flags));
+      chunkServers.add(child(config, hosts, launcher, name, CHUNKSERVER, flags));
     }
     MiniCluster cluster =
-        new MiniCluster(config, hosts, masterChildren(config, hosts), chunkServers);
+        new MiniCluster(config, hosts, launcher, masterChildren(config, hosts, launcher), chunkServers);
     Runtime.getRuntime().addShutdownHook(cluster.hook);
     try {
       cluster.startMaster();
@@ -138,7 +152,7 @@ public final class MiniCluster implements AutoCloseable {
     return cluster;
   }
 
-  private static List<ServerChild> masterChildren(MiniConfig config, Hosts hosts)
+  private static List<ServerChild> masterChildren(MiniConfig config, Hosts hosts, List<String> launcher)
       throws IOException {
     StringJoiner peers = new StringJoiner(",");
     for (int i = 1; i <= config.masters(); i++) {
@@ -157,7 +171,7 @@ public final class MiniCluster implements AutoCloseable {
       if (config.masters() > 1 && !flags.contains("--peers")) {
         flags.addAll(List.of("--peers", peers.toString()));
       }
-      masters.add(child(config, hosts, name, MASTER_MAIN, flags));
+      masters.add(child(config, hosts, launcher, name, MASTER, flags));
     }
     return List.copyOf(masters);
   }
@@ -200,13 +214,23 @@ public final class MiniCluster implements AutoCloseable {
   }
 
   private static ServerChild child(
-      MiniConfig config, Hosts hosts, String name, String mainClass, List<String> flags) {
+      MiniConfig config, Hosts hosts, List<String> launcher, String name, String role, List<String> flags) {
     List<String> command = new ArrayList<>(hosts.commandPrefix(name));
-    command.addAll(javaCommand(config));
-    command.add(mainClass);
+    if (launcher.isEmpty()) {
+      command.addAll(javaCommand(config));
+      command.add(role.equals(MASTER) ? MASTER_MAIN : CHUNKSERVER_MAIN);
+    } else {
+      command.addAll(launcher);
+      command.add(role);
+    }
     command.add("--end-with-input"); // The child exits when this JVM does, even on kill -9.
     command.addAll(flags);
     return new ServerChild(name, command, config.folder().resolve("log").resolve(name + ".log"));
+  }
+
+  /** The launcher that starts the servers; empty if they use {@link #javaCommand()}. */
+  public List<String> launcher() {
+    return launcher;
   }
 
   /** The command that starts a JVM like those of the servers, up to the main class. */

@@ -216,6 +216,7 @@ class BadInputTest {
   void toolsRefuseWhatCannotBeBeforeTheyBegin() {
     mustBeTold(shell.run("simulate", "--seeds", "5..1"), "--seeds 5..1", "--seeds 1..5");
     mustBeTold(shell.run("simulate", "--jobs", "2147483647"), "--jobs 2147483647 is above 1024");
+    mustBeTold(shell.run("torture", "1s", "--defaults", "--ttl", "3s"), "leave out --ttl");
     mustBeTold(shell.run("torture", "0s"), "0s is too short");
     mustBeTold(shell.run("torture", "1s", "--faults", ""), "--faults ''", "kill, freeze");
     mustBeTold(shell.run("torture", "1s", "--faults", "kill,"), "--faults 'kill,'", "kill, freeze");

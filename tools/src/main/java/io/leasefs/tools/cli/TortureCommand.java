@@ -7,6 +7,7 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.server.start.ServerKeys;
 import io.leasefs.testkit.Hosts;
 import io.leasefs.tools.torture.MixReport;
 import io.leasefs.tools.torture.ResourceLevels;
@@ -45,6 +46,12 @@ import picocli.CommandLine.Parameters;
         fault and operation has run. At the end the master is restored from a backup, and the
         files are checked again.
 
+        Normally leases are short, and chunks and heaps are small. With --defaults they are those
+        of a real cluster, and processes are killed only in the first third of the run. After
+        that, the live heap, native memory, threads and descriptors of every process must level
+        off, and its logs must stay within their limits. A run shorter than 1h prints these
+        figures, but does not judge their growth.
+
         Exit 0: no record was lost, duplicated or reordered, reads were consistent, no two
         primaries overlapped, replicas match, all replies, files and totals match a model, every
         fault and operation ran, the cluster recovered, and no server leaked memory or
@@ -56,6 +63,7 @@ import picocli.CommandLine.Parameters;
           leasefs torture 2m
           leasefs torture 10m --masters 3
           leasefs torture 10m --seed 7 --faults kill,cut --ttl 2s
+          leasefs torture 1h --masters 3 --secure --defaults
         """)
 public final class TortureCommand extends BaseCommand {
   private static final long MIN_NANOS = 1_000_000_000L;
@@ -75,9 +83,13 @@ public final class TortureCommand extends BaseCommand {
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
-      defaultValue = "3s",
       description = "Lease duration. Default: 3s.")
-  private String ttl = "3s";
+  private @Nullable String ttl;
+
+  @Option(
+      names = "--defaults",
+      description = "Use a real cluster's lease duration, chunk size and JVM flags, and look for slow leaks.")
+  private boolean defaults;
 
   @Option(
       names = "--faults",
@@ -131,10 +143,11 @@ public final class TortureCommand extends BaseCommand {
     Torture torture =
         new Torture(
             durationNanos,
-            LeaseTimes.parse("--ttl", ttl),
+            ttlNanos(),
             seed,
             masters,
             !noMounts,
+            defaults,
             chosen,
             (seconds, line) -> {
               if (!out().isJson()) {
@@ -148,6 +161,16 @@ public final class TortureCommand extends BaseCommand {
         torture.run(keep, secure, !grpc, net ? Hosts.LEASEFS_NET : Hosts.LOOPBACK);
     out().event(json(verdict), text(verdict));
     return verdict.passed() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
+  }
+
+  private long ttlNanos() {
+    if (!defaults) {
+      return LeaseTimes.parse("--ttl", ttl == null ? "3s" : ttl);
+    }
+    if (ttl != null) {
+      throw invalid("--defaults uses the masters' default lease duration", "leave out --ttl");
+    }
+    return Quantities.parseDuration(ServerKeys.LEASE_TTL.defaultText().orElseThrow());
   }
 
   private Map<String, Object> json(TortureVerdict v) {
@@ -177,6 +200,7 @@ public final class TortureCommand extends BaseCommand {
         "operations", v.mix().operations(),
         "operationsInterrupted", v.mix().interrupted(),
         "resources", json(v.mix().resources()),
+        "trends", v.mix().trends().map(TrendOutput::json).orElse(null),
         "differing", v.differing(),
         "failures", v.failures());
   }
@@ -215,6 +239,7 @@ public final class TortureCommand extends BaseCommand {
     if (mix.resources().isEmpty()) {
       text.append(String.format("memory and descriptors were not measured%n"));
     }
+    mix.trends().map(TrendOutput::text).ifPresent(text::append);
     text.append("operations:");
     mix.operations()
         .forEach((name, count) -> text.append(' ').append(name).append('=').append(count));

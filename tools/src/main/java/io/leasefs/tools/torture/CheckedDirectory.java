@@ -31,7 +31,6 @@ import java.util.random.RandomGenerator;
  */
 final class CheckedDirectory {
   static final int MIB = 1 << 20;
-  static final CreateOptions OPTIONS = CreateOptions.DEFAULT.withChunkBytes(MIB);
 
   private static final int RESOLVE_ATTEMPTS = 3;
   private static final Duration CLOSE_LIMIT = Duration.ofMinutes(3);
@@ -44,15 +43,17 @@ final class CheckedDirectory {
   private final LeaseFs client;
   private final List<FileView> views;
   private final String root;
+  private final ChunkSizes chunkSizes;
   private final RandomGenerator random;
   private final Model model = new Model();
   private final Set<String> knownNames = new TreeSet<>();
   private int lastNumber;
 
-  CheckedDirectory(LeaseFs client, List<FileView> views, String root, RandomGenerator random) {
+  CheckedDirectory(LeaseFs client, List<FileView> views, String root, ChunkSizes chunkSizes, RandomGenerator random) {
     this.client = client;
     this.views = views;
     this.root = root;
+    this.chunkSizes = chunkSizes;
     this.random = random;
   }
 
@@ -63,6 +64,15 @@ final class CheckedDirectory {
 
   RandomGenerator random() {
     return random;
+  }
+
+  ChunkSizes chunkSizes() {
+    return chunkSizes;
+  }
+
+  /** The usual options for a new file. */
+  CreateOptions options() {
+    return chunkSizes.options(MIB);
   }
 
   String root() {
@@ -119,7 +129,7 @@ final class CheckedDirectory {
   /** The request of a put. */
   void upload(LeaseFs sender, Operation.Put put, PublishOptions options) {
     try (AtomicPut upload =
-        sender.put(path(put.name()), OPTIONS, put.ifExists() != IfExists.FAIL)) {
+        sender.put(path(put.name()), options(), put.ifExists() != IfExists.FAIL)) {
       try {
         upload.writer().write(put.content().buffer());
       } catch (LeaseFsException e) {

@@ -12,6 +12,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import com.google.common.collect.Sets;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasefs.client.BulkWriter;
+import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -290,7 +291,7 @@ final class FileSteps {
     LeaseFs client = directory.client();
     String path = directory.root() + "-listed";
     try {
-      Set<String> expected = createEmptyFiles(client, path);
+      Set<String> expected = createEmptyFiles(client, path, directory.options());
       List<String> listed = new ArrayList<>();
       try (Handle listing = files.openDirectory(path)) {
         listed.addAll(listing.readDirectory(REMOVED_FILES));
@@ -307,7 +308,7 @@ final class FileSteps {
     }
   }
 
-  private static Set<String> createEmptyFiles(LeaseFs client, String path) {
+  private static Set<String> createEmptyFiles(LeaseFs client, String path, CreateOptions options) {
     var _ = client.mkdirs(path);
     Set<String> names = new HashSet<>();
     List<CompletableFuture<?>> puts = new ArrayList<>();
@@ -315,7 +316,7 @@ final class FileSteps {
       for (int i = 0; i < LISTED_FILES; i++) {
         String name = i + "n".repeat(LISTED_NAME_CHARS);
         names.add(name);
-        puts.add(writer.put(path + "/" + name, Content.EMPTY.buffer(), CheckedDirectory.OPTIONS));
+        puts.add(writer.put(path + "/" + name, Content.EMPTY.buffer(), options));
       }
       puts.forEach(LeaseFs::join);
     }

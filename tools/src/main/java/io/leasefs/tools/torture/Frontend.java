@@ -37,6 +37,12 @@ public final class Frontend {
     return name;
   }
 
+  /** Empty unless it is ready. It may be frozen. */
+  OptionalLong pid() {
+    GuardedProcess current = process;
+    return current.isReady() ? current.pid() : OptionalLong.empty();
+  }
+
   /** Whether it is ready and not frozen. */
   public boolean isServing() {
     return latest().isReady() && !frozen;

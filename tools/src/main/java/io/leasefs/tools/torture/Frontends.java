@@ -26,7 +26,7 @@ import java.util.Optional;
 public final class Frontends implements AutoCloseable {
   static final String USER = "interfaces";
 
-  /** Outlasts the faults. */
+  /** Outlasts each fault of a server. */
   private static final Duration LONG_TIMEOUT = Duration.ofSeconds(30);
 
   /** Makes NIO and one mount lose writes in the longer faults, which they must report. */
@@ -128,8 +128,11 @@ public final class Frontends implements AutoCloseable {
 
   /** A {@code leasefs} command that ignores the user's variables and contexts. */
   private ProcessBuilder command(LeaseFsConfig user, String... arguments) {
-    List<String> words = new ArrayList<>(cluster.javaCommand());
-    words.add(MAIN_CLASS);
+    List<String> words = new ArrayList<>(cluster.launcher());
+    if (words.isEmpty()) {
+      words.addAll(cluster.javaCommand());
+      words.add(MAIN_CLASS);
+    }
     words.addAll(List.of(arguments));
     words.addAll(List.of("--master", Joiner.on(',').join(cluster.masterAddresses())));
     user.credentials().ifPresent(credentials -> words.addAll(credentials.flags()));

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /**
@@ -94,6 +95,11 @@ final class GuardedProcess {
 
   String address() {
     return address;
+  }
+
+  /** Empty once it has ended. */
+  OptionalLong pid() {
+    return process.isAlive() ? OptionalLong.of(process.pid()) : OptionalLong.empty();
   }
 
   boolean isReady() {

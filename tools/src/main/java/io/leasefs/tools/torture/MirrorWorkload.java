@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
 
 /**
@@ -23,6 +24,7 @@ import java.util.function.Predicate;
  */
 final class MirrorWorkload implements Workload, AutoCloseable {
   static final String NAME = "mirror";
+  private static final String KILL = "mirror-kill";
   private static final String STANDBY = "/standby";
   private static final int FILE_BYTES = 64 << 10;
   private static final int MAX_KILL_DELAY_MILLIS = 500;
@@ -33,6 +35,7 @@ final class MirrorWorkload implements Workload, AutoCloseable {
   private final Frontends frontends;
   private final String source;
   private volatile Optional<GuardedProcess> process = Optional.empty();
+  private volatile boolean killing = true;
 
   MirrorWorkload(Clients clients, Upgrade upgrade, Frontends frontends, String root) {
     this.admin = clients.admin();
@@ -45,7 +48,21 @@ final class MirrorWorkload implements Workload, AutoCloseable {
   public List<Step> steps() {
     return List.of(
         new Step("mirror-round", this::changeCopiedFiles),
-        new Step("mirror-kill", this::killInRound));
+        new Step(KILL, this::killInRound));
+  }
+
+  @Override
+  public boolean skips(Step step) {
+    return !killing && step.operation().equals(KILL);
+  }
+
+  void stopKilling() {
+    killing = false;
+  }
+
+  /** Empty while no mirror runs. */
+  OptionalLong pid() {
+    return process.map(GuardedProcess::pid).orElse(OptionalLong.empty());
   }
 
   /** Call it after the faults and the last step. The mirror must catch up, and is then ended. */

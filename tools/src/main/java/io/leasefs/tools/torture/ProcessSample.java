@@ -24,8 +24,8 @@ record ProcessSample(long residentMib, long descriptors) {
   private static final Path PROC = Path.of("/proc");
   private static final Pattern MAPPING = Pattern.compile("([0-9a-f]+)-[0-9a-f]+ .*");
 
-  /** HotSpot maps a small heap below this address, and native memory above it. */
-  private static final long HEAP_END = 1L << 32;
+  /** HotSpot maps a heap of up to 30 GiB below this address, and native memory above it. */
+  private static final long HEAP_END = 1L << 35;
 
   static boolean isSupported() {
     return Files.exists(PROC.resolve("self/fd"));

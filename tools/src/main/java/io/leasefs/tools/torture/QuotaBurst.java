@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.leasefs.client.BulkWriter;
+import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
@@ -50,7 +51,7 @@ final class QuotaBurst {
           }
         }
         int total = written;
-        while (total <= FILES && tryPut(client, root + "/" + total, content)) {
+        while (total <= FILES && tryPut(client, root + "/" + total, content, beside.options())) {
           total++;
         }
         directory.sync(); // Fails if the mount has been killed or has lost changes.
@@ -62,10 +63,10 @@ final class QuotaBurst {
     }
   }
 
-  private static boolean tryPut(LeaseFs client, String path, Content content) {
+  private static boolean tryPut(LeaseFs client, String path, Content content, CreateOptions options) {
     try (BulkWriter writer = client.bulkWriter()) {
       return Tolerated.get(
-              () -> LeaseFs.join(writer.put(path, content.buffer(), CheckedDirectory.OPTIONS)),
+              () -> LeaseFs.join(writer.put(path, content.buffer(), options)),
               ErrorCode.QUOTA_EXCEEDED)
           .isPresent();
     }

@@ -102,7 +102,7 @@ final class QuotaWorkload implements Workload {
           new Operation.Put(name, content, IfExists.FAIL),
           () ->
               LeaseFs.join(
-                  writer.put(directory.path(name), content.buffer(), CheckedDirectory.OPTIONS)));
+                  writer.put(directory.path(name), content.buffer(), directory.options())));
     }
   }
 }

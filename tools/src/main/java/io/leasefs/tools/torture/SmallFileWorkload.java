@@ -32,7 +32,7 @@ final class SmallFileWorkload implements Workload {
         Content content = directory.randomContent(BulkWriter.MAX_FILE_BYTES);
         puts.put(
             new Operation.Put(name, content, IfExists.FAIL),
-            writer.put(directory.path(name), content.buffer(), CheckedDirectory.OPTIONS));
+            writer.put(directory.path(name), content.buffer(), directory.options()));
       }
     }
     List<Reply> replies = new ArrayList<>();

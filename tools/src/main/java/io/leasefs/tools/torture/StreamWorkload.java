@@ -10,7 +10,6 @@ import java.util.List;
 /** Writes streams whose frames are large enough for {@code O_DIRECT}, and reopens files. */
 final class StreamWorkload implements Workload {
   static final String NAME = "streams";
-  private static final CreateOptions OPTIONS = CreateOptions.DEFAULT.withChunkBytes(4 * MIB);
 
   @Override
   public List<Step> steps() {
@@ -20,9 +19,10 @@ final class StreamWorkload implements Workload {
   private void stream(CheckedDirectory directory) {
     String name = directory.newName();
     String path = directory.path(name);
+    CreateOptions options = directory.chunkSizes().options(4 * MIB);
     directory.change(
         new Operation.Put(name, Content.EMPTY, IfExists.FAIL),
-        () -> directory.client().create(path, OPTIONS).close());
+        () -> directory.client().create(path, options).close());
     int length = directory.random().nextInt(5 * MIB, 7 * MIB);
     directory.append(name, Content.random(directory.random(), length));
   }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Collects the counts and failures of all workloads. Thread-safe. */
@@ -12,6 +13,7 @@ final class Tally {
   private final Map<String, Long> operations = new LinkedHashMap<>();
   private final List<String> failures = new ArrayList<>();
   private long interrupted;
+  private Optional<TrendReport> trends = Optional.empty();
 
   Tally(Consumer<String> log) {
     this.log = log;
@@ -33,6 +35,10 @@ final class Tally {
     log.accept("check failed: " + failure);
   }
 
+  synchronized void sampled(TrendReport report) {
+    trends = Optional.of(report);
+  }
+
   synchronized boolean hasFailed() {
     return !failures.isEmpty();
   }
@@ -50,10 +56,11 @@ final class Tally {
 
   synchronized MixReport report(Map<String, ResourceLevels> resources) {
     List<String> all = new ArrayList<>(failures);
+    trends.ifPresent(report -> all.addAll(report.failures()));
     List<String> missing = missing();
     if (!missing.isEmpty()) {
       all.add("operations that never ran: " + String.join(", ", missing));
     }
-    return new MixReport(operations, interrupted, resources, all);
+    return new MixReport(operations, interrupted, resources, trends, all);
   }
 }

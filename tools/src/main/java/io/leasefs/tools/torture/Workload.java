@@ -22,6 +22,11 @@ interface Workload {
   /** The steps of a round. They share a directory and may run in any order. */
   List<Step> steps();
 
+  /** Whether a step is left out now. The first round runs all steps in any case. */
+  default boolean skips(Step step) {
+    return false;
+  }
+
   /**
    * One operation. It counts when its action has returned and the directory has been verified.
    *

@@ -29,7 +29,9 @@ final class WorkloadLoop implements Runnable {
   private static final Pacing FIRST_ROUND = new Pacing(1, Duration.ofSeconds(4));
   private static final Pacing LATER_ROUNDS = new Pacing(4, Duration.ofSeconds(15));
 
+  private final Workload workload;
   private final String root;
+  private final ChunkSizes chunkSizes;
   private final LeaseFs client;
   private final List<FileView> views;
   private final RandomGenerator random;
@@ -50,6 +52,7 @@ final class WorkloadLoop implements Runnable {
   WorkloadLoop(
       Workload workload,
       String root,
+      ChunkSizes chunkSizes,
       LeaseFs client,
       RandomGenerator random,
       Duration pause,
@@ -57,7 +60,9 @@ final class WorkloadLoop implements Runnable {
       BooleanSupplier catchingUp,
       BooleanSupplier heldBack,
       Tally tally) {
+    this.workload = workload;
     this.root = root;
+    this.chunkSizes = chunkSizes;
     this.client = client;
     this.views = workload.views();
     this.random = random;
@@ -75,7 +80,7 @@ final class WorkloadLoop implements Runnable {
     try {
       while (stopping.getCount() > 0) {
         CheckedDirectory directory =
-            new CheckedDirectory(client, views, root + "/" + ++lastNumber, random);
+            new CheckedDirectory(client, views, root + "/" + ++lastNumber, chunkSizes, random);
         activity = "mkdir " + directory;
         directory.create();
         if (runRound(directory)) {
@@ -120,6 +125,12 @@ final class WorkloadLoop implements Runnable {
       }
       long startNanos = System.nanoTime();
       Step step = rounds.remaining().getFirst();
+      if (hasRunEveryStep && workload.skips(step)) {
+        if (rounds.done(step)) {
+          break;
+        }
+        continue;
+      }
       activity = step.operation() + " in " + directory;
       try {
         runStep(step, directory);

@@ -4,6 +4,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.ServerChild;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -36,6 +38,8 @@ public final class WorkloadMix implements AutoCloseable {
 
   private final MiniCluster cluster;
   private final String root;
+  private final ChunkSizes chunkSizes;
+  private final Consumer<String> log;
   private final Tally tally;
   private final Clients clients;
   private final Frontends frontends;
@@ -47,6 +51,7 @@ public final class WorkloadMix implements AutoCloseable {
   private final List<Thread> threads = new ArrayList<>();
   private Optional<ResourceProbe> probe = Optional.empty();
   private volatile boolean finishing;
+  private volatile boolean killsHaveEnded;
   private Map<String, ResourceLevels> resources = Map.of();
 
   /**
@@ -55,9 +60,11 @@ public final class WorkloadMix implements AutoCloseable {
    * @param root a directory for the workloads' files
    * @param log receives failures and interrupted steps, from any thread
    */
-  public WorkloadMix(MiniCluster cluster, String root, Consumer<String> log) {
+  public WorkloadMix(MiniCluster cluster, String root, ChunkSizes chunkSizes, Consumer<String> log) {
     this.cluster = cluster;
     this.root = root;
+    this.chunkSizes = chunkSizes;
+    this.log = log;
     this.tally = new Tally(log);
     this.clients = new Clients(cluster);
     this.frontends = new Frontends(cluster, clients.config(Frontends.USER));
@@ -133,6 +140,7 @@ public final class WorkloadMix implements AutoCloseable {
           new WorkloadLoop(
               workload,
               home,
+              chunkSizes,
               clients.user(user),
               random.split(),
               pause,
@@ -160,6 +168,46 @@ public final class WorkloadMix implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /**
+   * Samples all processes until {@link #stop}, in a run of this duration. Only the samples after
+   * {@link #stopKilling} are judged. The collections of the earlier ones keep the heaps small,
+   * whose default limits add up to more than the machine has.
+   */
+  public void startSampling(Duration duration) {
+    TrendSampler sampler = new TrendSampler(cluster.directory(), duration, this::pids, log);
+    threads.add(Thread.ofPlatform().name("sampler").daemon().start(() -> sample(sampler)));
+  }
+
+  /** Begins the part of the run in which no process is killed. */
+  public void stopKilling() {
+    mirror.stopKilling();
+    killsHaveEnded = true;
+  }
+
+  private void sample(TrendSampler sampler) {
+    try {
+      do {
+        sampler.poll(System.nanoTime(), killsHaveEnded);
+      } while (!stopping.await(POLL.toNanos(), TimeUnit.NANOSECONDS) && !finishing);
+      tally.sampled(sampler.report());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException | Error e) {
+      tally.fail("sampling the processes: " + e);
+    }
+  }
+
+  private Map<String, OptionalLong> pids() {
+    Map<String, OptionalLong> pids = new LinkedHashMap<>();
+    for (ServerChild server : cluster.servers()) {
+      pids.put(server.name(), server.isAlive() ? OptionalLong.of(server.pid()) : OptionalLong.empty());
+    }
+    frontends.mounts().forEach(mount -> pids.put(mount.name(), mount.pid()));
+    pids.put(frontends.gateway().name(), frontends.gateway().pid());
+    pids.put(MirrorWorkload.NAME, mirror.pid());
+    return pids;
   }
 
   /** Waits until every operation has run, then stops the workloads after a last verification. */

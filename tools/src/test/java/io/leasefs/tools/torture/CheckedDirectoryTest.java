@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Checks what other interfaces show. Every test starts with the file a = "abcd". */
 class CheckedDirectoryTest {
   private final CheckedDirectory directory =
-      new CheckedDirectory(null, List.of(), "/d", new SplittableRandom(1));
+      new CheckedDirectory(null, List.of(), "/d", ChunkSizes.SMALL, new SplittableRandom(1));
 
   @BeforeEach
   void createFile() {

@@ -36,6 +36,7 @@ class TortureTest {
             Long.getLong("leasefs.torture.seed", 1),
             Integer.getInteger("leasefs.torture.masters", 1),
             Boolean.parseBoolean(System.getProperty("leasefs.torture.mounts", "true")),
+            false,
             List.of(),
             (seconds, line) ->
                 System.out.println(String.format(Locale.ROOT, "[%7.1fs] %s", seconds, line)));
@@ -50,7 +51,7 @@ class TortureTest {
   void aRunThatDoesNotPassKeepsItsLogsAndSaysWhere() throws Exception {
     List<String> lines = new ArrayList<>();
     Torture torture =
-        new Torture(1, 3_000_000_000L, 1, 1, false, List.of(), (_, line) -> lines.add(line));
+        new Torture(1, 3_000_000_000L, 1, 1, false, false, List.of(), (_, line) -> lines.add(line));
     MiniConfig temporary =
         new MiniConfig(
             directory, true, 1, List.of(), List.of(), Map.of(), List.of("-XX:TieredStopAtLevel=1"));

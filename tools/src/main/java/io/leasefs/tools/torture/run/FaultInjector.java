@@ -69,6 +69,10 @@ final class FaultInjector {
     /** Clock drift throughout the run; see {@link WrongClocks}. */
     WRONG_CLOCKS;
 
+    boolean kills() {
+      return this == KILL || this == RACK_OUTAGE || this == MASTER_KILL || this == MOUNT_KILL || this == S3_KILL;
+    }
+
     boolean isOfMaster() {
       return this == MASTER_KILL || this == MASTER_FREEZE || this == MASTER_CUT;
     }
@@ -98,6 +102,9 @@ final class FaultInjector {
   /** How long a run may be extended, in lease TTLs, until every kind has been injected. */
   private static final int MAX_EXTENSION_TTLS = 40;
 
+  /** How often a server is asked to revert its faults when a restart would discard its samples. */
+  private static final int MAX_HEAL_ATTEMPTS = 4;
+
   private static final long MILLION = 1_000_000;
   private static final long MAX_HANG_NANOS = 25_000 * MILLION;
   private static final long SLOW_START_NANOS = 5_000 * MILLION;
@@ -113,15 +120,16 @@ final class FaultInjector {
   private final List<Frontend> mounts;
   private final List<Frontend> gateways;
   private final LeaseTerms terms;
-  private final List<Kind> kinds;
   private final Random random;
-  private final Rounds<Kind> rounds;
   private final Consumer<String> story;
   private final TreeMap<Long, Healing> healings = new TreeMap<>();
   private final Set<String> faulty = new TreeSet<>();
   private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
   private final List<Death> deaths = new ArrayList<>();
   private final List<String> unhealed = new ArrayList<>();
+  private List<Kind> kinds;
+  private Rounds<Kind> rounds;
+  private int healAttempts = 1;
   private volatile OptionalLong healingSince = OptionalLong.empty();
 
   /** {@code story} receives a line for each fault. */
@@ -172,6 +180,13 @@ final class FaultInjector {
     while (!healings.isEmpty()) {
       heal();
     }
+  }
+
+  /** Makes later calls of {@link #run} leave out the faults that kill a process. */
+  void stopKilling() {
+    kinds = kinds.stream().filter(kind -> !kind.kills()).toList();
+    rounds = new Rounds<>(kinds, random);
+    healAttempts = MAX_HEAL_ATTEMPTS;
   }
 
   private long drawn(long from, long to) {
@@ -361,16 +376,15 @@ final class FaultInjector {
   }
 
   private void healFaults(String name) {
-    if (!sendCommand(name, "heal", List.of())) {
-      // If the command fails, a restart clears the faults.
-      cluster
-          .chunkServer(name)
-          .ifPresent(
-              server -> {
-                kill(server);
-                cluster.restart(server);
-              });
+    for (int attempt = 0; attempt < healAttempts; attempt++) {
+      if (sendCommand(name, "heal", List.of())) {
+        return;
+      }
     }
+    // If the command fails, a restart clears the faults.
+    ServerChild server = cluster.chunkServer(name).orElseThrow();
+    kill(server);
+    cluster.restart(server);
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.leasefs.tools.torture.run;
 
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
@@ -21,7 +20,9 @@ import io.leasefs.tools.evidence.Evidence.Unanswered;
 import io.leasefs.tools.evidence.ReadBack;
 import io.leasefs.tools.evidence.RecordCheck;
 import io.leasefs.tools.evidence.RecordWriters;
+import io.leasefs.tools.torture.ChunkSizes;
 import io.leasefs.tools.torture.Frontends;
+import io.leasefs.tools.torture.HeapHistogram;
 import io.leasefs.tools.torture.MixReport;
 import io.leasefs.tools.torture.ScheduleWorkload;
 import io.leasefs.tools.torture.WorkloadMix;
@@ -88,6 +89,8 @@ public final class Torture {
   private final long seed;
   private final int masterCount;
   private final boolean mounts;
+  private final boolean defaults;
+  private final ChunkSizes chunkSizes;
   private final Set<FaultInjector.Kind> kinds;
   private final WrongClocks clocks;
   private final BiConsumer<Double, String> lines;
@@ -97,6 +100,7 @@ public final class Torture {
    * Configures a run.
    *
    * @param mounts whether two mounts take part
+   * @param defaults whether to use the default chunk size and JVM flags, and check that the use of resources levels off
    * @param faults the names of the faults to inject (see {@link #faults}), or empty for all
    * @param lines receives each progress line with the seconds since the start
    */
@@ -106,6 +110,7 @@ public final class Torture {
       long seed,
       int masters,
       boolean mounts,
+      boolean defaults,
       List<String> faults,
       BiConsumer<Double, String> lines) {
     this.durationNanos = durationNanos;
@@ -113,6 +118,8 @@ public final class Torture {
     this.seed = seed;
     this.masterCount = masters;
     this.mounts = mounts;
+    this.defaults = defaults;
+    this.chunkSizes = defaults ? ChunkSizes.DEFAULT : ChunkSizes.SMALL;
     this.kinds = EnumSet.noneOf(FaultInjector.Kind.class);
     for (FaultInjector.Kind kind : FaultInjector.Kind.values()) {
       if (faults.isEmpty() || faults.contains(kind.text())) {
@@ -147,6 +154,10 @@ public final class Torture {
   public TortureVerdict run(boolean keep, boolean secure, boolean directPort, Hosts hosts)
       throws IOException, InterruptedException {
     hosts.require(masterCount, NODES);
+    List<String> launcher = defaults ? Distribution.launcher() : List.of();
+    if (defaults) {
+      HeapHistogram.checkSupport();
+    }
     if (mounts) {
       Frontends.checkMountSupport();
     } else {
@@ -182,7 +193,7 @@ public final class Torture {
       tell("wrong clocks: " + clocks + "; wall clocks are off by up to a day");
     }
     try (RaftLinks links = new RaftLinks(hosts);
-        MiniCluster cluster = MiniCluster.start(links.connect(withRacksAndDisks(config)), hosts)) {
+        MiniCluster cluster = MiniCluster.start(links.connect(withRacksAndDisks(config)), hosts, launcher)) {
       return keepUnlessPassed(cluster, () -> runOn(cluster, links, directPort));
     }
   }
@@ -231,7 +242,7 @@ public final class Torture {
     List<RecordWriters> writers = new ArrayList<>();
     List<RecordReaders> readers = new ArrayList<>();
     try (LeaseFs client = cluster.connect();
-        WorkloadMix mix = new WorkloadMix(cluster, DIRECTORY, this::tell)) {
+        WorkloadMix mix = new WorkloadMix(cluster, DIRECTORY, chunkSizes, this::tell)) {
       var _ = client.mkdir(DIRECTORY, true, 0755);
       tell(mounts ? "starting two mounts and an S3 gateway" : "starting an S3 gateway");
       Frontends frontends = mix.startFrontends(mounts);
@@ -253,7 +264,11 @@ public final class Torture {
       if (fastEnough) {
         writers.forEach(RecordWriters::pace);
         mix.start(seed, stepPause(), directPort, injector::hasSlowStart);
-        injector.run(System.nanoTime() + durationNanos);
+        if (defaults) {
+          injectAndSample(injector, mix);
+        } else {
+          injector.run(System.nanoTime() + durationNanos);
+        }
         tell(injector.unhealed().isEmpty() ? "all faults are reverted" : "fault injection stopped");
       } else {
         tell("too few appends to prove anything: no faults are injected");
@@ -290,6 +305,19 @@ public final class Torture {
               fastEnough ? mix.report() : MixReport.NONE));
     } finally {
       stop(writers, readers);
+    }
+  }
+
+  /** A leak shows only in a process that lives long, so only the first third has kills. */
+  private void injectAndSample(FaultInjector injector, WorkloadMix mix) throws InterruptedException {
+    long killingNanos = durationNanos / 3;
+    mix.startSampling(Duration.ofNanos(durationNanos));
+    injector.run(System.nanoTime() + killingNanos);
+    if (injector.unhealed().isEmpty()) {
+      tell("no more processes are killed, so that leaks can show; the other faults go on");
+      injector.stopKilling();
+      mix.stopKilling();
+      injector.run(System.nanoTime() + durationNanos - killingNanos);
     }
   }
 
@@ -420,9 +448,9 @@ public final class Torture {
     lines.accept((System.nanoTime() - beganNanos) / 1e9, line);
   }
 
-  private static void create(LeaseFs client, String file) {
+  private void create(LeaseFs client, String file) {
     try (FileWriter writer =
-        client.create(file, CreateOptions.DEFAULT.withChunkBytes(CHUNK_BYTES))) {
+        client.create(file, chunkSizes.options(CHUNK_BYTES))) {
       writer.flush();
     }
   }

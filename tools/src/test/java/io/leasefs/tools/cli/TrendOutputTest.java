@@ -1,0 +1,25 @@
+package io.leasefs.tools.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.tools.torture.Resource;
+import io.leasefs.tools.torture.Trend;
+import io.leasefs.tools.torture.TrendReport;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class TrendOutputTest {
+  @Test
+  void shortRunShowsItsSamplesAndSaysThatItIsNotJudged() {
+    List<Double> medians = List.of(1.0, 2.0, 3.0, 4.5);
+    TrendReport report =
+        new TrendReport(false, Map.of("s3", Map.of(Resource.HEAP, new Trend(8, medians, 6))));
+
+    assertThat(TrendOutput.text(report).replaceAll(" +", " "))
+        .contains("s3 live heap (MiB) 8 1.0 2.0 3.0 4.5 6.0", "too short to judge");
+    Map<String, Object> heap = Map.of("samples", 8, "medians", medians, "peak", 6.0);
+    assertThat(TrendOutput.json(report))
+        .isEqualTo(Map.of("judged", false, "processes", Map.of("s3", Map.of("heapMib", heap))));
+  }
+}
