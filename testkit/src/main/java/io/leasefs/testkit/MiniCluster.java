@@ -67,7 +67,11 @@ public final class MiniCluster implements AutoCloseable {
   private boolean stopped;
 
   private MiniCluster(
-      MiniConfig config, Hosts hosts, List<String> launcher, List<ServerChild> masters, List<ServerChild> chunkServers) {
+      MiniConfig config,
+      Hosts hosts,
+      List<String> launcher,
+      List<ServerChild> masters,
+      List<ServerChild> chunkServers) {
     this.config = config;
     this.hosts = hosts;
     this.launcher = launcher;
@@ -110,8 +114,8 @@ public final class MiniCluster implements AutoCloseable {
     return startWith(config, Hosts.LOOPBACK, List.of(), 0);
   }
 
-  private static MiniCluster startWith(MiniConfig config, Hosts hosts, List<String> launcher, int count)
-      throws IOException {
+  private static MiniCluster startWith(
+      MiniConfig config, Hosts hosts, List<String> launcher, int count) throws IOException {
     Files.createDirectories(config.folder().resolve("log"));
     if (config.secure()) {
       MiniCertificates.issueAll(config, hosts);
@@ -132,7 +136,8 @@ public final class MiniCluster implements AutoCloseable {
       chunkServers.add(child(config, hosts, launcher, name, CHUNKSERVER, flags));
     }
     MiniCluster cluster =
-        new MiniCluster(config, hosts, launcher, masterChildren(config, hosts, launcher), chunkServers);
+        new MiniCluster(
+            config, hosts, launcher, masterChildren(config, hosts, launcher), chunkServers);
     Runtime.getRuntime().addShutdownHook(cluster.hook);
     try {
       cluster.startMaster();
@@ -152,8 +157,8 @@ public final class MiniCluster implements AutoCloseable {
     return cluster;
   }
 
-  private static List<ServerChild> masterChildren(MiniConfig config, Hosts hosts, List<String> launcher)
-      throws IOException {
+  private static List<ServerChild> masterChildren(
+      MiniConfig config, Hosts hosts, List<String> launcher) throws IOException {
     StringJoiner peers = new StringJoiner(",");
     for (int i = 1; i <= config.masters(); i++) {
       peers.add(i + "=" + hosts.address(MASTER + i, FreePorts.next().port()));
@@ -214,7 +219,12 @@ public final class MiniCluster implements AutoCloseable {
   }
 
   private static ServerChild child(
-      MiniConfig config, Hosts hosts, List<String> launcher, String name, String role, List<String> flags) {
+      MiniConfig config,
+      Hosts hosts,
+      List<String> launcher,
+      String name,
+      String role,
+      List<String> flags) {
     List<String> command = new ArrayList<>(hosts.commandPrefix(name));
     if (launcher.isEmpty()) {
       command.addAll(javaCommand(config));

@@ -246,7 +246,12 @@ class MirrorRolesTest {
 
     world.get(
         world.client.closeWritten(
-            world.request(), open.status().id(), open.openNumber(), Optional.empty(), sent + 5, false));
+            world.request(),
+            open.status().id(),
+            open.openNumber(),
+            Optional.empty(),
+            sent + 5,
+            false));
 
     assertThat(world.state.stat(open.status().path()).modifiedMillis()).isEqualTo(sent);
   }

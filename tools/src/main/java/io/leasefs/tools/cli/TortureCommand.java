@@ -80,15 +80,13 @@ public final class TortureCommand extends BaseCommand {
       description = "Masters, 1 to 5. Several add the fault master-cut. Default: 1.")
   private int masters = 1;
 
-  @Option(
-      names = "--ttl",
-      paramLabel = "DURATION",
-      description = "Lease duration. Default: 3s.")
+  @Option(names = "--ttl", paramLabel = "DURATION", description = "Lease duration. Default: 3s.")
   private @Nullable String ttl;
 
   @Option(
       names = "--defaults",
-      description = "Use a real cluster's lease duration, chunk size and JVM flags, and look for slow leaks.")
+      description =
+          "Use a real cluster's lease duration, chunk size and JVM flags, and look for slow leaks.")
   private boolean defaults;
 
   @Option(

@@ -49,7 +49,12 @@ final class CheckedDirectory {
   private final Set<String> knownNames = new TreeSet<>();
   private int lastNumber;
 
-  CheckedDirectory(LeaseFs client, List<FileView> views, String root, ChunkSizes chunkSizes, RandomGenerator random) {
+  CheckedDirectory(
+      LeaseFs client,
+      List<FileView> views,
+      String root,
+      ChunkSizes chunkSizes,
+      RandomGenerator random) {
     this.client = client;
     this.views = views;
     this.root = root;

@@ -47,8 +47,7 @@ final class MirrorWorkload implements Workload, AutoCloseable {
   @Override
   public List<Step> steps() {
     return List.of(
-        new Step("mirror-round", this::changeCopiedFiles),
-        new Step(KILL, this::killInRound));
+        new Step("mirror-round", this::changeCopiedFiles), new Step(KILL, this::killInRound));
   }
 
   @Override

@@ -20,7 +20,8 @@ public record MixReport(
     Optional<TrendReport> trends,
     List<String> failures) {
   /** For a run that was too slow to start the workloads. */
-  public static final MixReport NONE = new MixReport(Map.of(), 0, Map.of(), Optional.empty(), List.of());
+  public static final MixReport NONE =
+      new MixReport(Map.of(), 0, Map.of(), Optional.empty(), List.of());
 
   public MixReport {
     operations = ImmutableMap.copyOf(operations);

@@ -63,7 +63,8 @@ final class QuotaBurst {
     }
   }
 
-  private static boolean tryPut(LeaseFs client, String path, Content content, CreateOptions options) {
+  private static boolean tryPut(
+      LeaseFs client, String path, Content content, CreateOptions options) {
     try (BulkWriter writer = client.bulkWriter()) {
       return Tolerated.get(
               () -> LeaseFs.join(writer.put(path, content.buffer(), options)),

@@ -60,7 +60,8 @@ public final class WorkloadMix implements AutoCloseable {
    * @param root a directory for the workloads' files
    * @param log receives failures and interrupted steps, from any thread
    */
-  public WorkloadMix(MiniCluster cluster, String root, ChunkSizes chunkSizes, Consumer<String> log) {
+  public WorkloadMix(
+      MiniCluster cluster, String root, ChunkSizes chunkSizes, Consumer<String> log) {
     this.cluster = cluster;
     this.root = root;
     this.chunkSizes = chunkSizes;
@@ -202,7 +203,8 @@ public final class WorkloadMix implements AutoCloseable {
   private Map<String, OptionalLong> pids() {
     Map<String, OptionalLong> pids = new LinkedHashMap<>();
     for (ServerChild server : cluster.servers()) {
-      pids.put(server.name(), server.isAlive() ? OptionalLong.of(server.pid()) : OptionalLong.empty());
+      pids.put(
+          server.name(), server.isAlive() ? OptionalLong.of(server.pid()) : OptionalLong.empty());
     }
     frontends.mounts().forEach(mount -> pids.put(mount.name(), mount.pid()));
     pids.put(frontends.gateway().name(), frontends.gateway().pid());

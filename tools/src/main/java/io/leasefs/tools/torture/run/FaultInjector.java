@@ -70,7 +70,11 @@ final class FaultInjector {
     WRONG_CLOCKS;
 
     boolean kills() {
-      return this == KILL || this == RACK_OUTAGE || this == MASTER_KILL || this == MOUNT_KILL || this == S3_KILL;
+      return this == KILL
+          || this == RACK_OUTAGE
+          || this == MASTER_KILL
+          || this == MOUNT_KILL
+          || this == S3_KILL;
     }
 
     boolean isOfMaster() {

@@ -100,7 +100,8 @@ public final class Torture {
    * Configures a run.
    *
    * @param mounts whether two mounts take part
-   * @param defaults whether to use the default chunk size and JVM flags, and check that the use of resources levels off
+   * @param defaults whether to use the default chunk size and JVM flags, and check that the use of
+   *     resources levels off
    * @param faults the names of the faults to inject (see {@link #faults}), or empty for all
    * @param lines receives each progress line with the seconds since the start
    */
@@ -193,7 +194,8 @@ public final class Torture {
       tell("wrong clocks: " + clocks + "; wall clocks are off by up to a day");
     }
     try (RaftLinks links = new RaftLinks(hosts);
-        MiniCluster cluster = MiniCluster.start(links.connect(withRacksAndDisks(config)), hosts, launcher)) {
+        MiniCluster cluster =
+            MiniCluster.start(links.connect(withRacksAndDisks(config)), hosts, launcher)) {
       return keepUnlessPassed(cluster, () -> runOn(cluster, links, directPort));
     }
   }
@@ -309,7 +311,8 @@ public final class Torture {
   }
 
   /** A leak shows only in a process that lives long, so only the first third has kills. */
-  private void injectAndSample(FaultInjector injector, WorkloadMix mix) throws InterruptedException {
+  private void injectAndSample(FaultInjector injector, WorkloadMix mix)
+      throws InterruptedException {
     long killingNanos = durationNanos / 3;
     mix.startSampling(Duration.ofNanos(durationNanos));
     injector.run(System.nanoTime() + killingNanos);
@@ -449,8 +452,7 @@ public final class Torture {
   }
 
   private void create(LeaseFs client, String file) {
-    try (FileWriter writer =
-        client.create(file, chunkSizes.options(CHUNK_BYTES))) {
+    try (FileWriter writer = client.create(file, chunkSizes.options(CHUNK_BYTES))) {
       writer.flush();
     }
   }

@@ -148,7 +148,9 @@ class TortureVerdictTest {
 
   @Test
   void failureOfAnotherWorkloadFails() {
-    mix = new MixReport(Map.of("rename", 1L), 0, Map.of(), Optional.empty(), List.of("f1 is missing"));
+    mix =
+        new MixReport(
+            Map.of("rename", 1L), 0, Map.of(), Optional.empty(), List.of("f1 is missing"));
     fails("f1 is missing");
   }
 
