@@ -114,7 +114,7 @@ class MountRequestsTest {
   void readingACachedFileThroughASymbolicLink() throws Exception {
     assertAtMost(
         Map.of("OPEN", 1, "FLUSH", 1, "RELEASE", 1),
-        "echo text >f; ln -sf f link",
+        "rm -f f; echo text >f; ln -sf f link",
         "cat $(yes link | head -n $N)");
   }
 
