@@ -53,7 +53,7 @@ final class Procedures {
         command,
         () -> {
           if (operator.run(command, admin -> admin.checkStop(servers)).isPresent()
-              || stopWarns(servers)) {
+              || driver.loop.exempts(Exemption.TRUTH_TWO_SERVERS, stopWarns(servers))) {
             return false;
           }
           survivors.awaited.addAll(servers);

@@ -10,6 +10,7 @@ import io.leasefs.master.lease.Reconfiguration;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Exemption;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
@@ -61,13 +62,11 @@ final class SeedRules {
     if (!said.contains(Certainty.UNCERTAIN)) {
       loop.violated("I6", recover + " names a seed that has answered " + said);
     }
-    if (mayOmitSilentMembers(recover, chunk)) {
-      return;
-    }
     for (Member member : chunk.active().members()) {
       if (!chunk.isReplaced(member)
-          && !drained.test(member.server())
-          && said(recover, member.server()).isEmpty()) {
+          && said(recover, member.server()).isEmpty()
+          && !loop.exempts(Exemption.I6_SILENT_REDUNDANT, mayOmitSilentMembers(recover, chunk))
+          && !loop.exempts(Exemption.I6_SILENT_DRAINED, drained.test(member.server()))) {
         loop.violated("I6", recover + " names an uncertain seed, and " + member + " is silent");
       }
     }

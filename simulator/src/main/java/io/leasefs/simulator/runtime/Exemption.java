@@ -43,6 +43,10 @@ public enum Exemption {
   I6_NO_CRASH_CHECK("I6.no-crash-check", 0.42),
   /** The run fails fsyncs, so its crash checks do not crash a second time. */
   I6_NO_SECOND_CRASH("I6.no-second-crash", 0.055),
+  /** An uncertain member becomes the seed without the answer of a member that is drained. */
+  I6_SILENT_DRAINED("I6.silent-drained", 0.01, 0.05),
+  /** An uncertain member becomes the seed, and a silent one cannot have more acknowledged data. */
+  I6_SILENT_REDUNDANT("I6.silent-redundant", 0.01, 0.05),
   /** Data is not synced on a disk that has timed out, and its server has not restarted yet. */
   I6_TIMED_OUT_DISK("I6.timed-out-disk", 0.01),
   /** An answer was decided before a promise, by a task that was then paused. */
@@ -119,6 +123,8 @@ public enum Exemption {
   RESTORE_UNWRITTEN("RESTORE.unwritten", 0.01),
   /** A client fails while the status is healthy, less than 40 s after a fault. */
   TRUTH_RECENT_FAULT("TRUTH.recent-fault", 0.05),
+  /** A stop is allowed with a warning, because the cluster has at most two chunkservers. */
+  TRUTH_TWO_SERVERS("TRUTH.two-servers", 0.02),
   /** A broken disk has not yet given its server an error, so the cluster may still rely on it. */
   TRUTH_UNNOTICED("TRUTH.unnoticed", 0.15);
 
