@@ -23,7 +23,7 @@ spec:
             grep -qx "$((number / 2 + 1))" "$HOSTNAME/$((number / 2 + 1))"
             echo "$number"
             [[ ! -e /tmp/stop ]] || break
-            sleep 2
+            sleep 0.5
           done
           exec 3>&-
           wait $!
