@@ -54,8 +54,11 @@ def may_link_by_old_mode(call: Step, opening: Opening) -> bool:
 
 
 def may_miss_position(opening: Opening) -> bool:
-    """After an append, "the kernel computes the descriptor's position from the last length that it knew"."""
-    return "APPEND" in opening.flags and (opening.stale or opening.was_stale)
+    """After an append, "the kernel computes the descriptor's position from the last length that it knew".
+
+    A lock "can raise that length, but cannot lower it".
+    """
+    return "APPEND" in opening.flags and (opening.stale or opening.shortened)
 
 
 def may_be_estale(call: Step, opening: Opening) -> bool:

@@ -113,7 +113,8 @@ class Execution:
     def _read(self, call: Step, opening: Opening) -> None:
         determined = opening.file.is_settled_for(opening.process) if call.name == "seek" else opening.sees_all_writes()
         if determined or "PATH" in opening.flags:
-            self.check(opening.process, call)
+            if self.check(opening.process, call) and call.arguments.get("whence") == "END":
+                self.state.asked_for_length(opening.process, opening.file)
             return
         reply = self.ask(opening.process, call)
         if call.name in ("read", "pread") and not (succeeded(reply.expected) and succeeded(reply.actual)):
@@ -202,6 +203,8 @@ class Execution:
     def _stat(self, call: Step, process: str, file: File | None) -> None:
         expected, actual, _ = self.ask(process, call)
         if succeeded(expected) and succeeded(actual):
+            if file:
+                self.state.asked_for_length(process, file)
             for name in differences.unknown_attributes(process, file):
                 expected[name] = actual[name] = "any"
         self.compare(call, expected, actual)

@@ -16,6 +16,8 @@ class File:
 
     # Keeps the local file, so that its attributes can be read and its inode number is not used again.
     local_fd: int
+    # Its length after the last change.
+    length: int
     # The mount that has written to it since its last close, fsync or unlock there.
     unflushed_in: str | None = None
     # The mounts that have given up an open file description with a lock.
@@ -41,8 +43,8 @@ class Opening:
     flags: set[str]
     # Whether the other mount has changed the file since this was opened or last took a lock.
     stale: bool
-    # Whether it was stale when it took a lock. A lock does not tell the kernel the file's length.
-    was_stale: bool = False
+    # Whether the other mount has made the file shorter since this mount's kernel last asked for the length.
+    shortened: bool = False
     has_locked: bool = False
     removed_by_other_mount: bool = False
 
@@ -82,7 +84,7 @@ class State:
             return None
         inode = os.stat(path).st_ino
         if inode not in self._files:
-            self._files[inode] = File(os.open(path, os.O_PATH))
+            self._files[inode] = File(os.open(path, os.O_PATH), os.path.getsize(path))
         return self._files[inode]
 
     def openings_of(self, file: File) -> list[Opening]:
@@ -95,8 +97,10 @@ class State:
     def changed(self, process: str, file: File, buffered: bool) -> None:
         if buffered:
             file.unflushed_in = mount_of(process)
+        old_length, file.length = file.length, file.status().st_size
         for opening in self._in_other_mount(process, file):
             opening.stale = True
+            opening.shortened |= file.length < old_length
         for mapping in self.mappings.values():
             if not mapping.shared and mapping.opening in self._in_other_mount(process, file):
                 mapping.outdated = True
@@ -110,8 +114,12 @@ class State:
 
     def locked(self, opening: Opening, kind: str) -> None:
         opening.has_locked |= kind != "posix"
-        opening.was_stale |= opening.stale
         opening.stale = not opening.file.is_settled_for(opening.process)
+
+    def asked_for_length(self, process: str, file: File) -> None:
+        for opening in self.openings_of(file):
+            if mount_of(opening.process) == mount_of(process):
+                opening.shortened = False
 
     def released(self, opening: Opening) -> None:
         if opening.has_locked:
