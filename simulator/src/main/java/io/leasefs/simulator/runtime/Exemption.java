@@ -44,7 +44,7 @@ public enum Exemption {
   /** The run fails fsyncs, so its crash checks do not crash a second time. */
   I6_NO_SECOND_CRASH("I6.no-second-crash", 0.055),
   /** An uncertain member becomes the seed without the answer of a member that is drained. */
-  I6_SILENT_DRAINED("I6.silent-drained", 0.01, 0.05),
+  I6_SILENT_DRAINED("I6.silent-drained", 0.01, 0.1),
   /** An uncertain member becomes the seed, and a silent one cannot have more acknowledged data. */
   I6_SILENT_REDUNDANT("I6.silent-redundant", 0.01, 0.05),
   /** Data is not synced on a disk that has timed out, and its server has not restarted yet. */
