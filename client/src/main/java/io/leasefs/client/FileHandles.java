@@ -14,6 +14,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -27,8 +28,21 @@ public final class FileHandles {
    *
    * @param end a lower bound on the file's length
    * @param writtenMillis the time of the last write; {@code Long.MIN_VALUE} if there is none yet
+   * @param acknowledged whether the chunkservers have all the writes
    */
-  public record PendingWrites(long end, long writtenMillis) {}
+  public record PendingWrites(long end, long writtenMillis, boolean acknowledged) {
+    public PendingWrites(long end, long writtenMillis) {
+      this(end, writtenMillis, false);
+    }
+
+    /** The file's modification time, given a status that was read after these writes were. */
+    public Instant modifiedTime(FileStatus status) {
+      boolean setSince = acknowledged && status.details().timeSetSinceWrite();
+      return setSince || writtenMillis <= status.modifiedMillis()
+          ? status.modifiedTime()
+          : Instant.ofEpochMilli(writtenMillis);
+    }
+  }
 
   private final LeaseFs client;
   private final WriterFactory writers;
@@ -99,7 +113,9 @@ public final class FileHandles {
     return table
         .find(file)
         .flatMap(OpenFile::pending)
-        .map(pending -> new PendingWrites(pending.end(), pending.writtenMillis()));
+        .map(
+            pending ->
+                new PendingWrites(pending.end(), pending.writtenMillis(), pending.acknowledged()));
   }
 
   /** Calls the listener whenever buffered bytes are lost. It must not block. */

@@ -40,6 +40,14 @@ public final class InternalAccess {
     return client.handles().handle(file.descriptor(), file.status());
   }
 
+  /**
+   * Sends what the client's handles have written to the file, so that a time that is set next
+   * stays.
+   */
+  public static void finishWrites(LeaseFs client, FileStatus status) {
+    client.handles().table().find(status.id()).ifPresent(file -> Waits.change(file.finishWrites()));
+  }
+
   /** Keeps the client's handles from moving this modification time back when they close. */
   public static void timeShown(LeaseFs client, FileStatus status) {
     client

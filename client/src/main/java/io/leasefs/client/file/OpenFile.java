@@ -54,8 +54,9 @@ public final class OpenFile {
    *
    * @param end a lower bound on the file's length
    * @param writtenMillis the time of the last write
+   * @param acknowledged whether the chunkservers have all the writes
    */
-  public record Pending(long end, long writtenMillis) {}
+  public record Pending(long end, long writtenMillis, boolean acknowledged) {}
 
   private final FileId id;
   private final FilePath path;
@@ -150,7 +151,9 @@ public final class OpenFile {
     for (Extent extent : unacknowledged) {
       end = Math.max(end, extent.end());
     }
-    return writing ? Optional.of(new Pending(end, writtenMillis)) : Optional.empty();
+    return writing
+        ? Optional.of(new Pending(end, writtenMillis, unacknowledged.isEmpty()))
+        : Optional.empty();
   }
 
   /** A program has seen this modification time, which may be a provisional one of the master. */

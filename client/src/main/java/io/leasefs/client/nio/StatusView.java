@@ -34,8 +34,12 @@ record StatusView(String name, ClusterPath path, boolean followsLinks)
   public void setTimes(
       @Nullable FileTime modified, @Nullable FileTime accessed, @Nullable FileTime created)
       throws IOException {
-    FilePath file = status().path();
+    FileStatus status = status();
+    FilePath file = status.path();
     ExactTimes times = new ExactTimes(storable(accessed), storable(modified));
+    if (modified != null) {
+      Failures.run(path, () -> InternalAccess.finishWrites(path.client(), status));
+    }
     if (!times.isEmpty()) {
       Failures.run(
           path, () -> path.client().apply(List.of(new PathChange.SetTimes(times).at(file))));

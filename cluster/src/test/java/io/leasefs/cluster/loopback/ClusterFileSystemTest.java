@@ -500,6 +500,63 @@ class ClusterFileSystemTest {
   }
 
   @Test
+  void timeThatAnotherMountSetsAfterTheLastWriteSurvivesTheClose() {
+    for (OpenFile file : writtenInEveryWay()) {
+      setTimeInOtherMount(file, 5_000);
+      assertThat(fs.getAttributes(file.inode()).modifiedMillis()).isEqualTo(5_000);
+
+      fs.sync(file.handle());
+      mount.close(file);
+
+      assertThat(other.fs.getAttributes(file.inode()).modifiedMillis()).isEqualTo(5_000);
+    }
+  }
+
+  @Test
+  void writeAfterAnotherMountHasSetTheTimeChangesIt() {
+    for (OpenFile file : writtenInEveryWay()) {
+      setTimeInOtherMount(file, 5_000);
+      long before = System.currentTimeMillis();
+
+      mount.write(file, fs.getAttributes(file.inode()).lengthBytes(), "later");
+      assertThat(fs.getAttributes(file.inode()).modifiedMillis()).isGreaterThanOrEqualTo(before);
+      mount.close(file);
+
+      Stat closed = other.fs.getAttributes(file.inode());
+      assertThat(closed.modifiedMillis()).isGreaterThanOrEqualTo(before);
+    }
+  }
+
+  /** Returns open files whose last change is in the cluster, and that the other mount has found. */
+  private List<OpenFile> writtenInEveryWay() {
+    List.of("overwritten", "appended", "truncated").forEach(name -> mount.put(dir, name, "old"));
+    OpenFile truncated = mount.open(dir, "truncated", READ_WRITE);
+    List<OpenFile> files =
+        List.of(
+            truncated,
+            mount.create(dir, "created", READ_WRITE),
+            mount.open(dir, "overwritten", READ_WRITE),
+            mount.open(dir, "appended", APPEND));
+    for (OpenFile file : files) {
+      other.fs.lookUp(file.inode(), ".");
+      mount.write(file, 0, "new");
+      fs.sync(file.handle());
+    }
+    fs.setAttributes(truncated.inode(), lengthOrTime(OptionalLong.of(1), OptionalLong.empty()), 0);
+    return files;
+  }
+
+  private void setTimeInOtherMount(OpenFile file, long millis) {
+    Changes time = lengthOrTime(OptionalLong.empty(), OptionalLong.of(millis));
+    other.fs.setAttributes(file.inode(), time, 0);
+  }
+
+  private static Changes lengthOrTime(OptionalLong length, OptionalLong modifiedMillis) {
+    OptionalInt none = OptionalInt.empty();
+    return new Changes(none, none, none, length, modifiedMillis, false, ExactTimes.NONE);
+  }
+
+  @Test
   void newEntriesBelongToTheirCreatorAndKeepASetgidGroup() {
     long shared = fs.makeDirectory(new Operations.Caller(54_321, 54_322), dir, "s", 02775).inode();
     Stat plain = fs.makeDirectory(new Operations.Caller(54_323, 54_324), dir, "p", 0755);

@@ -28,7 +28,8 @@ public enum Feature {
   LOGGED_REBALANCE(3, "continuing a rebalance under a new leader"),
   SHARED_SNAPSHOTS(3, "snapshots that share unchanged directories"),
   LOCKED_SNAPSHOTS(3, "locked snapshots"),
-  MIRRORS(3, "mirrors");
+  MIRRORS(3, "mirrors"),
+  TIMES_SET_WHILE_OPEN(3, "keeping a modification time that was set while the file was open");
 
   private final int level;
   private final String description;

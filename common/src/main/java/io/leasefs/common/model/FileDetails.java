@@ -21,6 +21,9 @@ import java.util.OptionalLong;
  *     further holes.
  * @param xattrsHidden whether it is a directory with extended attributes that the caller may not
  *     read; false in the reply to a change, and from an older master
+ * @param timeSetSinceWrite whether the file is open for writing, and a user has set its
+ *     modification time since the last acknowledged write; false in the reply to a change, and from
+ *     an older master
  */
 public record FileDetails(
     long changedMillis,
@@ -30,7 +33,8 @@ public record FileDetails(
     int links,
     ExactTimes times,
     OptionalLong holeBytes,
-    boolean xattrsHidden) {
+    boolean xattrsHidden,
+    boolean timeSetSinceWrite) {
   /** A content version that matches nothing. */
   public static final long UNSETTLED = -1;
 
@@ -60,16 +64,39 @@ public record FileDetails(
       int links,
       ExactTimes times,
       OptionalLong holeBytes) {
-    this(changedMillis, contentVersion, linkTarget, xattrs, links, times, holeBytes, false);
+    this(changedMillis, contentVersion, linkTarget, xattrs, links, times, holeBytes, false, false);
   }
 
   /** These details for a caller who may not read the extended attributes. */
   public FileDetails withHiddenXattrs() {
     return new FileDetails(
-        changedMillis, contentVersion, linkTarget, Xattrs.NONE, links, times, holeBytes, true);
+        changedMillis,
+        contentVersion,
+        linkTarget,
+        Xattrs.NONE,
+        links,
+        times,
+        holeBytes,
+        true,
+        timeSetSinceWrite);
   }
 
   public FileDetails withXattrs(Xattrs all) {
-    return new FileDetails(changedMillis, contentVersion, linkTarget, all, links, times, holeBytes);
+    return new FileDetails(
+        changedMillis,
+        contentVersion,
+        linkTarget,
+        all,
+        links,
+        times,
+        holeBytes,
+        false,
+        timeSetSinceWrite);
+  }
+
+  /** These details as the master stores them in the reply to a change. */
+  public FileDetails forReplyToChange() {
+    return new FileDetails(
+        changedMillis, contentVersion, linkTarget, Xattrs.NONE, links, times, holeBytes);
   }
 }

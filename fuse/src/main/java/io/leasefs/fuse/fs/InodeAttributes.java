@@ -14,7 +14,6 @@ import io.leasefs.fuse.kernel.ErrnoException;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -116,9 +115,7 @@ final class InodeAttributes {
         link.map(target -> (long) target.getBytes(UTF_8).length).orElse(length),
         status.isSparse() ? sizes.dataBytes(inode, status, pending.isPresent()) : length,
         status.accessedTime(),
-        writtenMillis > status.modifiedMillis()
-            ? Instant.ofEpochMilli(writtenMillis)
-            : status.modifiedTime(),
+        pending.isPresent() ? pending.get().modifiedTime(status) : status.modifiedTime(),
         Math.max(status.details().changedMillis(), writtenMillis),
         cacheable ? leases.grant(inode, status, nameValid) : Duration.ZERO,
         nameValid);

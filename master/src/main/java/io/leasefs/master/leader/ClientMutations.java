@@ -114,7 +114,15 @@ final class ClientMutations {
       Optional<Identity> caller,
       Function<ClientCall, Operation> operation,
       CompletableFuture<OperationResult> result) {
+    mutate(id, caller, operation, result, /* maySealFirst= */ true);
+  }
 
+  private void mutate(
+      RequestId id,
+      Optional<Identity> caller,
+      Function<ClientCall, Operation> operation,
+      CompletableFuture<OperationResult> result,
+      boolean maySealFirst) {
     Optional<OperationResult> known =
         metadata.read(
             view -> {
@@ -168,6 +176,19 @@ final class ClientMutations {
             } else {
               result.completeExceptionally(SnapshotGuard.paused());
             }
+          });
+      return;
+    }
+    Function<StateView, List<ChunkEntry>> toSeal =
+        view -> TimeChanges.chunksToSeal(made, caller, view);
+    if (maySealFirst && !metadata.read(toSeal).isEmpty()) {
+      edits.sealAll(
+          toSeal,
+          clock.nanos() + FileEdits.WAIT_NANOS,
+          () -> {
+            pending.remove(request);
+            leaderCheck.answer(
+                result, () -> mutate(id, caller, operation, result, /* maySealFirst= */ false));
           });
       return;
     }

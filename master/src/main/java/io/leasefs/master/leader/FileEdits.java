@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * Reopens chunks for writes at an offset, seals them for truncation, and returns chunks with a
@@ -219,13 +220,18 @@ public final class FileEdits {
 
   /** Like {@link #prepareTruncate}, for new holes. */
   public void prepareHoles(FileId file, HoleChange change, long deadline, Runnable then) {
-    List<ChunkEntry> busy = metadata.read(view -> view.chunksInTheWay(file, change));
+    sealAll(view -> view.chunksInTheWay(file, change), deadline, then);
+  }
+
+  /** Seals the chunks that the query finds. Calls back when it finds none, or at the deadline. */
+  void sealAll(Function<StateView, List<ChunkEntry>> query, long deadline, Runnable then) {
+    List<ChunkEntry> busy = metadata.read(query);
     if (busy.isEmpty() || !term.serving()) {
       then.run();
       return;
     }
     busy.forEach(this::seal);
-    afterChange(busy.getLast(), deadline, () -> prepareHoles(file, change, deadline, then), then);
+    afterChange(busy.getLast(), deadline, () -> sealAll(query, deadline, then), then);
   }
 
   /**

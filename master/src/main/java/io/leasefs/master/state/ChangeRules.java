@@ -171,7 +171,7 @@ public final class ChangeRules {
       case Operation.CloseFile o ->
           rule(
               may -> may.checkClose(o.file(), false, o.publication()),
-              (to, in) -> to.files.close(o, in.session(), in.ordinal()));
+              (to, in) -> to.files.close(o, /* withContent= */ false, in.session(), in.ordinal()));
       case Operation.OpenForWrite o ->
           rule(
               may -> may.checkOpen(o.path()),

@@ -124,6 +124,7 @@ final class ChunkApplier {
   ChunkHandle append(Inode.File file, ChunkEntry chunk) {
     chunks.put(chunk);
     namespace.tree.setChunks(file, file.chunks.plus(chunk.handle().value()));
+    times.mayBeWritten(new FileId(file.id));
     return chunk.handle();
   }
 

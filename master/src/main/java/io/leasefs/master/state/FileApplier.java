@@ -13,6 +13,7 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
@@ -82,8 +83,10 @@ final class FileApplier {
 
   /** Decides the reply now, because a later operation may move or remove the inode. */
   Touched touched(Inode inode) {
+    FileStatus status = reads.status(namespace.pathOf(inode), inode);
     return new Touched(
-        new FileId(inode.named().id), Optional.of(reads.status(namespace.pathOf(inode), inode)));
+        new FileId(inode.named().id),
+        Optional.of(status.withDetails(status.details().forReplyToChange())));
   }
 
   // ---------------------------------------------------------------- writing
@@ -295,7 +298,8 @@ final class FileApplier {
     return touched(target);
   }
 
-  Value close(CloseFile operation, SessionId session, long ordinal) {
+  /** Ends an opening. A small file is closed {@code withContent}, which the caller then adds. */
+  Value close(CloseFile operation, boolean withContent, SessionId session, long ordinal) {
     Inode.File file = namespace.requireFile(operation.file());
     Optional<ChunkEntry> last = lastChunk(file).map(chunks::get);
     boolean open =
@@ -323,6 +327,7 @@ final class FileApplier {
           operation.wallMillis());
     }
     ModificationTimes.Times before = times.settled(file);
+    boolean keepsTime = !withContent && namespace.writers().isTimeSetSinceWrite(operation.file());
     if (open) {
       times.closing(operation.file());
     }
@@ -334,6 +339,7 @@ final class FileApplier {
     // A mirror that has stopped the writers may have sent the file's time in its last round.
     if (open
         && operation.writtenMillis().isPresent()
+        && !keepsTime
         && mirrorGuard.refusalOfWriters(operation.file()).isEmpty()) {
       times.written(file, before, operation.writtenMillis().get(), operation.wallMillis());
     }

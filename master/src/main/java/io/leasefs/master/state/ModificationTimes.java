@@ -16,6 +16,10 @@ import io.leasefs.master.state.namespace.WriterTable;
  *
  * <p>While a file is open, the time of a seal, truncation or hole is provisional. The only writer
  * replaces it with the earlier time of its last write, which programs have already seen.
+ *
+ * <p>A user may also set the time after that write, and before the writer closes. The leader then
+ * seals the file's chunks first, so that any later write must reopen or add one. If none does, the
+ * close keeps the user's time. No clock is needed to order the two.
  */
 final class ModificationTimes {
   /**
@@ -43,9 +47,18 @@ final class ModificationTimes {
   void set(Inode inode, long modifiedMillis) {
     namespace.setExactTimes(inode, inode.exactTimes().withoutModified());
     namespace.edit(inode).modifiedMillis = modifiedMillis;
+    FileId id = new FileId(inode.id);
     if (inode instanceof Inode.File file && openChunks(file) > 0) {
-      namespace.writers().setFinalTime(new FileId(file.id), true);
+      namespace.writers().setFinalTime(id, true);
+    } else if (namespace.has(Feature.TIMES_SET_WHILE_OPEN)
+        && !namespace.writers().openings(id).isEmpty()) {
+      namespace.writers().markTimeSetSinceWrite(id, true);
     }
+  }
+
+  /** The file's content has changed, or can change from now on without the master's knowledge. */
+  void mayBeWritten(FileId file) {
+    namespace.writers().markTimeSetSinceWrite(file, false);
   }
 
   /** A writer is closing the file, and may have written since a time was set. */
@@ -63,6 +76,7 @@ final class ModificationTimes {
   /** The master has learned of a change of the content. */
   void contentChanged(Inode.File file, long wallMillis) {
     FileId id = new FileId(file.id);
+    mayBeWritten(id);
     if (namespace.has(Feature.PROVISIONAL_TIMES) && !namespace.writers().openings(id).isEmpty()) {
       Times former = settled(file);
       namespace
@@ -114,6 +128,7 @@ final class ModificationTimes {
    * seal of another open chunk may still have writes to report.
    */
   void reopened(FileId file) {
+    mayBeWritten(file);
     if (namespace.writers().openings(file).isEmpty()
         && openChunks(namespace.requireFile(file)) == 1) {
       namespace.writers().setFinalTime(file, true);

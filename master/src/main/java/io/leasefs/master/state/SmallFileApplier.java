@@ -128,6 +128,7 @@ final class SmallFileApplier {
                 false,
                 in.wallMillis(),
                 close.writtenMillis()),
+            close.content().isPresent(),
             session,
             in.trashOrdinal());
     if (reservation != null) {

@@ -277,6 +277,21 @@ public abstract sealed class StateView permits MetadataState {
     return chunks.inUse(file).stream().filter(chunks.fixed()::contains).toList();
   }
 
+  /** The chunks of an open file that accept writes, or are about to. Empty for other paths. */
+  public List<ChunkEntry> writableChunks(FilePath path) {
+    if (!(files.find(path) instanceof Inode inode)) {
+      return List.of();
+    }
+    FileId file = new FileId(inode.named().id);
+    return namespace.writers().openings(file).isEmpty()
+        ? List.of()
+        : chunks.inUse(file).stream()
+            .map(chunks::get)
+            .filter(
+                chunk -> !chunk.isSealed() || chunk.pending().isPresent() || chunk.hasFixedLength())
+            .toList();
+  }
+
   /** The chunks that a truncation to this length could shorten or remove. */
   public List<ChunkHandle> chunksFrom(FileId id, long lengthBytes) {
     return namespace.find(id) instanceof Inode.File file

@@ -1074,6 +1074,28 @@ class MetadataStateTest {
     assertThat(state.stat(FILE).modifiedMillis()).isEqualTo(expected);
   }
 
+  @ParameterizedTest
+  @CsvSource({"3, false, 7", "3, true, 20", "2, false, 20"})
+  void closeKeepsATimeThatWasSetSinceTheLastChange(int level, boolean truncates, long expected)
+      throws IOException {
+    done(new Operation.RaiseFeatureLevel(new FeatureLevel(level)));
+    Opened opened = create(FILE, A, B, C);
+    done(lateSeal(opened));
+    setTime(FILE, 7);
+    if (truncates) {
+      done(new Operation.Truncate(call(WRITER), opened.file(), 0, 40));
+    }
+    var checkpoint = new ByteArrayOutputStream();
+    Checkpoint.write(state, checkpoint);
+    MetadataState restarted = Checkpoint.read(new ByteArrayInputStream(checkpoint.toByteArray()));
+    assertThat(restarted.stat(FILE).details().timeSetSinceWrite()).isEqualTo(expected == 7);
+
+    closeWritten(opened, 20);
+
+    assertThat(state.stat(FILE).modifiedMillis()).isEqualTo(expected);
+    assertThat(state.stat(FILE).details().timeSetSinceWrite()).isFalse();
+  }
+
   @Test
   void timeOfAWriterWithAWrongClockIsNotUsed() {
     Opened opened = create(FILE, A, B, C);

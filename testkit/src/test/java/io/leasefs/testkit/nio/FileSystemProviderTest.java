@@ -158,6 +158,19 @@ class FileSystemProviderTest {
   }
 
   @Test
+  void timeThatIsSetAfterTheLastWriteSurvivesTheClose() throws IOException {
+    Path file = directory.resolve("file");
+    FileTime chosen = FileTime.fromMillis(5_000);
+    for (var mode : List.of(CREATE, WRITE, APPEND)) {
+      try (FileChannel channel = FileChannel.open(file, WRITE, mode)) {
+        channel.write(ByteBuffer.allocate(3));
+        Files.setLastModifiedTime(file, chosen);
+      }
+      assertThat(Files.getLastModifiedTime(file)).as("%s", mode).isEqualTo(chosen);
+    }
+  }
+
+  @Test
   void truncationSetsTheTimeOfAnEmptyFile() throws IOException {
     FileTime old = FileTime.fromMillis(5_000);
     Path stamp = Files.setLastModifiedTime(Files.createFile(directory.resolve("stamp")), old);

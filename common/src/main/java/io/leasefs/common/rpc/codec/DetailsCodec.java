@@ -27,6 +27,7 @@ public final class DetailsCodec {
             .setChangedMillis(value.changedMillis())
             .setContentVersion(value.contentVersion())
             .setXattrsHidden(value.xattrsHidden())
+            .setTimeSetSinceWrite(value.timeSetSinceWrite())
             .addAllXattrs(toProto(value.xattrs()));
     value.linkTarget().ifPresent(to::setLinkTarget);
     value.holeBytes().ifPresent(to::setHoleBytes);
@@ -48,7 +49,8 @@ public final class DetailsCodec {
         from.hasLinks() ? from.getLinks() : 1,
         from.hasTimes() ? toModel(from.getTimes()) : ExactTimes.NONE,
         from.hasHoleBytes() ? OptionalLong.of(from.getHoleBytes()) : OptionalLong.empty(),
-        from.getXattrsHidden());
+        from.getXattrsHidden(),
+        from.getTimeSetSinceWrite());
   }
 
   static ExactTimesProto toProto(ExactTimes value) {

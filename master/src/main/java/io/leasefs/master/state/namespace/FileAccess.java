@@ -105,6 +105,17 @@ public final class FileAccess {
             .anyMatch(opening -> isCallers(opening.session()));
   }
 
+  public boolean maySetTimes(FilePath path) {
+    try {
+      if (!unrestricted) {
+        new OperationPermissions(namespace, this).checkSetTimes(path);
+      }
+      return true;
+    } catch (LeaseFsException denied) {
+      return false;
+    }
+  }
+
   private boolean isCallers(SessionId session) {
     return sessionOwners.apply(session).equals(Optional.of(user));
   }

@@ -114,7 +114,9 @@ public final class FileReads {
                 inode.exactTimes(),
                 file.attributes.sparse()
                     ? OptionalLong.of(index.holeBytes())
-                    : OptionalLong.empty()));
+                    : OptionalLong.empty(),
+                false,
+                namespace.writers().isTimeSetSinceWrite(id)));
       }
     };
   }

@@ -478,6 +478,7 @@ public final class Namespace {
     }
     Inode saved = inode.copy();
     boolean finalTime = writers.hasFinalTime(new FileId(inode.id));
+    boolean timeSet = writers.isTimeSetSinceWrite(new FileId(inode.id));
     return () -> {
       if (existing == null) {
         removals.purge(require(path));
@@ -487,6 +488,7 @@ public final class Namespace {
       inode.modifiedMillis = saved.modifiedMillis;
       inode.changedMillis = saved.changedMillis;
       writers.setFinalTime(new FileId(inode.id), finalTime);
+      writers.markTimeSetSinceWrite(new FileId(inode.id), timeSet);
     };
   }
 

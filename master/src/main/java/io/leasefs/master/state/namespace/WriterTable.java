@@ -39,6 +39,9 @@ public final class WriterTable {
   /** Files with an open chunk whose seal must not change the modification time. */
   private final NavigableSet<Long> finalTimes = new TreeSet<>();
 
+  /** Open files whose modification time a user has set since the last write. */
+  private final NavigableSet<Long> timesSetSinceWrite = new TreeSet<>();
+
   /** Files whose exclusive writer has let its delegation session expire. */
   private final NavigableSet<Long> expired = new TreeSet<>();
 
@@ -111,6 +114,18 @@ public final class WriterTable {
       finalTimes.add(file.value());
     } else {
       finalTimes.remove(file.value());
+    }
+  }
+
+  public boolean isTimeSetSinceWrite(FileId file) {
+    return timesSetSinceWrite.contains(file.value());
+  }
+
+  public void markTimeSetSinceWrite(FileId file, boolean isSet) {
+    if (isSet) {
+      timesSetSinceWrite.add(file.value());
+    } else {
+      timesSetSinceWrite.remove(file.value());
     }
   }
 
@@ -214,6 +229,7 @@ public final class WriterTable {
     finishPut(inode.id);
     truncated.remove(inode.id);
     finalTimes.remove(inode.id);
+    timesSetSinceWrite.remove(inode.id);
     provisionalTimes.remove(inode.id);
   }
 
@@ -221,6 +237,7 @@ public final class WriterTable {
     provisionalTimes.remove(file.value());
     if (left.isEmpty()) {
       openings.remove(file.value());
+      timesSetSinceWrite.remove(file.value());
       expired.remove(file.value());
     } else {
       openings.put(file.value(), List.copyOf(left));
@@ -278,6 +295,10 @@ public final class WriterTable {
             sink.number(time.formerChangedMillis());
           });
     }
+    if (level.has(Feature.TIMES_SET_WHILE_OPEN)) {
+      sink.number(timesSetSinceWrite.size());
+      timesSetSinceWrite.forEach(sink::number);
+    }
   }
 
   void read(StateSource source) {
@@ -315,6 +336,9 @@ public final class WriterTable {
       provisionalTimes.put(
           source.number(), new ProvisionalTime(source.number(), source.number(), source.number()));
     }
+    for (long left = source.format() >= 12 ? source.number() : 0; left > 0; left--) {
+      timesSetSinceWrite.add(source.number());
+    }
   }
 
   void invariant(InodeTable inodes) {
@@ -329,6 +353,7 @@ public final class WriterTable {
         });
     require(expected.equals(openFiles), "open files by session");
     require(openings.keySet().containsAll(provisionalTimes.keySet()), "provisional times");
+    require(openings.keySet().containsAll(timesSetSinceWrite), "times set since a write");
     for (long file : fenceFloors.keySet()) {
       require(inodes.get(file) != null, "fence floor of " + file);
     }
