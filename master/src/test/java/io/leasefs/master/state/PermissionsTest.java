@@ -60,6 +60,14 @@ class PermissionsTest {
   }
 
   @Test
+  void onlyTheOwnerAndWritersMayHaveChunksSealedToSetATime() {
+    ok(etl.put("/open/f", 0464, 1), etl.chown("/open/f", "etl", "data"));
+    assertThat(etl.access().maySetTimes(path("/open/f"))).isTrue();
+    assertThat(analyst.access().maySetTimes(path("/open/f"))).isTrue();
+    assertThat(guest.access().maySetTimes(path("/open/f"))).isFalse();
+  }
+
+  @Test
   void aClosedDirectoryHidesWhatExistsInIt() {
     ok(etl.put("/etl/f", 0666, 1), guest.put("/open/g", 0644, 1));
     denied(

@@ -5,6 +5,7 @@ import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.OpenFileTable;
 import io.leasefs.client.file.Resize;
 import io.leasefs.client.write.small.SmallFileClient;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -12,6 +13,7 @@ import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -71,6 +73,11 @@ public final class OpenFileWorkload extends SteppedWorkload {
                 ? redirect(descriptor)
                 : CompletableFuture.completedFuture(true))
             .thenCompose(_ -> calls(file, descriptor, random.nextInt(MAX_CALLS + 1)))
+            .thenCompose(
+                _ ->
+                    isTouched(file)
+                        ? touchAndWrite(file, descriptor)
+                        : CompletableFuture.completedFuture(null))
             .thenCompose(_ -> random.nextBoolean() ? descriptor.sync() : descriptor.close())
             .thenCompose(_ -> compare(file));
     return ClientStack.andFinally(checked, _ -> descriptor.release())
@@ -84,6 +91,30 @@ public final class OpenFileWorkload extends SteppedWorkload {
   /** The names are random, so this selects about one file in seven. */
   private static boolean isRedirected(FileStatus file) {
     return file.path().text().hashCode() % 7 == 0;
+  }
+
+  /** Selects another seventh of the files. */
+  private static boolean isTouched(FileStatus file) {
+    return Math.floorMod(file.path().text().hashCode(), 7) == 1;
+  }
+
+  /** If the master missed a write after a user has set the time, the close would keep that time. */
+  private CompletableFuture<Void> touchAndWrite(FileStatus file, Descriptor descriptor) {
+    FilePath path = FilePath.ofId(file.id());
+    var time = new MasterApi.Attributes(Optional.empty(), Optional.empty(), Optional.of(0L));
+    int offset = random.nextInt(expected.length + 1);
+    return client
+        .router
+        .change("touch " + path, (master, id) -> master.setAttributes(id, path, time))
+        .thenCompose(_ -> descriptor.writeThrough(offset, newBytesAt(offset)))
+        .thenCompose(_ -> client.router.ask("stat " + path, master -> master.stat(path)))
+        .thenAccept(
+            status -> {
+              if (status.details().timeSetSinceWrite()) {
+                client.violated(
+                    NAME, file.path() + " keeps a time that was set before its last write");
+              }
+            });
   }
 
   /** A shell closes a duplicate of the descriptor before its command writes, and one after. */

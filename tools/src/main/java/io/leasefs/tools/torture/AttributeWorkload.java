@@ -1,15 +1,20 @@
 package io.leasefs.tools.torture;
 
+import io.leasefs.client.FileWriter;
+import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.tools.torture.Operation.IfExists;
 import io.leasefs.tools.torture.Workload.Step;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
-/** Uses extended attributes, symbolic links and conditional puts. */
+/** Uses extended attributes, times, symbolic links and conditional puts. */
 final class AttributeWorkload implements Workload {
   static final String NAME = "attributes";
   private static final int FILE_BYTES = 32 << 10;
@@ -19,6 +24,7 @@ final class AttributeWorkload implements Workload {
   public List<Step> steps() {
     return List.of(
         new Step("xattr", this::setAndRemove),
+        new Step("set-time", this::setTimeWhileOpen),
         new Step("symlink", this::link),
         new Step("conditional-put", this::putIfUnchanged));
   }
@@ -32,6 +38,21 @@ final class AttributeWorkload implements Workload {
     directory.overwrite(name, FILE_BYTES);
     removeXattr(directory, name, "user.removed");
     removeXattr(directory, name, "user.removed");
+  }
+
+  /** The master seals the writer's chunk for this. The writer must be able to go on. */
+  private void setTimeWhileOpen(CheckedDirectory directory) {
+    String name = directory.newFile(FILE_BYTES);
+    String path = directory.path(name);
+    LeaseFs client = directory.client();
+    try (FileWriter writer = client.append(path)) {
+      directory.append(name, writer, directory.randomContent(FILE_BYTES));
+      var _ = client.setTimes(path, new ExactTimes(Optional.empty(), Optional.of(Instant.EPOCH)));
+      directory.append(name, writer, directory.randomContent(FILE_BYTES));
+      Violation.unless(
+          !client.stat(path).details().timeSetSinceWrite(),
+          name + " keeps a time that was set before its last write");
+    }
   }
 
   private static void setXattr(CheckedDirectory directory, String name, String key) {
