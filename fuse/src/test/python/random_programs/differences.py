@@ -32,11 +32,6 @@ def may_keep_time(call: Step, opening: Opening) -> bool:
     return not grows and not zeroes
 
 
-def may_replace_time(process: str, openings: list[Opening]) -> bool:
-    """A mount that has written to a file sets the time at closing, which "replaces a time that another machine has set"."""
-    return any(opening.can_write() and mount_of(opening.process) != mount_of(process) for opening in openings)
-
-
 def must_see_mode_first(file: File) -> bool:
     """A write removes setuid and setgid bits "only if its mount has seen them", so other mounts call fstat."""
     return bool(file.status().st_mode & (stat.S_ISUID | stat.S_ISGID))

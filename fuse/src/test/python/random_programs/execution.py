@@ -187,8 +187,6 @@ class Execution:
         if self.check(process, call) and file:
             if call.name == "truncate":
                 self.state.changed(process, file, buffered=False)
-            elif call.name == "set_times":
-                file.time_is_open |= differences.may_replace_time(process, self.state.openings_of(file))
             elif call.name == "chmod":
                 self._show_mode(process, file)
             elif removes:
