@@ -341,7 +341,8 @@ public final class MasterSession {
   }
 
   private void broken(long connection, String why) {
-    if (responded && connection == streamConnection) {
+    // If there is no stream, this server has closed it itself.
+    if (responded && connection == streamConnection && stream != null) {
       logger.warn("heartbeat stream failed connection={} reason=\"{}\"", connection, why);
     }
     step(new SessionEvent.Broken(connection, why));

@@ -99,6 +99,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     layout.setContext(context);
     if (level.isGreaterOrEqual(Level.INFO)) {
       layout.getInstanceConverterMap().put("ex", ShortRatisTraces::new);
+      appender.addFilter(new RatisWarningLimit());
     }
     layout.setPattern(PATTERN);
     layout.start();
