@@ -63,7 +63,7 @@ final class Errors {
       case NOT_A_DIRECTORY -> Errno.ENOTDIR;
       case IS_A_DIRECTORY -> Errno.EISDIR;
       case NOT_EMPTY -> Errno.ENOTEMPTY;
-      case NO_SPACE, TOO_FEW_SERVERS -> Errno.ENOSPC;
+      case NO_SPACE -> Errno.ENOSPC;
       case QUOTA_EXCEEDED -> Errno.EDQUOT;
       case RECORD_TOO_LARGE -> Errno.EFBIG;
       case FILE_IN_USE -> Errno.EBUSY;
