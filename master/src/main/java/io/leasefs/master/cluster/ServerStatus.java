@@ -57,6 +57,9 @@ public final class ServerStatus {
     DRAINING
   }
 
+  /** How long writes wait for a silent server: twice the longest lease. */
+  private static final long AWAITED_NANOS = 120_000_000_000L;
+
   private final @Nullable Server server;
   private final Sources sources;
 
@@ -184,6 +187,23 @@ public final class ServerStatus {
     return server != null && !isDraining() && isResponsive() && !server.disksFailed();
   }
 
+  /**
+   * Whether it may take a replica now, or is likely to once a stall or a restart is over. Its
+   * session may have ended meanwhile. A server that has announced its shutdown does not count.
+   */
+  public boolean mayTakeReplicaSoon() {
+    return server != null
+        && !isDraining()
+        && !server.disksFailed()
+        && server.stoppedMillis().isEmpty()
+        && sources.nanos.getAsLong() - server.lastContactNanos() < AWAITED_NANOS;
+  }
+
+  /** Whether it may take a replica soon, but has not told this leader how much room it has. */
+  public boolean owesDiskReport() {
+    return server != null && server.disks().isEmpty() && mayTakeReplicaSoon();
+  }
+
   /** Whether a write that is placed on it can be expected to succeed, if it has room. */
   public boolean canStoreWrites() {
     return mayTakeReplica() && !isUnreachable();
@@ -191,7 +211,7 @@ public final class ServerStatus {
 
   /** Of the servers that {@linkplain #mayTakeReplica may take a replica}, these come first. */
   public boolean isPreferredForReplicas() {
-    return service() == Service.ACTIVE && !isUnreachable();
+    return canStoreWrites() && service() == Service.ACTIVE;
   }
 
   /**

@@ -60,7 +60,8 @@ final class CopyPlacer {
       places = choose(source, least, replication, Set.of());
     }
     if (places.size() < least) {
-      throw tooFew(source, least, places);
+      throw placer.waitOr(
+          tooFew(source, least, places), least - places.size(), source.spec().capacityBytes());
     }
     return places;
   }

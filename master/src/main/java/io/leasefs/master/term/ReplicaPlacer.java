@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Member;
@@ -55,6 +56,9 @@ public final class ReplicaPlacer {
   private final CandidateSampler reachable;
   private final CandidateSampler running;
 
+  /** Includes silent servers, with the room that they last reported. Nothing is placed from it. */
+  private final CandidateSampler expected;
+
   public ReplicaPlacer(
       Clock clock,
       StateReads metadata,
@@ -76,7 +80,8 @@ public final class ReplicaPlacer {
     this.random = random;
     inService = sampler(ServerStatus::isPreferredForReplicas);
     reachable = sampler(ReplicaPlacer::isReachable);
-    running = sampler(_ -> true);
+    running = sampler(ReplicaPlacer::isRunning);
+    expected = sampler(ReplicaPlacer::isExpected);
   }
 
   /** Places the replicas of a new chunk in chain order; throws if too few servers qualify. */
@@ -105,7 +110,8 @@ public final class ReplicaPlacer {
         policy.choose(
             candidates, List.of(), servers.rackSizes(), goal, capacityBytes, random.nextLong());
     if (chosen.size() < least) {
-      throw tooFew(least, chosen.size(), capacityBytes, accepts);
+      LeaseFsException refusal = tooFew(least, chosen.size(), capacityBytes, accepts);
+      throw waitOr(refusal, least - chosen.size(), capacityBytes);
     }
     return chosen.stream().map(this::place).toList();
   }
@@ -113,6 +119,26 @@ public final class ReplicaPlacer {
   /** As above, without a preference for any host or rack. */
   public List<Placement> places(int goal, long capacityBytes, Set<ServerId> without) {
     return places(goal, capacityBytes, without, Locality.UNKNOWN);
+  }
+
+  /**
+   * Returns the answer to a placement that lacks this many servers. If silent ones would make up
+   * for them, that is STARTING, which clients of every release retry until their timeout. Otherwise
+   * it is the refusal.
+   */
+  public LeaseFsException waitOr(LeaseFsException refusal, int missing, long capacityBytes) {
+    SpaceNeed need = SpaceNeed.outside(SpaceReserve.WRITES, capacityBytes);
+    int awaited = expected.countUpTo(missing, need, id -> !servers.status(id).isResponsive());
+    // Servers whose room is unknown must not delay the news that the others are full.
+    if (refusal.code() == ErrorCode.TOO_FEW_SERVERS) {
+      awaited += servers.countOwingDiskReport(missing);
+    }
+    return awaited < missing
+        ? refusal
+        : new LeaseFsException(
+            ErrorCode.STARTING,
+            ErrorReason.WAITING_FOR_CHUNK,
+            "a new chunk waits for chunkservers that do not respond; see 'leasefs node ls'");
   }
 
   private LeaseFsException tooFew(
@@ -345,7 +371,15 @@ public final class ReplicaPlacer {
   }
 
   private static boolean isReachable(ServerStatus status) {
-    return !status.isUnreachable();
+    return status.canStoreWrites();
+  }
+
+  private static boolean isRunning(ServerStatus status) {
+    return status.mayTakeReplica();
+  }
+
+  private static boolean isExpected(ServerStatus status) {
+    return status.mayTakeReplicaSoon();
   }
 
   private CandidateSampler sampler(Predicate<ServerStatus> includes) {
@@ -354,7 +388,7 @@ public final class ReplicaPlacer {
     return sampler;
   }
 
-  /** The servers that may take a replica and meet a further condition. */
+  /** The servers that meet a condition and have a disk for a replica. */
   private final class Eligible implements CandidateSampler.Servers {
     private final Predicate<ServerStatus> includes;
 
@@ -374,7 +408,7 @@ public final class ReplicaPlacer {
         return null;
       }
       ServerStatus status = servers.status(server);
-      return status.mayTakeReplica() && includes.test(status) ? describe(server, status) : null;
+      return includes.test(status) ? describe(server, status) : null;
     }
 
     private @Nullable Candidate describe(Server server, ServerStatus status) {

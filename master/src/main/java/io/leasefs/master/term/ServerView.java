@@ -21,7 +21,10 @@ import io.leasefs.master.placement.RackSizes;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.session.HostIndex;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,6 +60,8 @@ public final class ServerView implements Reconfiguration.Servers {
   private final Summary<Integer> draining = new Summary<>(this::countDraining);
   private final Summary<RackSizes> rackSizes = new Summary<>(this::measureRacks);
   private final Summary<List<Server>> unconnected = new Summary<>(this::findUnconnected);
+  private final Summary<Deque<Server>> owingDiskReport =
+      new Summary<>(() -> new ArrayDeque<>(where(ServerStatus::owesDiskReport)));
   private final Summary<HostIndex> hosts =
       new Summary<>(() -> new HostIndex(Lists.transform(all(), Server::logged)));
   private final MaintenanceTimers maintenance = new MaintenanceTimers();
@@ -171,6 +176,20 @@ public final class ServerView implements Reconfiguration.Servers {
   boolean areReconnecting(boolean masterResumed) {
     return unconnected.get(registry.version()).stream()
         .anyMatch(one -> status(one).isReconnecting(masterResumed));
+  }
+
+  /** The number of servers that owe a disk report, or the limit if there are more. */
+  int countOwingDiskReport(int limit) {
+    Iterator<Server> owing = owingDiskReport.get(registry.version()).iterator();
+    int count = 0;
+    while (count < limit && owing.hasNext()) {
+      if (status(owing.next()).owesDiskReport()) {
+        count++;
+      } else {
+        owing.remove();
+      }
+    }
+    return count;
   }
 
   private int countDraining() {

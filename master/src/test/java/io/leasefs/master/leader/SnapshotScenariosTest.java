@@ -285,6 +285,19 @@ class SnapshotScenariosTest {
     world.get(world.client.truncate(world.request(), file, 0));
   }
 
+  @Test
+  void copyOnWriteWaitsIfOnlySilentServersHaveRoom() {
+    OpenFile open = open("/d/f");
+    FileId file = open.status().id();
+    snapshot();
+    List<FakeServer> full = replicas(handle(open)).subList(0, 2);
+    fill(full);
+    world.servers.values().stream().filter(one -> !full.contains(one)).forEach(FakeServer::kill);
+    assertThat(overwrite(open).primary()).isEmpty();
+    assertThat(world.refusal(world.client.truncate(world.request(), file, 60)).reaction())
+        .isEqualTo(ErrorCode.Reaction.RETRY);
+  }
+
   private void fill(List<FakeServer> servers) {
     servers.forEach(server -> server.freeBytes = 0);
     world.pass(3 * SECOND);

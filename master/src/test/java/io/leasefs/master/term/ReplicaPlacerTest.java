@@ -170,12 +170,7 @@ class ReplicaPlacerTest {
   void fullClusterRefusesCheaplyUntilAHeartbeatReportsRoom() {
     Arrays.fill(free, CHUNK - 1);
     start(i -> "r" + i / 40);
-    assertCheap(
-        () ->
-            assertThatThrownBy(this::place)
-                .isInstanceOfSatisfying(
-                    LeaseFsException.class,
-                    e -> assertThat(e.code()).isEqualTo(ErrorCode.NO_SPACE)));
+    assertRefusedCheaply(ErrorCode.NO_SPACE);
     free[617] = DISK;
     beat(617);
     assertCheap(
@@ -218,6 +213,43 @@ class ReplicaPlacerTest {
           .isEqualTo(servers.where(ServerStatus::isDraining).size())
           .isEqualTo(SERVERS - servers.inServiceCount());
     }
+  }
+
+  @Test
+  void silentServersAreAwaitedForTwoMinutes() {
+    start(_ -> "r");
+    now += 119 * SECOND;
+    assertRefusedCheaply(ErrorCode.STARTING);
+    now += SECOND;
+    assertRefusedCheaply(ErrorCode.TOO_FEW_SERVERS);
+  }
+
+  @Test
+  void clusterIsFullOnlyIfItsSilentServersWouldNotHelp() {
+    Arrays.fill(free, 2, SERVERS, 0);
+    start(_ -> "r");
+    now += 5 * SECOND;
+    IntStream.range(1, 500).forEach(this::beat);
+    assertRefusedCheaply(ErrorCode.STARTING);
+    free[1] = 0;
+    beat(1);
+    assertRefusedCheaply(ErrorCode.NO_SPACE);
+  }
+
+  @Test
+  void silentServersAreNotAwaitedIfTheyWouldBeTooFew() {
+    register(0, "r", false);
+    register(1, "r", true);
+    now += 5 * SECOND;
+    assertRefusedCheaply(ErrorCode.TOO_FEW_SERVERS);
+  }
+
+  private void assertRefusedCheaply(ErrorCode code) {
+    assertCheap(
+        () ->
+            assertThatThrownBy(this::place)
+                .isInstanceOfSatisfying(
+                    LeaseFsException.class, e -> assertThat(e.code()).isEqualTo(code)));
   }
 
   /** The first call may build a pool. A scan would read the clock 3,000 times. */
