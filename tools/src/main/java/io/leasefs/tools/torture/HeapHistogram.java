@@ -39,6 +39,7 @@ public record HeapHistogram(long liveBytes, List<String> largest) {
         new ProcessBuilder(
                 JCMD.toString(),
                 "-J-XX:TieredStopAtLevel=1",
+                "-J-XX:+UseSerialGC",
                 Long.toString(pid),
                 "GC.class_histogram")
             .redirectErrorStream(true)

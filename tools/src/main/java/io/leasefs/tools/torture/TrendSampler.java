@@ -59,29 +59,39 @@ final class TrendSampler {
   }
 
   /**
-   * Samples the processes that are due, one after another. A frozen one stays due.
+   * Samples the processes that are due, one after another. A frozen one is tried again after each
+   * of the others, because on a busy machine the next poll may be minutes away.
    *
    * @param counted whether these samples belong in the report
    */
   void poll(long nowNanos, boolean counted) throws InterruptedException {
-    for (String name : pids.get().keySet()) {
-      // The process may have ended while the others were sampled.
-      OptionalLong pid = pids.get().getOrDefault(name, OptionalLong.empty());
-      Series series = byName.get(name);
-      if (series == null || !series.pid.equals(pid)) {
-        byName.put(name, new Series(pid, nowNanos));
-      } else if (pid.isPresent() && nowNanos - series.lastNanos >= intervalNanos) {
-        try {
-          if (!status(pid.getAsLong(), "State:").startsWith("T")) {
-            series.lastNanos = nowNanos;
-            Map<Resource, Double> sample = sample(name, pid.getAsLong());
-            if (counted) {
-              series.samples.add(sample);
-            }
+    List<String> reached = new ArrayList<>();
+    for (String next : pids.get().keySet()) {
+      reached.add(next);
+      for (String name : reached) {
+        sampleIfDue(name, nowNanos, counted);
+      }
+    }
+  }
+
+  private void sampleIfDue(String name, long nowNanos, boolean counted)
+      throws InterruptedException {
+    // The process may have ended while the others were sampled.
+    OptionalLong pid = pids.get().getOrDefault(name, OptionalLong.empty());
+    Series series = byName.get(name);
+    if (series == null || !series.pid.equals(pid)) {
+      byName.put(name, new Series(pid, nowNanos));
+    } else if (pid.isPresent() && nowNanos - series.lastNanos >= intervalNanos) {
+      try {
+        if (!status(pid.getAsLong(), "State:").startsWith("T")) {
+          series.lastNanos = nowNanos;
+          Map<Resource, Double> sample = sample(name, pid.getAsLong());
+          if (counted) {
+            series.samples.add(sample);
           }
-        } catch (IOException | DirectoryIteratorException e) {
-          log.accept("a sample of " + name + " is left out: " + e.getMessage());
         }
+      } catch (IOException | DirectoryIteratorException e) {
+        log.accept("a sample of " + name + " is left out: " + e.getMessage());
       }
     }
   }

@@ -202,12 +202,13 @@ public final class WorkloadMix implements AutoCloseable {
 
   private Map<String, OptionalLong> pids() {
     Map<String, OptionalLong> pids = new LinkedHashMap<>();
+    // These are frozen the longest, and the first processes get the most attempts.
+    frontends.mounts().forEach(mount -> pids.put(mount.name(), mount.pid()));
+    pids.put(frontends.gateway().name(), frontends.gateway().pid());
     for (ServerChild server : cluster.servers()) {
       pids.put(
           server.name(), server.isAlive() ? OptionalLong.of(server.pid()) : OptionalLong.empty());
     }
-    frontends.mounts().forEach(mount -> pids.put(mount.name(), mount.pid()));
-    pids.put(frontends.gateway().name(), frontends.gateway().pid());
     pids.put(MirrorWorkload.NAME, mirror.pid());
     return pids;
   }
