@@ -1,6 +1,7 @@
 package io.leasefs.simulator.rules;
 
 import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
@@ -30,6 +31,11 @@ public final class AcknowledgementRules {
   private final int minReplicas;
 
   private record FrameId(ChunkHandle chunk, long session, long sequence) {}
+
+  private record PermitRequest(ServerId server, Version version, long session) {}
+
+  /** The replica's last serial at each request that it made before promising a higher version. */
+  private final Map<PermitRequest, Long> permitRequests = new HashMap<>();
 
   /** Servers that may have lost acknowledged data, which their files' durability policy allows. */
   private final Set<ServerId> mayHaveLostData = new TreeSet<>();
@@ -117,6 +123,18 @@ public final class AcknowledgementRules {
     }
   }
 
+  void asksForPermit(ServerId server, Acknowledgement acknowledgement) {
+    if (acknowledgement.writer().isEmpty()) {
+      return;
+    }
+    Heartbeat.ReplicaReport report = cluster.reportOf(server, acknowledgement.chunk());
+    if (report != null && report.promised() <= report.accepted()) {
+      Version version = new Version(acknowledgement.chunk(), report.accepted());
+      long session = acknowledgement.writer().get().session().value();
+      permitRequests.put(new PermitRequest(server, version, session), report.lastSerial());
+    }
+  }
+
   void acknowledges(ServerId server, NamedAnswer answer) {
     if (!(answer.answer() instanceof FrameAnswer.Applied applied)) {
       refusals.leaves(cluster.core(server, answer.chunk()), answer);
@@ -181,6 +199,11 @@ public final class AcknowledgementRules {
     // answers, for all chunks, and may pause. Every member then had the mutation before its own
     // promise, so the next version has it too. To the client this looks like network delay.
     boolean decidedEarlier = loop.hasBeenStopped();
+    // Under a site lease, a decided answer can also wait for the master's permit.
+    boolean awaitedPermit =
+        applied.serial()
+            <= permitRequests.getOrDefault(
+                new PermitRequest(server, version, answer.session()), 0L);
     // A sealed replica may answer late requests (I7 exempts sealed bytes): the seal and everything
     // before it are committed, so every later version has them.
     boolean sealed =
@@ -191,7 +214,8 @@ public final class AcknowledgementRules {
     if (loop.evaluates("I7", before == null && applied.version() == at)
         && promised > at
         && !loop.exempts(Exemption.I7_SEALED, sealed)
-        && !loop.exempts(Exemption.I7_PAUSED, decidedEarlier)) {
+        && !loop.exempts(Exemption.I7_PAUSED, decidedEarlier)
+        && !loop.exempts(Exemption.I7_PERMIT, awaitedPermit)) {
       loop.violated(
           "I7",
           server + " acknowledges " + applied + " in " + version + " and has promised " + promised);

@@ -1,6 +1,7 @@
 package io.leasefs.simulator.rules;
 
 import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
@@ -270,6 +271,11 @@ public final class Checks implements MessageObserver {
   public void arrives(Frame frame) {
     acknowledgements.arrives(frame);
     load.arrives(frame);
+  }
+
+  @Override
+  public void asksForPermit(ServerId server, Acknowledgement acknowledgement) {
+    acknowledgements.asksForPermit(server, acknowledgement);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.leasefs.simulator.rules;
 
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
@@ -62,6 +63,9 @@ public interface MessageObserver {
 
   /** Called when a frame arrives at a chunkserver. */
   void arrives(Frame frame);
+
+  /** Called when a chunkserver has decided on a success, and asks whether it may send it. */
+  void asksForPermit(ServerId server, Acknowledgement acknowledgement);
 
   /** Called when a chunkserver answers a frame. */
   void acknowledges(ServerId server, NamedAnswer answer);

@@ -51,6 +51,8 @@ public enum Exemption {
   I6_TIMED_OUT_DISK("I6.timed-out-disk", 0.01),
   /** An answer was decided before a promise, by a task that was then paused. */
   I7_PAUSED("I7.paused", 0.01),
+  /** An answer was decided before a promise, and then waited for a permit. */
+  I7_PERMIT("I7.permit", 0.01),
   /** A sealed replica answers a late request after a promise. */
   I7_SEALED("I7.sealed", 0.01),
   /** A reader keeps its layout, so it may see a chunk end early after an early seal. */

@@ -153,6 +153,7 @@ final class MasterStub implements ClusterApi {
 
   @Override
   public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
+    watch.asksForPermit(new ServerId(from.host().name()), acknowledgement);
     return network.call(
         from,
         address,
