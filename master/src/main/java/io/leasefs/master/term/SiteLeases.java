@@ -19,8 +19,10 @@ import io.leasefs.master.state.mirror.MirrorGuard;
 import io.leasefs.master.state.mirror.SiteLease;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.session.SessionEntry;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -47,6 +49,9 @@ public final class SiteLeases implements ProposalGate {
   private final Term term;
   private final StateReads metadata;
   private final MirrorTimers timers;
+
+  /** The ordinals of the leases for which this new leader has stopped waiting early. */
+  private final Set<Long> givenUp = new HashSet<>();
 
   /** The longest time for which this leader renews a chunk lease or a delegation. */
   private long renewalNanos;
@@ -79,7 +84,8 @@ public final class SiteLeases implements ProposalGate {
     if (left > 0) {
       return left > renewalNanos ? Phase.VALID : Phase.ENDING;
     }
-    return clock.nanos() - term.startNanos() < TICKET_WAIT_NANOS ? Phase.UNKNOWN : Phase.ENDED;
+    boolean isNew = clock.nanos() - term.startNanos() < TICKET_WAIT_NANOS;
+    return isNew && !givenUp.contains(mirror.lease().ordinal()) ? Phase.UNKNOWN : Phase.ENDED;
   }
 
   /**
@@ -209,6 +215,11 @@ public final class SiteLeases implements ProposalGate {
       Operation operation, Function<Operation, CompletableFuture<Committed>> append) {
     for (MirrorEntry mirror : mirrors()) {
       if (!allows(phase(mirror), operation) && changes(operation, mirror)) {
+        // No round can take its snapshot until this holder has an answer, and the whole cluster
+        // waits for an inherited holder.
+        if (isDelegated(operation) && waitsForRound(mirror)) {
+          givenUp.add(mirror.lease().ordinal());
+        }
         return CompletableFuture.failedFuture(
             LeaseFsException.at(
                 mirror.directory().text(),
@@ -217,6 +228,11 @@ public final class SiteLeases implements ProposalGate {
       }
     }
     return append.apply(operation);
+  }
+
+  /** Between rounds, the mirror brings a ticket only to a master that has none at all. */
+  private boolean waitsForRound(MirrorEntry mirror) {
+    return phase(mirror) == Phase.UNKNOWN && timers.heldNanos(mirror.lease()).isPresent();
   }
 
   private static boolean allows(Phase phase, Operation operation) {

@@ -181,6 +181,60 @@ class SiteLeaseScenariosTest {
   }
 
   @Test
+  void aNewLeaderDoesNotWaitForARoundThatDelayedChangesBlock() {
+    beginSource();
+    DelegationHolder holder = failOverJustBeforeTheLeaseEnds();
+    var unrelated = user.mkdir("/elsewhere");
+    assertThat(world.refusal(holder.send(holder.mkdir("/data/d")))).isEqualTo(ErrorCode.TIMED_OUT);
+    world.pass(SECOND / 10);
+    assertThat(unrelated).isNotDone();
+
+    assertThat(holder.flush(holder.mkdir("/data/d"))).containsExactly("PERMISSION");
+    holder.close();
+    world.settle();
+    assertThat(unrelated).isCompleted();
+  }
+
+  @Test
+  void aNewLeaderWaitsForARoundIfHoldersHaveDelayedNothing() {
+    beginSource();
+    DelegationHolder holder = failOverJustBeforeTheLeaseEnds();
+    holder.close();
+
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThat(world.refusal(user.mkdir("/data/d"))).isEqualTo(ErrorCode.TIMED_OUT);
+      world.pass(SECOND);
+    }
+  }
+
+  @Test
+  void delayedChangesWaitWhileANewLeaderLacksATicket() {
+    mirror.pair(Role.SOURCE, LEASED);
+    DelegationHolder holder = new DelegationHolder(world, 3, true).holding("/data");
+    world.log.lead();
+    mirror.grant(List.of(new Ticket(99, world.now)), 0);
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThat(world.refusal(holder.send(holder.mkdir("/data/d"))))
+          .isEqualTo(ErrorCode.TIMED_OUT);
+      world.pass(SECOND);
+    }
+
+    mirror.grant(mirror.tickets(), 2 * SECOND);
+
+    assertThat(holder.flush(holder.mkdir("/data/d"))).containsExactly("OK");
+  }
+
+  /** Returns a holder that the new leader has inherited, a second after the end of the lease. */
+  private DelegationHolder failOverJustBeforeTheLeaseEnds() {
+    world.pass(49 * SECOND);
+    DelegationHolder holder = new DelegationHolder(world, 3, true).holding("/data");
+    world.pass(9 * SECOND);
+    world.log.lead();
+    world.pass(3 * SECOND);
+    return holder;
+  }
+
+  @Test
   void restrictingNeverExtendsALease() {
     beginSource();
     world.pass(10 * SECOND);
