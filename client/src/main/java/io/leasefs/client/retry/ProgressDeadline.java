@@ -6,15 +6,27 @@ import io.leasefs.common.peer.FailureDetector;
  * The timeout of an operation, counted from its last progress. Time in the queues of a working
  * cluster does not count. After an attempt has failed, such time is excused only until the next
  * failure, so that an operation whose attempts all fail slowly still ends. Time in which replicas
- * catch up for a new version stays excused. Not thread-safe; has no clock.
+ * catch up for a new version stays excused, and so does the time in queues of an attempt that a
+ * change of the chunk ends. Not thread-safe; has no clock.
  */
 public final class ProgressDeadline {
+  private enum Wait {
+    UNKNOWN,
+    QUEUE,
+    RECOVERY
+  }
+
   private final long timeoutNanos;
   private long progressAt;
   private long excusedUntil;
   private boolean retrying;
-  private boolean recovering;
-  private long recoveryNanos;
+  private Wait lastWait = Wait.UNKNOWN;
+
+  /** The time that the current retry is known to have spent in queues. */
+  private long queuedNanos;
+
+  /** The time since the first failure that stays excused after further failures. */
+  private long keptNanos;
 
   public ProgressDeadline(long timeoutNanos, long now) {
     this.timeoutNanos = timeoutNanos;
@@ -25,30 +37,42 @@ public final class ProgressDeadline {
     progressAt = now;
     excusedUntil = now;
     retrying = false;
-    recovering = false;
-    recoveryNanos = 0;
+    lastWait = Wait.UNKNOWN;
+    queuedNanos = 0;
+    keptNanos = 0;
   }
 
   /** The current attempt is still waiting, and no server that it needs has failed. */
   public void queued(long now) {
-    excusedUntil = Math.min(now, progressAt + FailureDetector.MAX_WAIT_NANOS);
-    recovering = false;
+    queuedNanos += excuse(Wait.QUEUE, now);
   }
 
   /** The replicas are catching up for a new version. */
   public void recovering(long now) {
+    keptNanos += excuse(Wait.RECOVERY, now);
+  }
+
+  /** Returns the time since the last report, if a retry was already in the same wait then. */
+  private long excuse(Wait wait, long now) {
     long before = excusedUntil;
-    boolean continues = recovering;
-    queued(now);
-    recoveryNanos += continues && retrying ? excusedUntil - before : 0;
-    recovering = true;
+    boolean continues = retrying && lastWait == wait;
+    excusedUntil = Math.min(now, progressAt + FailureDetector.MAX_WAIT_NANOS);
+    lastWait = wait;
+    return continues ? excusedUntil - before : 0;
+  }
+
+  /** The chunk was sealed or reconfigured during the attempt. Precedes {@link #attemptFailed}. */
+  public void chunkChanged() {
+    keptNanos += queuedNanos;
+    queuedNanos = 0;
   }
 
   public void attemptFailed() {
     progressAt = retrying ? progressAt : excusedUntil;
-    excusedUntil = progressAt + recoveryNanos;
+    excusedUntil = progressAt + keptNanos;
     retrying = true;
-    recovering = false;
+    lastWait = Wait.UNKNOWN;
+    queuedNanos = 0;
   }
 
   /** When the operation times out, unless there is news before. */

@@ -21,6 +21,20 @@ class ProgressDeadlineTest {
   }
 
   @Test
+  void aChangeOfTheChunkExcusesOnlyTheConfirmedTimeInQueuesOfItsOwnAttempt() {
+    deadline.attemptFailed();
+    deadline.queued(1);
+    deadline.queued(4);
+    deadline.attemptFailed();
+    deadline.queued(6);
+    deadline.queued(16);
+    deadline.chunkChanged();
+    deadline.chunkChanged();
+    deadline.attemptFailed();
+    assertThat(deadline.expiresAt()).isEqualTo(30);
+  }
+
+  @Test
   void endlessRecoveriesStillEndTheOperation() {
     long length = FailureDetector.MAX_WAIT_NANOS / 4;
     deadline.attemptFailed();

@@ -1,5 +1,6 @@
 package io.leasefs.client.write.append;
 
+import io.leasefs.client.write.frame.WritableChunks;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.error.ErrorCode;
@@ -27,6 +28,9 @@ final class FrameAnswerHandler<T> {
 
   void handle(PendingWrite<T> write, FrameAnswer answer, long now) {
     timers.heardAt = now;
+    if (WritableChunks.showsChange(answer)) {
+      timers.deadline.chunkChanged();
+    }
     if (!(answer instanceof FrameAnswer.Applied || answer instanceof FrameAnswer.ChunkFull)) {
       timers.deadline.attemptFailed();
     }

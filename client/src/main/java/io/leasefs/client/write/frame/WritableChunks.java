@@ -1,5 +1,7 @@
 package io.leasefs.client.write.frame;
 
+import io.leasefs.common.api.FrameAnswer;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileLayout;
@@ -86,5 +88,15 @@ public final class WritableChunks {
     return chunk.configuration().version() == version
         && (chunk.primary().isPresent() || chunk.withoutPlaceholder().seal().isPresent())
         && chunk.locations().size() >= chunk.configuration().members().size();
+  }
+
+  /** Whether a working server gives this answer to a frame that a seal or a move has overtaken. */
+  public static boolean showsChange(FrameAnswer answer) {
+    if (answer instanceof FrameAnswer.Refused refused) {
+      return refused.code() == ErrorCode.STALE_VERSION
+          || refused.code() == ErrorCode.NOT_PRIMARY
+          || refused.code() == ErrorCode.NOT_FOUND;
+    }
+    return answer instanceof FrameAnswer.NotApplied || answer instanceof FrameAnswer.ChunkFull;
   }
 }

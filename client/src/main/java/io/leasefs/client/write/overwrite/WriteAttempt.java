@@ -168,6 +168,7 @@ final class WriteAttempt implements ChunkWrites.Listener {
       deadline.queued(edges.clock().nanos());
       whileQueued.run();
     } else {
+      deadline.chunkChanged();
       resolve();
     }
   }
@@ -190,6 +191,9 @@ final class WriteAttempt implements ChunkWrites.Listener {
   }
 
   private void handle(FrameAnswer answer) {
+    if (awaited != null && WritableChunks.showsChange(answer)) {
+      deadline.chunkChanged();
+    }
     if (answer instanceof FrameAnswer.Applied applied) {
       result.complete(new Applied(applied));
     } else if (answer instanceof FrameAnswer.NotApplied

@@ -150,6 +150,19 @@ class WriteCoreTest {
   }
 
   @Test
+  void timeInQueuesDoesNotCountWhenNewVersionsInterruptAWrite() {
+    append("a", 10);
+    for (int version = 1; version <= 3; version++) {
+      for (int i = 0; i < 40; i++) {
+        pass(SECOND);
+        take(core.layoutArrived(chunk(0, 0, version, 1), now));
+      }
+      answer(0, 1, new FrameAnswer.Refused(ErrorCode.STALE_VERSION, "the primary is moving"));
+    }
+    assertThat(failed).isEmpty();
+  }
+
+  @Test
   void writeTimesOutWhileTheMasterCannotConfirmItsChain() {
     append("a", 10);
     for (int i = 0; i < 30; i++) {
