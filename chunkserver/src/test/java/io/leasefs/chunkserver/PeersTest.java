@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -98,6 +99,27 @@ class PeersTest {
     assertThat(open).hasSizeLessThanOrEqualTo(64);
   }
 
+  @Test
+  void workingStreamIsReopenedAtOnceAfterAResetButNotTwiceInARow() {
+    PeerMessage message = new PeerMessage.Committed(chunk, 1, 0);
+    learn(1, 1);
+    peers.send(server(1), message);
+    time.pass(100);
+
+    answerResetAndSend(message);
+    assertThat(open).hasSize(1);
+
+    answerResetAndSend(message);
+    assertThat(open).isEmpty();
+  }
+
+  private void answerResetAndSend(PeerMessage message) {
+    RecordingStream stream = open.removeFirst();
+    stream.answers.accept(message);
+    stream.broken.accept("reset");
+    peers.send(server(1), message);
+  }
+
   private void useOnceAndWait(int servers) {
     for (int number = 1; number <= servers; number++) {
       learn(number, 1);
@@ -121,10 +143,10 @@ class PeersTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {ChunkApi.class},
-            (_, method, _) ->
+            (_, method, arguments) ->
                 switch (method.getName()) {
                   case "peer" -> {
-                    open.add(new RecordingStream());
+                    open.add(new RecordingStream(arguments));
                     yield open.getLast();
                   }
                   case "receivedBytes" -> 0L;
@@ -134,6 +156,14 @@ class PeersTest {
 
   private final class RecordingStream implements ChunkApi.PeerStream {
     final List<Set<ServerId>> introductions = new ArrayList<>();
+    final Consumer<PeerMessage> answers;
+    final Consumer<String> broken;
+
+    @SuppressWarnings("unchecked") // the arguments of ChunkApi.peer
+    RecordingStream(Object[] arguments) {
+      answers = (Consumer<PeerMessage>) arguments[0];
+      broken = (Consumer<String>) arguments[1];
+    }
 
     @Override
     public void introduce(ServerId from, Map<ServerId, ServerAddress> listening) {

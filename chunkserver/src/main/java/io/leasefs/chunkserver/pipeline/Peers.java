@@ -166,7 +166,7 @@ public final class Peers {
     if (stream == null) {
       executor.execute(() -> inbox.undeliverable(to, message.chunk()));
     } else if (!stream.put(message)) {
-      brokenOutbound(stream, "more than " + maxQueuedBytes + " bytes are queued");
+      brokenOutbound(stream, "more than " + maxQueuedBytes + " bytes are queued", RETRY_NANOS);
       executor.execute(() -> inbox.undeliverable(to, message.chunk()));
     }
   }
@@ -268,13 +268,13 @@ public final class Peers {
     streams.values().forEach(stream -> stream.end(ChunkApi.PeerStream::close));
   }
 
-  private void brokenOutbound(Outbound stream, String why) {
+  private void brokenOutbound(Outbound stream, String why, long retryNanos) {
     boolean again;
     synchronized (this) {
       if (!outbound.remove(stream.to, stream)) {
         return;
       }
-      unreachableUntil.put(stream.to, clock.nanos() + RETRY_NANOS);
+      unreachableUntil.put(stream.to, clock.nanos() + retryNanos);
       again = !silent.add(stream.to) && stream.lastAnswer == null;
       directory.computeIfPresent(
           stream.to, (server, found) -> new KnownAddress(found.address, false));
@@ -294,6 +294,7 @@ public final class Peers {
     private final ChunkApi server;
     private final FailureDetector.Watch watch;
     private final Map<Integer, Lane> open = new ConcurrentHashMap<>();
+    private final long openedNanos = clock.nanos();
     private volatile boolean ended;
     private volatile boolean used;
 
@@ -309,7 +310,9 @@ public final class Peers {
       this.server = connector.connect(to, address);
       this.watch =
           detector.watch(
-              address, server, why -> brokenOutbound(this, StreamEnd.TIMEOUT.describe(why)));
+              address,
+              server,
+              why -> brokenOutbound(this, StreamEnd.TIMEOUT.describe(why), RETRY_NANOS));
     }
 
     boolean hasCurrentAddress() {
@@ -336,12 +339,21 @@ public final class Peers {
     Lane lane(int number) {
       Lane lane = open.computeIfAbsent(number, Lane::new);
       if (!lane.connecting.getAndSet(true)) {
-        lane.connected(server.peer(this::answered, why -> brokenOutbound(this, why)));
+        lane.connected(server.peer(this::answered, this::laneBroken));
         if (ended) {
           lane.end(ChunkApi.PeerStream::abort);
         }
       }
       return lane;
+    }
+
+    /**
+     * One reset of a working stream does not show that the peer is unreachable. A pause would make
+     * the recovery that follows drop the peer's replicas without trying to reach it.
+     */
+    private void laneBroken(String why) {
+      boolean worked = lastAnswer != null && clock.nanos() - openedNanos >= RETRY_NANOS;
+      brokenOutbound(this, why, worked ? 0 : RETRY_NANOS);
     }
 
     private void answered(PeerMessage answer) {
