@@ -245,7 +245,7 @@ public final class Reconfiguration {
     return begunNanos;
   }
 
-  /** Members that were reported as failed and are not waited for. */
+  /** Members that were reported as failed and are waited for only briefly. */
   public Set<ServerId> blamed() {
     return Set.copyOf(blamed);
   }
@@ -405,9 +405,8 @@ public final class Reconfiguration {
       Reply reply = currentReply(member, servers);
       if (reply == null) {
         silent.add(member.server());
-        // After a seed has failed, a reported member may be the only one that the next reaches.
-        if (servers.status(member.server()).isResponsive()
-            && (!blamed.contains(member.server()) || !failedSeeds.isEmpty())) {
+        // Even if it was reported as failed: the fault may lie with the server that reported it.
+        if (servers.status(member.server()).isResponsive()) {
           awaited.add(member.server());
         }
         continue;
@@ -663,8 +662,7 @@ public final class Reconfiguration {
       ServerId server = member.server();
       if (currentReply(member, servers) == null
           && !chunk.isReplaced(member)
-          && servers.status(server).isResponsive()
-          && !blamed.contains(server)) {
+          && servers.status(server).isResponsive()) {
         awaited.add(server);
       }
     }

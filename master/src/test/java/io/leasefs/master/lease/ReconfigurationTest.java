@@ -176,6 +176,34 @@ class ReconfigurationTest {
   }
 
   @Test
+  void reportedMemberIsKeptThoughItPromisesLast() {
+    ChunkEntry chunk = begun(ReconfigurationReason.MEMBER_FAILED);
+    reconfiguration.blame(id("x"));
+    sealed("p", 4, 10);
+    sealed("y", 4, 10);
+    assertThat(plan(chunk, 0).proposal()).isEmpty();
+
+    sealed("x", 4, 10);
+
+    assertThat(recover(plan(chunk, 1)).targets())
+        .extracting(Participant::member)
+        .containsExactly(X, Y);
+  }
+
+  @Test
+  void reportedMemberIsWaitedForOnlyAHundredMilliseconds() {
+    ChunkEntry chunk = begun(ReconfigurationReason.MEMBER_FAILED);
+    reconfiguration.blame(id("x"));
+    sealed("p", 4, 10);
+    sealed("y", 4, 10);
+
+    assertThat(plan(chunk, 0).proposal()).isEmpty();
+    assertThat(recover(plan(chunk, PATIENCE)).targets())
+        .extracting(Participant::member)
+        .containsExactly(Y);
+  }
+
+  @Test
   void memberWithAStalledDiskIsWaitedForOnlyAHundredMilliseconds() {
     servers.stalled.add(id("p"));
     sealed("x", 4, 10);
