@@ -80,6 +80,35 @@ final class OccupiedTargets {
     }
   }
 
+  /**
+   * Takes the next step for a lost member of a stripe that has found no target. The other members
+   * keep their excess replicas until it is rebuilt, and those may occupy every free server. One is
+   * removed once the replica that stays has been verified.
+   */
+  void freeServerInStripe(ChunkEntry lost, Predicate<ServerId> isNeeded) {
+    List<ChunkEntry> stripe = metadata.read(view -> view.stripes().members(lost.handle()));
+    if (stripe.stream().anyMatch(one -> membership.isBusy(one.handle()))
+        || !metadata.read(StateView::featureLevel).has(Feature.READMISSION)) {
+      return;
+    }
+    for (ChunkEntry other : stripe) {
+      List<Member> usable =
+          other.active().members().stream().filter(one -> health.isUsable(other, one)).toList();
+      if (usable.size() < 2 || health.goal(other) > 1 || ReplicaHealth.isActive(other)) {
+        continue;
+      }
+      for (Member excess : usable.reversed()) {
+        if (isNeeded.test(excess.server())) {
+          Member staying = usable.get(excess.equals(usable.getFirst()) ? 1 : 0);
+          if (isVerified(other, staying)) {
+            membership.remove(other, excess, "its stripe needs the server");
+          }
+          return;
+        }
+      }
+    }
+  }
+
   /** The only usable member of a chunk at rest, once no other can be expected to recover. */
   private Optional<Member> lastMember(ChunkEntry entry, long now) {
     // Chunkservers from before readmission do not verify replicas on command.

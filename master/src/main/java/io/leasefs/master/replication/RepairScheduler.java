@@ -480,10 +480,17 @@ final class RepairScheduler {
         .choose(
             entry,
             candidates.stream().filter(one -> entry.learnerAt(one.server()).isEmpty()).toList())
-        .ifPresent(
+        .ifPresentOrElse(
             target ->
                 addLearner(
-                    entry, target, entry.active().memberAt(target.server()).map(Member::replica)));
+                    entry, target, entry.active().memberAt(target.server()).map(Member::replica)),
+            () -> occupiedTargets.freeServerInStripe(entry, server -> needsServer(entry, server)));
+  }
+
+  /** Whether this server has room for the chunk, and none outside its stripe has, busy or not. */
+  private boolean needsServer(ChunkEntry entry, ServerId server) {
+    return placer.choose(entry, placer.candidate(server).stream().toList()).isPresent()
+        && placer.choose(entry, placer.candidatesFor(entry, _ -> true)).isEmpty();
   }
 
   private void addLearner(ChunkEntry entry, Candidate target, Optional<ReplicaId> replaced) {

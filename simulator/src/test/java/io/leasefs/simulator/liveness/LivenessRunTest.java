@@ -61,7 +61,9 @@ class LivenessRunTest {
     "87021236, each new leader must learn that a server is unreachable",
     "87021247, two disks and a server are lost in turn",
     "87021297, a dead and an unreachable server must be given up between two elections",
-    "87021868, an uncertain replica can be copied only to the server whose disk failed"
+    "87021868, an uncertain replica can be copied only to the server whose disk failed",
+    "1798915619, the stream to the only healthy replica is reset once",
+    "1798917350, an excess replica in a stripe occupies the only server for a rebuild"
   })
   void rareCombinationRecovers(long seed, String combination) {
     assertThat(LivenessRun.run(seed).violation()).as(combination).isEmpty();
