@@ -615,7 +615,7 @@ public final class Reconfiguration {
   }
 
   /** Chooses the seed's targets, up to the replication factor. Draining servers are chosen last. */
-  private static RecoverReconfiguration recover(
+  private RecoverReconfiguration recover(
       ChunkEntry chunk,
       Seed seed,
       List<Participant> eligible,
@@ -629,6 +629,13 @@ public final class Reconfiguration {
       if (!server.equals(seed.server())) {
         (isDraining(server, servers) ? draining : targets).add(participant);
       }
+    }
+    // If the goal exceeds the number of servers, the limit below never removes a draining member.
+    // Repair reports it as failed instead, once the cluster can do without it.
+    long staying =
+        targets.stream().filter(one -> chunk.active().members().contains(one.member())).count();
+    if (staying >= settings.minReplicas()) {
+      draining.removeIf(one -> blamed.contains(one.member().server()));
     }
     targets.addAll(draining);
     // A learner may fail to catch up, so the draining member that it replaces takes part too.
