@@ -279,7 +279,8 @@ public abstract sealed class StateView permits MetadataState {
 
   /** The chunks of an open file that accept writes, or are about to. Empty for other paths. */
   public List<ChunkEntry> writableChunks(FilePath path) {
-    if (!(files.find(path) instanceof Inode inode)) {
+    Inode inode = files.find(path);
+    if (inode == null) {
       return List.of();
     }
     FileId file = new FileId(inode.named().id);
