@@ -146,8 +146,11 @@ final class SecondaryRole {
 
   void progress(ServerId from, ChainProgress progress) {
     if (link != null && link.next().equals(from)) {
+      boolean workedBefore = link.health(0).works();
       link.heard(progress);
-      progressDue = true;
+      // Each report is answered by a commit message, which a restarted member refuses again. A
+      // reconfiguration ends that for an open chunk, but none follows for a sealed one.
+      progressDue |= workedBefore || link.health(0).works() || !replica.log.sealed();
     }
   }
 
