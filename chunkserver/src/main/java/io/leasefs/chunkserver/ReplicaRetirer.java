@@ -6,6 +6,7 @@ import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
@@ -147,7 +148,8 @@ final class ReplicaRetirer {
   }
 
   private void postpone(ReplicaLoop loop, Throwable cause) {
-    logger.warn("packing is postponed chunk={} reason=\"{}\"", loop.handle(), cause.toString());
+    logger.warn(
+        "packing is postponed chunk={} reason=\"{}\"", loop.handle(), Causes.describe(cause));
     loop.markActive();
     done(loop);
   }

@@ -6,6 +6,7 @@ import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.concurrent.SerialExecutor;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -169,7 +170,7 @@ final class VolumeDrainer {
       table.corruptionFound(original, String.valueOf(failure.getMessage()));
     } else if (!original.isMovedOrDeleted()) {
       logger.warn(
-          "move is postponed chunk={} reason=\"{}\"", original.handle(), failure.toString());
+          "move is postponed chunk={} reason=\"{}\"", original.handle(), Causes.describe(failure));
     }
   }
 }

@@ -7,6 +7,7 @@ import io.leasefs.chunkserver.volume.RetrySchedule;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat.DiskReport;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.model.DiskId;
 import java.util.Collections;
 import java.util.List;
@@ -83,7 +84,7 @@ final class VolumeMonitors implements DiskAdministration.Listener {
                         logger.warn(
                             "disk stays out of service disk={} reason=\"{}\"",
                             one.disk,
-                            failure.getMessage());
+                            Causes.describe(failure));
                       }
                     });
       }

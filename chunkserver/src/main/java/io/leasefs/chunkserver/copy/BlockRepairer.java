@@ -11,6 +11,7 @@ import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.Heartbeat.RepairCommand;
 import io.leasefs.common.api.Heartbeat.Target;
 import io.leasefs.common.edge.Clock;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.model.ChunkHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -256,7 +257,7 @@ public final class BlockRepairer {
                       step(
                           () -> {
                             if (failure != null) {
-                              giveUp("the block cannot be written: " + failure.getMessage());
+                              giveUp("the block cannot be written: " + Causes.describe(failure));
                             } else if (matches) {
                               first = asked;
                               replaced = at + 1;

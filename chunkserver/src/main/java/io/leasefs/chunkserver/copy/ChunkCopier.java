@@ -6,6 +6,7 @@ import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.edge.Clock;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
@@ -194,6 +195,6 @@ public final class ChunkCopier {
             "copy failed chunk={} source={} reason=\"{}\"",
             command.chunk(),
             command.source().server(),
-            cause.toString());
+            Causes.describe(cause));
   }
 }

@@ -3,6 +3,7 @@ package io.leasefs.master.leader;
 import com.google.common.collect.BiMap;
 import com.google.common.collect.HashBiMap;
 import io.leasefs.common.edge.Clock;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.EventKind;
@@ -131,7 +132,10 @@ final class SessionMonitor {
         new EndSessions(term.number(), sessions, clock.wallMillis()),
         (committed, failure) -> {
           if (committed == null || !committed.result().isApplied()) {
-            logger.warn("end of sessions not logged sessions={} reason={}", sessions, failure);
+            logger.warn(
+                "end of sessions not logged sessions={} reason=\"{}\"",
+                sessions,
+                failure == null ? "rejected" : Causes.describe(failure));
             retryEnd(sessions);
             return;
           }

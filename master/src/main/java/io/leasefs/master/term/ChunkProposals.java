@@ -1,6 +1,7 @@
 package io.leasefs.master.term;
 
 import io.leasefs.common.edge.Clock;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.lease.Deadlines;
 import io.leasefs.master.log.Operation;
@@ -65,7 +66,10 @@ public final class ChunkProposals {
           long pause = FIRST_PAUSE_NANOS;
           if (failure != null) {
             logger.warn(
-                "not logged chunk={} op={} reason={}", chunk, operation, failure.toString());
+                "not logged chunk={} op={} reason=\"{}\"",
+                chunk,
+                operation,
+                Causes.describe(failure));
           } else if (committed != null && committed.result() instanceof Rejected rejected) {
             pause = rejected(chunk, operation, rejected);
           } else {

@@ -10,6 +10,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -18,8 +19,6 @@ import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.Locale;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -77,7 +76,7 @@ public final class StatusMapper {
    * @param call the name of the call, for the log
    */
   public static Closing toStatus(Throwable failure, String call) {
-    Throwable cause = unwrap(failure);
+    Throwable cause = Causes.unwrap(failure);
     if (cause instanceof LeaseFsException known && known.code() != ErrorCode.INTERNAL) {
       return closing(known.code(), known.reason(), known.path(), text(known), known.hint(), "");
     }
@@ -180,15 +179,6 @@ public final class StatusMapper {
   public static String resultName(Status status, Metadata trailers) {
     ErrorInfo info = status.isOk() ? null : errorInfo(status, trailers);
     return info == null ? status.getCode().name() : info.getReason();
-  }
-
-  static Throwable unwrap(Throwable failure) {
-    Throwable cause = failure;
-    while ((cause instanceof CompletionException || cause instanceof ExecutionException)
-        && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    return cause;
   }
 
   /**

@@ -2,6 +2,7 @@ package io.leasefs.master.log.ratis;
 
 import com.google.common.base.Throwables;
 import io.leasefs.common.api.MastersApi.BackupStatus;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Endpoints;
@@ -72,7 +73,9 @@ public final class BackupSchedule {
       failed = now;
       failure = describe(e);
       logger.error(
-          "scheduled backup failed directory={} reason=\"{}\"", settings.directory(), e.toString());
+          "scheduled backup failed directory={} reason=\"{}\"",
+          settings.directory(),
+          Causes.describe(e));
     }
     report();
   }
