@@ -177,7 +177,8 @@ final class Rounds {
         .thenRun(
             () -> {
               if (!start.tickets.isEmpty()) {
-                lateTickets.granted(source, new SendTime(start.nanos, sent.takenMillis()));
+                lateTickets.granted(
+                    source, new SendTime(start.nanos, sent.takenMillis()), start.tickets);
               }
             });
   }
