@@ -34,6 +34,9 @@ public final class SiteLeases implements ProposalGate {
   /** How long writers wait for the mirror to bring a new leader a ticket. */
   private static final long TICKET_WAIT_NANOS = 10_000_000_000L;
 
+  /** How much longer than a TTL delayed changes wait for a ticket. I19 allows 5 s in all. */
+  private static final long HOLDER_GRACE_NANOS = 2_000_000_000L;
+
   /** The state of the lease of a source that is writable according to the log. */
   public enum Phase {
     /** It lasts long enough for chunk leases and delegations to be renewed, or there is none. */
@@ -217,7 +220,9 @@ public final class SiteLeases implements ProposalGate {
       if (!allows(phase(mirror), operation) && changes(operation, mirror)) {
         // No round can take its snapshot until this holder has an answer, and the whole cluster
         // waits for an inherited holder.
-        if (isDelegated(operation) && waitsForRound(mirror)) {
+        if (isDelegated(operation)
+            && phase(mirror) == Phase.UNKNOWN
+            && !expectsLateTicket(mirror)) {
           givenUp.add(mirror.lease().ordinal());
         }
         return CompletableFuture.failedFuture(
@@ -230,9 +235,10 @@ public final class SiteLeases implements ProposalGate {
     return append.apply(operation);
   }
 
-  /** Between rounds, the mirror brings a ticket only to a master that has none at all. */
-  private boolean waitsForRound(MirrorEntry mirror) {
-    return phase(mirror) == Phase.UNKNOWN && timers.heldNanos(mirror.lease()).isPresent();
+  /** A ticket that has run out usually means that the lease has, and only a round renews that. */
+  private boolean expectsLateTicket(MirrorEntry mirror) {
+    return timers.heldNanos(mirror.lease()).isEmpty()
+        && clock.nanos() - term.startNanos() < renewalNanos + HOLDER_GRACE_NANOS;
   }
 
   private static boolean allows(Phase phase, Operation operation) {
