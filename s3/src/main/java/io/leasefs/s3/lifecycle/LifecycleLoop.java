@@ -4,6 +4,7 @@ import com.google.common.collect.Comparators;
 import com.google.common.collect.Sets;
 import io.leasefs.client.FencedLock;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.access.Account;
@@ -215,7 +216,7 @@ public final class LifecycleLoop implements AutoCloseable {
         LOG.warn(
             "lifecycle rules were not applied bucket={} error={}",
             PercentEncoding.printable(bucket),
-            PercentEncoding.printable(e.toString()));
+            PercentEncoding.printable(Causes.describe(e)));
       }
       return false;
     }
