@@ -4,9 +4,12 @@ import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.Scrubber;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.common.concurrent.SerialExecutor;
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.edge.Scheduler;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,23 +18,48 @@ final class ScrubLoop {
   private static final Logger logger = LoggerFactory.getLogger(ScrubLoop.class);
   private static final long RETRY_NANOS = 60_000_000_000L;
 
-  private final ReplicaLoop.Context context;
+  private final Clock clock;
+  private final Scheduler scheduler;
   private final ChunkStore volume;
   private final DiskSettings settings;
   private final Scrubber scrubber;
   private final Executor steps;
-
-  /** Numbers the starts and stops. A scheduled step of an earlier one is dropped. */
-  private final AtomicLong generation = new AtomicLong();
+  private final AtomicReference<@Nullable Run> current = new AtomicReference<>();
 
   private volatile boolean inRound;
 
+  /**
+   * The steps from one start until the next start or stop. Its last timer may be pending for long
+   * after that, and must not keep a removed disk's store and buffers in memory.
+   */
+  private static final class Run {
+    private final Executor steps;
+    private volatile @Nullable ScrubLoop loop;
+
+    Run(ScrubLoop loop) {
+      this.steps = loop.steps;
+      this.loop = loop;
+    }
+
+    void submitStep() {
+      steps.execute(
+          () -> {
+            ScrubLoop running = loop;
+            if (running != null) {
+              running.step(this);
+            }
+          });
+    }
+  }
+
   ScrubLoop(
-      ReplicaLoop.Context context,
+      Clock clock,
+      Scheduler scheduler,
       ChunkStore volume,
       DiskSettings settings,
       BiConsumer<ReplicaContent, Scrubber.Finding> findings) {
-    this.context = context;
+    this.clock = clock;
+    this.scheduler = scheduler;
     this.volume = volume;
     this.settings = settings;
     this.scrubber = new Scrubber(volume, this::rate, settings.scrubRoundNanos(), findings);
@@ -40,8 +68,9 @@ final class ScrubLoop {
 
   /** Continues the round that the last process left. */
   void resume() {
-    long started = generation.incrementAndGet();
-    steps.execute(() -> step(started));
+    Run run = new Run(this);
+    replaceRun(run);
+    run.submitStep();
   }
 
   /** Begins a round now, even if background scrubbing is disabled. */
@@ -51,7 +80,14 @@ final class ScrubLoop {
   }
 
   void stop() {
-    generation.incrementAndGet();
+    replaceRun(null);
+  }
+
+  private void replaceRun(@Nullable Run next) {
+    Run ended = current.getAndSet(next);
+    if (ended != null) {
+      ended.loop = null;
+    }
   }
 
   boolean isInRound() {
@@ -72,15 +108,15 @@ final class ScrubLoop {
                     volume.health().usedBytes(), volume.count(), settings.scrubPeriodNanos()));
   }
 
-  private void step(long started) {
-    if (started != generation.get() || volume.health().failure().isPresent()) {
+  private void step(Run run) {
+    if (volume.health().failure().isPresent()) {
       return;
     }
     long rounds = scrubber.rounds();
     long wait = verifySome();
     inRound = scrubber.rounds() == rounds;
     if (inRound || settings.scrubsContinuously()) {
-      context.scheduler().after(wait, () -> steps.execute(() -> step(started)));
+      scheduler.after(wait, run::submitStep);
     }
   }
 
@@ -88,10 +124,10 @@ final class ScrubLoop {
    * Returns the time to wait. Reading counts towards it, but a busy disk keeps half of the pause.
    */
   private long verifySome() {
-    long began = context.clock().nanos();
+    long began = clock.nanos();
     try {
       long wait = scrubber.step(began);
-      return Math.max(wait / 2, wait - (context.clock().nanos() - began));
+      return Math.max(wait / 2, wait - (clock.nanos() - began));
     } catch (RuntimeException e) {
       logger.error("scrubbing failed", e);
       return RETRY_NANOS;

@@ -58,7 +58,9 @@ final class VolumeMonitor {
     this.settings = settings;
     this.volumes = volumes;
     this.drainer = new VolumeDrainer(volume, volumes, table);
-    this.scrubs = new ScrubLoop(context, volume, settings, this::corruptionFound);
+    this.scrubs =
+        new ScrubLoop(
+            context.clock(), context.scheduler(), volume, settings, this::corruptionFound);
     this.stalled = volume.report(table.terms().stallNanos()).stalled();
     volume.onBadSector(table::corruptionFound);
     for (ChunkStore.Unreadable lost : volume.unreadable()) {
