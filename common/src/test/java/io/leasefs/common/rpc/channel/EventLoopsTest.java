@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.EventLoop;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
@@ -16,15 +17,15 @@ class EventLoopsTest {
     EventLoop first = loops.group().next();
     EventLoop second = loops.group().next();
 
-    Future<Future<String>> handedOver =
+    Future<String> handedOver =
         first.submit(
             () -> {
               loops.close();
               second.awaitTermination(500, MILLISECONDS);
-              return second.submit(() -> "ran");
+              return CompletableFuture.supplyAsync(() -> "ran", second).get(60, SECONDS);
             });
 
-    assertThat(handedOver.get(60, SECONDS).get(60, SECONDS)).isEqualTo("ran");
+    assertThat(handedOver.get(60, SECONDS)).isEqualTo("ran");
     assertThat(loops.group().awaitTermination(60, SECONDS)).isTrue();
     loops.close(); // a second time
   }
