@@ -267,6 +267,17 @@ final class ChainLink {
     }
   }
 
+  /**
+   * Sends a message down the chain if none has gone for two lease TTLs. Members that wait only for
+   * the primary's disk would otherwise take the silence for an abandoned chain.
+   */
+  void keepAlive() {
+    if (replica.now() - askedAt >= 2 * replica.terms.ttlNanos()) {
+      askedAt = replica.now();
+      probe();
+    }
+  }
+
   /** A member that fails once it has the seal is not polled, or neither replica would be packed. */
   private boolean needsReport() {
     return lowestSerial() < replica.log.lastSerial()

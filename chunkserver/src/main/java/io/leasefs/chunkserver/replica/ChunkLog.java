@@ -183,6 +183,18 @@ final class ChunkLog {
     table.append(mutation);
   }
 
+  /** Frees the payloads that were kept only to be forwarded. A FORGET needs its own to commit. */
+  void dropPayloads() {
+    for (int i = 0; i < size; i++) {
+      int at = (head + i) & (ring.length - 1);
+      Mutation mutation = requireNonNull(ring[at]);
+      if (mutation.kind() != MutationKind.FORGET) {
+        pendingBytes -= mutation.payload().remaining();
+        ring[at] = mutation.withoutPayload();
+      }
+    }
+  }
+
   private void advanceSeals(Mutation mutation) {
     seal = sealAfter(seal, mutation);
     if (seal != null || mutation.kind() != MutationKind.VERSION_START) {

@@ -516,6 +516,9 @@ final class PrimaryRole {
     long now = replica.now();
     if (link != null) {
       link.tick();
+      if (leads() && replica.log.committedSerial() < replica.log.lastSerial()) {
+        link.keepAlive();
+      }
       reportFailedMember();
     }
     if (!ended && replica.disk.isStalled()) {

@@ -136,6 +136,17 @@ final class Replica {
     joined = version;
   }
 
+  /**
+   * Takes no further part in the joined version, as after a restart. That is final, because the
+   * payloads that a chain would have to forward are given up. The mutations stay in the journal, so
+   * the next version decides which of them count.
+   */
+  void leaveVersion() {
+    joined = 0;
+    log.dropPayloads();
+    waiters.refuseAbove(log.committedSerial(), ErrorCode.STALE_VERSION, "the lease is over");
+  }
+
   Certainty certainty() {
     return certainty;
   }

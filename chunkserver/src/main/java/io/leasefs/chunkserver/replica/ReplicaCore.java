@@ -35,6 +35,12 @@ import org.jspecify.annotations.Nullable;
  * version only if this incarnation took part in the chunk's creation or the version start, because
  * a restart may have lost acknowledged writes.
  *
+ * <p><b>Abandoned roles.</b> Normally a new version or a deletion ends a role. Neither comes if the
+ * replica is in quarantine, and its unfinished work would then hold buffers and send messages for
+ * good. A busy role therefore ends when nothing has shown for a long time that it is still needed.
+ * For a primary, that sign is its lease. For a secondary it is any message from upstream, and for a
+ * seed it is the master's repeated command.
+ *
  * <p><b>Threads.</b> Steps run one at a time, on any thread, and never block.
  *
  * @see ReplicaEvent
@@ -49,6 +55,9 @@ public final class ReplicaCore {
 
   /** The tick interval while work is outstanding. */
   private static final long TICK_NANOS = 50_000_000;
+
+  /** A busy role ends after this many lease TTLs without a sign that it is still needed. */
+  private static final int ABANDONED_AFTER_TTLS = 6;
 
   private final Replica replica;
   private final ReadQueue reads;
@@ -86,6 +95,9 @@ public final class ReplicaCore {
    * next the primary.
    */
   private ReplicaEvent.@Nullable SessionsDead forgettable;
+
+  /** When the role last had nothing to wait for, or a sign that it is still needed. */
+  private long neededAt;
 
   private long tickAt = Long.MAX_VALUE;
   private long steps;
@@ -138,6 +150,9 @@ public final class ReplicaCore {
   public List<ReplicaAction> step(ReplicaEvent event, long now) {
     steps++;
     replica.begin(now);
+    if (!mayBeAbandoned()) {
+      neededAt = replica.now();
+    }
     switch (event) {
       case ReplicaEvent.FrameArrived(long ticket, Frame frame) ->
           frame(ticket, frame, replica.now() + replica.terms.heartbeatNanos());
@@ -253,7 +268,7 @@ public final class ReplicaCore {
   /** Stops acting as a recovery source or target, because the version is active. */
   private void endRecovery() {
     if (seed != null) {
-      seed.activated();
+      seed.dropTargets();
     }
     target = null;
   }
@@ -435,6 +450,7 @@ public final class ReplicaCore {
       reportStarted();
     }
     if (primary == null) {
+      neededAt = replica.now();
       seed.targets(command.targets());
     }
   }
@@ -523,6 +539,7 @@ public final class ReplicaCore {
           new SecondaryRole(replica, version, chain, position, replica.log.startOf(version));
       reads.roles(null, secondary);
     }
+    neededAt = replica.now();
     secondary.forward(from, forward);
   }
 
@@ -538,6 +555,7 @@ public final class ReplicaCore {
 
   private void committed(ServerId from, PeerMessage.Committed committed) {
     if (secondary != null && secondary.version() == committed.version()) {
+      neededAt = replica.now();
       secondary.commitMessage(from, committed.serial());
     } else if (!replica.actsIn(committed.version())) {
       sendHealth(from, committed.version());
@@ -688,6 +706,9 @@ public final class ReplicaCore {
     while (!early.isEmpty() && early.peek().until() <= now) {
       refuseLateGrant(early.remove());
     }
+    if (now - neededAt >= ABANDONED_AFTER_TTLS * replica.terms.ttlNanos()) {
+      endAbandonedRole();
+    }
     if (primary != null) {
       primary.tick();
     }
@@ -702,6 +723,21 @@ public final class ReplicaCore {
       refuseUncommittedAt = Long.MAX_VALUE;
       replica.waiters.refuseAbove(
           replica.log.committedSerial(), ErrorCode.STALE_VERSION, "the primary is moving");
+    }
+  }
+
+  private boolean mayBeAbandoned() {
+    return (primary != null && primary.busy() && !primary.leads())
+        || (secondary != null && secondary.busy())
+        || (seed != null && seed.busy());
+  }
+
+  private void endAbandonedRole() {
+    if (primary != null || secondary != null) {
+      replica.leaveVersion();
+      endRoles();
+    } else if (seed != null) {
+      seed.dropTargets();
     }
   }
 

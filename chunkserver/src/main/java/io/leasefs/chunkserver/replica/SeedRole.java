@@ -276,10 +276,10 @@ final class SeedRole {
   }
 
   /**
-   * Called once the version is active or sealed. Unfinished targets are not members of it, so their
-   * recovery ends.
+   * Ends the recovery of all unfinished targets. Once the version is active or sealed, they are not
+   * members of it. Before that, a repeated command starts them again.
    */
-  void activated() {
+  void dropTargets() {
     targets.clear();
     reading.clear();
   }
