@@ -337,7 +337,8 @@ final class DiskCommand extends CommandGroup {
             return details.draining() && details.replicas() == 0;
           },
           () -> ", " + Quantities.count(details().replicas(), "replica", "replicas") + " left",
-          "close the files that are being written, or add space; draining continues");
+          "close the files that are being written, add space, or delete the replicas in"
+              + " 'leasefs quarantine ls'; draining continues");
       return done("drained");
     }
 

@@ -81,28 +81,26 @@ public final class OrphanCollector {
   public void updateQuarantine(
       ChunkHandle chunk, @Nullable ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
     Set<ServerId> servers = new TreeSet<>();
-    reports.forEach(
-        (server, report) -> {
-          if (quarantineReason(entry, server, report).isPresent()) {
-            servers.add(server);
-          }
-        });
+    reports.forEach((server, report) -> {
+      if (quarantineReason(entry, server, report).isPresent()) {
+        servers.add(server);
+      }
+    });
     quarantine.set(chunk, servers, clock.nanos());
   }
 
   /** Deletes those of a chunk's replicas that are certainly not needed. */
   public void collect(@Nullable ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
-    reports.forEach(
-        (server, report) -> {
-          if (!servers.status(server).isResponsive()) {
-            return;
-          }
-          if (entry == null && isGarbage(server, report.spec().handle())) {
-            deleter.deleteSoon(server, report);
-          } else if (entry != null && isObsolete(entry, server, report)) {
-            deleter.delete(server, report);
-          }
-        });
+    reports.forEach((server, report) -> {
+      if (!servers.status(server).isResponsive()) {
+        return;
+      }
+      if (entry == null && isGarbage(server, report)) {
+        deleter.deleteSoon(server, report);
+      } else if (entry != null && isObsolete(entry, server, report)) {
+        deleter.delete(server, report);
+      }
+    });
   }
 
   /** Notes that this leader purged the chunk, so its replicas need no quarantine. */
@@ -173,15 +171,21 @@ public final class OrphanCollector {
         : reconfigurator.driver().settings(entry).minReplicas();
   }
 
-  private boolean isGarbage(ServerId server, ChunkHandle chunk) {
+  private boolean isGarbage(ServerId server, ReplicaReport report) {
+    ChunkHandle chunk = report.spec().handle();
     return switch (disposal(server, chunk)) {
       case DELETE -> true;
       case WAIT -> false;
       case QUARANTINE ->
           reasonOfUnknown(chunk) == QuarantineReason.UNKNOWN
               && chunk.value() <= metadata.read(StateView::lastApplied)
-              && quarantineLeftNanos(server, chunk) == 0;
+              && (quarantineLeftNanos(server, chunk) == 0 || blocksDrain(server, report));
     };
+  }
+
+  /** A server moves only sealed replicas between its disks, and nothing will seal this one. */
+  private boolean blocksDrain(ServerId server, ReplicaReport report) {
+    return report.state() != ReplicaState.SEALED && servers.isDrainBlocked(server, report.disk());
   }
 
   private Disposal disposal(ServerId server, ChunkHandle chunk) {
@@ -189,15 +193,14 @@ public final class OrphanCollector {
       return Disposal.DELETE;
     }
     // One read: a small chunk is stored before it is logged, and may be logged at any moment.
-    return metadata.read(
-        view ->
-            view.chunk(chunk).isPresent()
-                ? Disposal.WAIT
-                : switch (view.reservation(chunk, server)) {
-                  case ACTIVE -> Disposal.WAIT;
-                  case ENDED -> Disposal.DELETE;
-                  case NONE -> Disposal.QUARANTINE;
-                });
+    return metadata.read(view ->
+        view.chunk(chunk).isPresent()
+            ? Disposal.WAIT
+            : switch (view.reservation(chunk, server)) {
+              case ACTIVE -> Disposal.WAIT;
+              case ENDED -> Disposal.DELETE;
+              case NONE -> Disposal.QUARANTINE;
+            });
   }
 
   private Optional<QuarantineReason> quarantineReason(
@@ -226,18 +229,17 @@ public final class OrphanCollector {
 
   private Optional<QuarantinedCopy> describe(CopyName name, ReplicaReport report) {
     return quarantineReason(metadata.chunk(name.chunk()), name.server(), report)
-        .map(
-            reason ->
-                new QuarantinedCopy(
-                    name,
-                    report.replica(),
-                    report.spec().file(),
-                    report.state(),
-                    facts.highest(name.server(), report),
-                    report.lengthBytes(),
-                    reason,
-                    reason == QuarantineReason.UNKNOWN
-                        ? quarantineLeftNanos(name.server(), name.chunk())
-                        : -1));
+        .map(reason ->
+            new QuarantinedCopy(
+                name,
+                report.replica(),
+                report.spec().file(),
+                report.state(),
+                facts.highest(name.server(), report),
+                report.lengthBytes(),
+                reason,
+                reason == QuarantineReason.UNKNOWN
+                    ? quarantineLeftNanos(name.server(), name.chunk())
+                    : -1));
   }
 }

@@ -5,6 +5,7 @@ import io.leasefs.common.api.Erasure;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -271,6 +272,12 @@ public final class ServerView implements Reconfiguration.Servers {
         || (entry.isSealed()
             && !server.blockedDrains().isEmpty()
             && server.blockedDrains().contains(replicas.diskOf(entry.handle(), member)));
+  }
+
+  /** Whether the server cannot move the remaining replicas of this disk to its other disks. */
+  public boolean isDrainBlocked(ServerId id, DiskId disk) {
+    Server server = registry.find(id);
+    return server != null && server.blockedDrains().contains(disk);
   }
 
   /** How a coded chunk can be computed from the servers that answer. */

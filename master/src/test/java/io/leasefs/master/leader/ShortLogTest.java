@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.leasefs.common.api.AdminApi.CopyName;
 import io.leasefs.common.api.AdminApi.QuarantineReason;
 import io.leasefs.common.api.AdminApi.QuarantinedCopy;
+import io.leasefs.common.api.DiskDetails;
+import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.error.ErrorCode;
@@ -32,10 +34,15 @@ import org.junit.jupiter.api.Test;
 class ShortLogTest {
   /** A copy of a chunk that some other log had. */
   private static ChunkHandle strange(World world, FakeServer server, long handle) {
+    return strange(world, server, handle, ReplicaState.SEALED);
+  }
+
+  private static ChunkHandle strange(
+      World world, FakeServer server, long handle, ReplicaState state) {
     ChunkHandle chunk = new ChunkHandle(handle);
     Copy copy = new Copy(new ChunkSpec(chunk, new FileId(77), 1 << 20, Durability.REPLICATED));
     copy.replica = new ReplicaId(handle);
-    copy.state = ReplicaState.SEALED;
+    copy.state = state;
     copy.length = 100;
     server.copies.put(chunk, copy);
     server.sendInFull();
@@ -87,6 +94,44 @@ class ShortLogTest {
     assertThat(world.state.lastApplied()).as("nothing is named").isEqualTo(end);
     assertThat(first.copies).containsKey(lost);
     assertThat(world.get(world.client.stat(FilePath.parse("/known"))).folder()).isFalse();
+  }
+
+  /** The chunkserver moves a sealed replica to another disk, but cannot move an open one. */
+  @Test
+  void openReplicaOfADeletedFileDoesNotBlockTheDrainOfItsDisk() {
+    World world = World.with("cs1", "cs2", "cs3");
+    FakeServer first = world.server("cs1");
+    ChunkHandle open = strange(world, first, 1, ReplicaState.OPEN);
+    ChunkHandle sealed = strange(world, first, 2);
+    reportDrain(world, first, false);
+    assertThat(first.copies).containsOnlyKeys(open, sealed);
+
+    reportDrain(world, first, true);
+
+    assertThat(first.copies).containsOnlyKeys(sealed);
+  }
+
+  @Test
+  void drainDeletesNothingThatALostLogMayKnow() {
+    World world = World.with("cs1", "cs2", "cs3");
+    FakeServer first = world.server("cs1");
+    ChunkHandle lost = strange(world, first, world.state.lastApplied() + 50, ReplicaState.OPEN);
+    loseTheEnd(world, 100);
+    world.pass(world.terms.grantorValidityNanos());
+    world.get(world.operator.raiseGeneration());
+    world.pass(3 * SECOND);
+
+    reportDrain(world, first, true);
+
+    assertThat(first.copies).containsOnlyKeys(lost);
+  }
+
+  private static void reportDrain(World world, FakeServer server, boolean blocked) {
+    var details = new DiskDetails("/disk", "", false, 1, 0, false, 0, false, true, blocked);
+    server.diskReports =
+        Optional.of(
+            List.of(new DiskReport(server.disk, 1L << 40, 1L << 41, false, false, details)));
+    world.pass(30 * SECOND);
   }
 
   @Test
@@ -245,10 +290,8 @@ class ShortLogTest {
     ChunkHandle chunk = closed(world, "/f");
     FakeServer member = world.server("cs1");
     ReplicaId replica = requireNonNull(member.copies.get(chunk)).replica;
-    assertThatThrownBy(
-            () ->
-                world.get(
-                    world.operator.deleteQuarantined(new CopyName(member.id, chunk), replica)))
+    assertThatThrownBy(() ->
+            world.get(world.operator.deleteQuarantined(new CopyName(member.id, chunk), replica)))
         .hasMessageContaining("no such replica in quarantine");
   }
 }
