@@ -297,8 +297,7 @@ final class CheckedDirectory {
   void verifyThrough(FileView view) throws InterruptedException {
     knownNames.addAll(model.possibleNames());
     try {
-      Observation observed =
-          Waiting.retry(() -> Observer.observeThrough(view, root, knownNames), view::servingNanos);
+      Observation observed = Observer.observeThrough(view, root, knownNames);
       model.checkFiles(observed.contents());
       observed.checkLengths();
     } catch (Violation violation) {
@@ -351,11 +350,10 @@ final class CheckedDirectory {
 
   private Observation checkFiles(LeaseFs reader) throws InterruptedException {
     Observation observed =
-        Waiting.retry(
-            () ->
-                views.isEmpty()
-                    ? observer(reader).observe(knownNames)
-                    : observer(reader).observeWithoutTrash(knownNames));
+        Waiting.retry(() ->
+            views.isEmpty()
+                ? observer(reader).observe(knownNames)
+                : observer(reader).observeWithoutTrash(knownNames));
     observed.checkLengths();
     model.check(observed);
     knownNames.clear();

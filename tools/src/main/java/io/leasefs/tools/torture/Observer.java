@@ -8,6 +8,7 @@ import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
@@ -20,7 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Reads a workload's directory in every way that a client can. */
@@ -83,26 +83,42 @@ final class Observer {
     return new Observation(contents, stats, listed, trash.get(), sub.quota(), totals, snapshots());
   }
 
-  /** Reads a directory through another interface, which shows only the files at its top level. */
-  static Observation observeThrough(FileView view, String root, Set<String> knownNames) {
+  /**
+   * Reads a directory through another interface, which shows only the files at its top level. Each
+   * call is repeated on its own. Some interfaces give up sooner than a failover takes, so a pass
+   * over all files would need a time without faults, which may not come.
+   */
+  static Observation observeThrough(FileView view, String root, Set<String> knownNames)
+      throws InterruptedException {
     Map<String, Content> contents = new TreeMap<>();
     Map<String, Long> stats = new TreeMap<>();
     // The known files come first, because a listing could refresh stale caches.
-    Consumer<String> read =
-        name -> {
-          try {
-            contents.put(name, view.read(root + "/" + name));
-            stats.put(name, view.length(root + "/" + name));
-          } catch (LeaseFsException e) {
-            if (e.code() != ErrorCode.NOT_FOUND) {
-              throw e;
-            }
-          }
-        };
-    knownNames.forEach(read);
-    Map<String, Long> listed = view.list(root);
-    Sets.difference(listed.keySet(), knownNames).forEach(read);
+    readThrough(view, root, knownNames, contents, stats);
+    Map<String, Long> listed = Waiting.retry(() -> view.list(root), view::servingNanos);
+    readThrough(view, root, Sets.difference(listed.keySet(), knownNames), contents, stats);
     return new Observation(contents, stats, listed, Map.of(), Quota.NONE, List.of(), Map.of());
+  }
+
+  private static void readThrough(
+      FileView view,
+      String root,
+      Set<String> names,
+      Map<String, Content> contents,
+      Map<String, Long> stats)
+      throws InterruptedException {
+    for (String name : names) {
+      String path = root + "/" + name;
+      Optional<Content> content = ifFound(view, () -> view.read(path));
+      if (content.isPresent()) {
+        contents.put(name, content.get());
+        ifFound(view, () -> view.length(path)).ifPresent(length -> stats.put(name, length));
+      }
+    }
+  }
+
+  private static <T> Optional<T> ifFound(FileView view, Supplier<T> call)
+      throws InterruptedException {
+    return Waiting.retry(() -> Tolerated.get(call, ErrorCode.NOT_FOUND), view::servingNanos);
   }
 
   private Map<String, FileStatus> list() {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -57,6 +58,15 @@ class CheckedDirectoryTest {
     cannotSee(view(Map.of("a", "abcdxy")), "a has 6 bytes, expected 8");
   }
 
+  @Test
+  void eachCallMayFailForAWhileButNotForGood() throws InterruptedException {
+    directory.change(new Operation.Put("b", content("ef"), IfExists.FAIL), () -> {});
+    FileView files = view(Map.of("a", "abcd", "b", "ef"));
+
+    directory.verifyThrough(new FaultyView(files, 2));
+    cannotSee(new FaultyView(files, Integer.MAX_VALUE), "through mount1, still TIMED_OUT");
+  }
+
   private void cannotSee(FileView view, String why) {
     assertThatThrownBy(() -> directory.verifyThrough(view))
         .isInstanceOf(Violation.class)
@@ -73,6 +83,57 @@ class CheckedDirectoryTest {
 
   private static FileView view(Map<String, String> files) {
     return new FakeView(files, Maps.transformValues(files, text -> (long) text.length()));
+  }
+
+  /** Only every nth call succeeds, and each of the others takes 30 s. */
+  private static final class FaultyView implements FileView {
+    private final FileView files;
+    private final int period;
+    private int calls;
+    private long nanos;
+
+    FaultyView(FileView files, int period) {
+      this.files = files;
+      this.period = period;
+    }
+
+    private FileView call() {
+      if (++calls % period != 0) {
+        nanos += TimeUnit.SECONDS.toNanos(30);
+        throw new LeaseFsException(ErrorCode.TIMED_OUT, "no leader");
+      }
+      return files;
+    }
+
+    @Override
+    public String name() {
+      return files.name();
+    }
+
+    @Override
+    public boolean isServing() {
+      return true;
+    }
+
+    @Override
+    public long servingNanos() {
+      return nanos;
+    }
+
+    @Override
+    public Map<String, Long> list(String directory) {
+      return call().list(directory);
+    }
+
+    @Override
+    public long length(String path) {
+      return call().length(path);
+    }
+
+    @Override
+    public Content read(String path) {
+      return call().read(path);
+    }
   }
 
   private record FakeView(Map<String, String> files, Map<String, Long> listed) implements FileView {
