@@ -84,6 +84,13 @@ class LauncherFlagsTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"master", "chunkserver", "s3", "mount", "csi", "mirror"})
+  void serviceReturnsFreedNativeMemoryWhateverItsHeap(String command) throws Exception {
+    assertThat(launch(Map.of("JAVA_TOOL_OPTIONS", "-XX:MaxRAMPercentage=60"), command))
+        .contains("-XX:TrimNativeHeapInterval=30000");
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "0::/pod/own, ., memory.max, max",
     "4:memory:/pod/own, memory, memory.limit_in_bytes, 9223372036854771712"
