@@ -9,6 +9,7 @@ import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.DiskFullException;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -27,7 +28,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -154,10 +154,8 @@ final class SmallChunkReceiver {
     return WholeChunk.created(spec, chunk.summary().seal(), chunk.content());
   }
 
-  private static Throwable forClient(Throwable failure) {
-    if (failure instanceof CompletionException && failure.getCause() != null) {
-      return forClient(failure.getCause());
-    }
+  private static Throwable forClient(Throwable thrown) {
+    Throwable failure = Causes.unwrap(thrown);
     ErrorCode code =
         failure instanceof DiskFullException ? ErrorCode.NO_SPACE : ErrorCode.UNREACHABLE;
     return failure instanceof IOException

@@ -8,6 +8,7 @@ import io.leasefs.cli.command.Streams;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.StandardOutput;
 import io.leasefs.common.config.LocalPaths;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -157,7 +158,7 @@ public final class Cli {
   }
 
   private int failed(Exception thrown, String qualifiedName, CommandLine.ParseResult parsed) {
-    Throwable error = ErrorReport.unwrap(thrown);
+    Throwable error = Causes.unwrap(thrown);
     if (error instanceof StandardOutput.ClosedPipeException) {
       return ExitCode.CLOSED_PIPE;
     }

@@ -4,6 +4,7 @@ import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSeal;
@@ -17,7 +18,6 @@ import java.util.SequencedSet;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -191,7 +191,8 @@ public final class StripeDecoder {
 
   /** Whether a future has failed with this code. */
   public static boolean hasCode(@Nullable Throwable thrown, ErrorCode code) {
-    Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
-    return cause instanceof LeaseFsException known && known.code() == code;
+    return thrown != null
+        && Causes.unwrap(thrown) instanceof LeaseFsException known
+        && known.code() == code;
   }
 }

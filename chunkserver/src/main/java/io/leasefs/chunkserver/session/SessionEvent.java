@@ -2,6 +2,7 @@ package io.leasefs.chunkserver.session;
 
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Endpoints;
@@ -9,7 +10,6 @@ import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.ServerAddress;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 
 /** An input to {@link SessionCore}. */
 public sealed interface SessionEvent {
@@ -40,10 +40,7 @@ public sealed interface SessionEvent {
       implements SessionEvent {
     /** Translates the exception of a registration call. */
     public static RegistrationFailed of(long attempt, Throwable failure) {
-      Throwable cause =
-          failure instanceof CompletionException && failure.getCause() != null
-              ? failure.getCause()
-              : failure;
+      Throwable cause = Causes.unwrap(failure);
       if (!(cause instanceof LeaseFsException error)) {
         return new RegistrationFailed(
             attempt, ErrorCode.INTERNAL, Optional.empty(), String.valueOf(cause));

@@ -2,6 +2,7 @@ package io.leasefs.cli.command;
 
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
@@ -9,8 +10,6 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.InvalidPathException;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** Prints an error as one line with a hint, or as JSON. */
@@ -25,7 +24,7 @@ public final class ErrorReport {
 
   /** Converts any failure of a command to one with a message and an exit code. */
   public static LeaseFsException explain(Throwable thrown) {
-    Throwable error = unwrap(thrown);
+    Throwable error = Causes.unwrap(thrown);
     if (error instanceof LeaseFsException known) {
       return known;
     }
@@ -145,13 +144,5 @@ public final class ErrorReport {
           INTERNAL ->
           null;
     };
-  }
-
-  /** Removes the wrappers that futures add. */
-  public static Throwable unwrap(Throwable error) {
-    return (error instanceof ExecutionException || error instanceof CompletionException)
-            && error.getCause() != null
-        ? unwrap(error.getCause())
-        : error;
   }
 }

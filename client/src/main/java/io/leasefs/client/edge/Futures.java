@@ -1,11 +1,10 @@
 package io.leasefs.client.edge;
 
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -18,11 +17,7 @@ public final class Futures {
    * Unwraps a failure. Any exception other than a LeaseFsException is a bug and becomes INTERNAL.
    */
   public static LeaseFsException failureOf(Throwable failure) {
-    Throwable inner = failure;
-    while ((inner instanceof CompletionException || inner instanceof ExecutionException)
-        && inner.getCause() != null) {
-      inner = inner.getCause();
-    }
+    Throwable inner = Causes.unwrap(failure);
     return inner instanceof LeaseFsException known
         ? known
         : new LeaseFsException(ErrorCode.INTERNAL, String.valueOf(inner), null, inner);

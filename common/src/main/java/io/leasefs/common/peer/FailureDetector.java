@@ -3,6 +3,7 @@ package io.leasefs.common.peer;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -113,8 +113,7 @@ public final class FailureDetector {
 
   /** A server that refuses a probe, as older releases do, is alive. */
   private static boolean isRefusal(Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    return cause instanceof LeaseFsException known
+    return Causes.unwrap(failure) instanceof LeaseFsException known
         && known.code().reaction() != ErrorCode.Reaction.RETRY;
   }
 

@@ -1,10 +1,10 @@
 package io.leasefs.fuse.fs;
 
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.ErrnoException;
-import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,10 +15,8 @@ final class Errors {
 
   private Errors() {}
 
-  static Errno errnoOf(Throwable failure) {
-    if (failure instanceof CompletionException && failure.getCause() != null) {
-      return errnoOf(failure.getCause());
-    }
+  static Errno errnoOf(Throwable thrown) {
+    Throwable failure = Causes.unwrap(thrown);
     if (failure instanceof ErrnoException known) {
       return known.errno();
     }

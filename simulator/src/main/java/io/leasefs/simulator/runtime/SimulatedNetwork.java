@@ -2,6 +2,7 @@ package io.leasefs.simulator.runtime;
 
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.edge.Scheduler.Cancellable;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
@@ -15,7 +16,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -454,10 +454,7 @@ public final class SimulatedNetwork {
 
   /** Converts a failure to what the client receives. An internal or foreign exception is a bug. */
   private LeaseFsException wireError(Host at, String what, Throwable failure) {
-    Throwable cause =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
+    Throwable cause = Causes.unwrap(failure);
     if (cause instanceof LeaseFsException known && known.code() != ErrorCode.INTERNAL) {
       loop.mix(known.code().name().hashCode());
       loop.remember(

@@ -1,5 +1,6 @@
 package io.leasefs.master.log.ratis;
 
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Release;
@@ -24,7 +25,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.RaftConfigKeys;
@@ -317,13 +317,10 @@ public final class RatisOperationLog implements OperationLog {
   private void finish(
       Submission submission, @Nullable RaftClientReply reply, @Nullable Throwable failure) {
     Throwable cause = failure != null ? failure : reply == null ? null : reply.getException();
-    while (cause instanceof CompletionException && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
     if (submission.batch.isDone()) {
       return;
     }
-    submission.batch.fail(explain(submission, cause));
+    submission.batch.fail(explain(submission, cause == null ? null : Causes.unwrap(cause)));
   }
 
   private LeaseFsException explain(Submission submission, @Nullable Throwable cause) {
