@@ -81,13 +81,19 @@ class PageCache(unittest.TestCase):
             self.assertEqual([follower.result() for follower in followers], [content] * 3)
 
     def test_followers_read_only_what_another_mount_has_appended(self):
+        self.follow_another_mount(os.O_RDONLY)
+
+    def test_followers_that_may_write_read_only_what_another_mount_has_appended(self):
+        self.follow_another_mount(os.O_RDWR)
+
+    def follow_another_mount(self, flags):
         """The kernel raises the length, and then drops the pages in order. With many, it reaches the last one late."""
         start = 4096 * PAGE
         with open(self.b, "wb") as log:
             log.truncate(start)
         writer = self.descriptor(self.b, os.O_WRONLY | os.O_APPEND)
         os.write(writer, b"1")
-        reader = self.descriptor(self.a, os.O_RDONLY)
+        reader = self.descriptor(self.a, flags)
 
         def follow(offset):
             deadline = time.monotonic() + 60

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * kernel first raises the length and then drops the pages, and a read in between would get those
  * zeros. So while the file is open for reading, the mount drops the pages before it replies. The
  * kernel does not keep the length from a reply that an invalidation has overtaken, so the mount
- * also raises the length itself. That is not done while any opening writes through the pages,
- * because the growth is then usually this mount's own.
+ * also raises the length itself. Growth up to the end of this mount's own writes through the pages
+ * needs neither, because the pages have those bytes.
  *
  * <p>The replies to a lock and an open have no length, and the kernel does not ask for one before
  * {@code copy_file_range}, {@code sendfile}, {@code splice} or an access to a mapping. So the mount
@@ -90,7 +90,6 @@ final class PageCache {
     final boolean bypassesPages;
 
     private final boolean readsPages;
-    private final boolean writesPages;
     private final boolean mappable;
     private final long changesBefore;
 
@@ -104,8 +103,7 @@ final class PageCache {
       // The kernel would split an append at page boundaries, and cache it at the wrong offset.
       this.bypassesPages = flags.append() && flags.write();
       this.readsPages = flags.read() && !bypassesPages;
-      this.writesPages = flags.write() && !bypassesPages;
-      this.mappable = readsPages && writesPages;
+      this.mappable = readsPages && flags.write();
       this.unconfirmed = unconfirmed;
       this.changesBefore = changes;
     }
@@ -128,11 +126,13 @@ final class PageCache {
 
   private int openings;
   private int readingOpenings;
-  private int writingOpenings;
   private int mappableOpenings;
 
   /** The length that the kernel knows, or less. */
   private long kernelLength;
+
+  /** How far this mount has written through the pages, unless the file has been shorter since. */
+  private long writtenEnd;
 
   /** Counts this mount's truncations. The reply to each gives the kernel a newer length. */
   private long truncations;
@@ -217,7 +217,6 @@ final class PageCache {
   private void count(Opening opening, int step) {
     openings += step;
     readingOpenings += opening.readsPages ? step : 0;
-    writingOpenings += opening.writesPages ? step : 0;
     mappableOpenings += opening.mappable ? step : 0;
   }
 
@@ -290,6 +289,7 @@ final class PageCache {
   synchronized void truncatedTo(long length) {
     truncations++;
     kernelLength = length;
+    writtenEnd = Math.min(writtenEnd, length);
   }
 
   /** A stamp does not describe pages that hold this mount's later changes. */
@@ -332,6 +332,7 @@ final class PageCache {
     endMayBeCached = true;
     zerosFrom = Math.min(zerosFrom, endOfFile);
     kernelLength = Math.min(kernelLength, endOfFile);
+    writtenEnd = Math.min(writtenEnd, endOfFile);
   }
 
   /** The kernel knows that the file is at least this long, for example from its own write. */
@@ -370,8 +371,11 @@ final class PageCache {
   }
 
   private void throughPages(long offset, int bytes, Runnable write) {
-    filled(END);
-    noteChange();
+    synchronized (this) {
+      filled(END);
+      noteChange();
+      writtenEnd = Math.max(writtenEnd, offset + bytes);
+    }
     transfers.write(offset, bytes, () -> discardingOnFailure(write));
   }
 
@@ -417,7 +421,7 @@ final class PageCache {
     if (length > extendingFrom) {
       dropEndIfExtending();
     }
-    if (length > kernelLength && readingOpenings > 0 && writingOpenings == 0) {
+    if (length > Math.max(kernelLength, writtenEnd) && readingOpenings > 0) {
       // A truncation may have followed the caller's reading of this length.
       long truncationsNow = truncations;
       endDropped =

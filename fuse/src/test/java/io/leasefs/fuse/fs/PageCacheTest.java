@@ -121,9 +121,30 @@ class PageCacheTest {
     }
 
     @Test
-    void lengthIsLeftToTheReplyWhileAnOpeningMayWriteThroughThePages() {
+    void pagesStayForTheLengthOfAnOwnWriteButNotForAGreaterOne() {
       open(READ_WRITE);
-      assertThat(pages.beforeShowing(6)).isDone();
+      pages.overwriteThroughPages(
+          0, UTF_8.encode("own"), () -> assertThat(pages.beforeShowing(3)).isDone());
+      assertThat(invalidated()).isEmpty();
+
+      length = 5;
+      assertThat(pages.beforeShowing(5)).isNotDone();
+      assertThat(invalidated()).containsExactly(ALL, new Raised(5), new Range(4, END));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void ownWriteThatWasTruncatedAwayExplainsNoGrowth(boolean truncatedHere) {
+      open(READ_WRITE);
+      write(0, "a long line");
+      if (truncatedHere) {
+        pages.truncatedTo(1);
+      } else {
+        read(0, "a");
+      }
+
+      length = 5;
+      assertThat(pages.beforeShowing(5)).isNotDone();
     }
 
     @Test
