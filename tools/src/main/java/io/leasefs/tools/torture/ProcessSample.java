@@ -58,7 +58,7 @@ record ProcessSample(long residentMib, long descriptors) {
     return kib;
   }
 
-  private static long countDescriptors(Path directory) throws IOException {
+  static long countDescriptors(Path directory) throws IOException {
     long count = 0;
     Set<Path> files = new HashSet<>();
     try (DirectoryStream<Path> links = Files.newDirectoryStream(directory)) {

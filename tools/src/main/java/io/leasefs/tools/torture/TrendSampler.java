@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -21,6 +22,9 @@ import java.util.function.Supplier;
 /**
  * Samples every {@link Resource} of a run's processes at intervals. Each sample is also appended to
  * {@code log/NAME.samples}, with the largest classes on the heap. Not thread-safe.
+ *
+ * <p>Each fault changes the numbers of threads and descriptors by many times their tolerance, so a
+ * single count says little. They are counted at every poll, and a sample has their mean.
  */
 final class TrendSampler {
   private static final int SAMPLES_PER_RUN = 60;
@@ -30,6 +34,8 @@ final class TrendSampler {
   private static final class Series {
     final OptionalLong pid;
     final List<Map<Resource, Double>> samples = new ArrayList<>();
+    LongSummaryStatistics threads = new LongSummaryStatistics();
+    LongSummaryStatistics descriptors = new LongSummaryStatistics();
     long lastNanos;
 
     Series(OptionalLong pid, long nowNanos) {
@@ -72,6 +78,21 @@ final class TrendSampler {
         sampleIfDue(name, nowNanos, counted);
       }
     }
+    for (Series series : byName.values()) {
+      try {
+        count(series);
+      } catch (IOException | DirectoryIteratorException ended) {
+        // The next poll begins a new series.
+      }
+    }
+  }
+
+  private static void count(Series series) throws IOException {
+    if (series.pid.isPresent()) {
+      long pid = series.pid.getAsLong();
+      series.threads.accept(Long.parseLong(status(pid, "Threads:")));
+      series.descriptors.accept(ProcessSample.countDescriptors(Path.of("/proc/" + pid, "fd")));
+    }
   }
 
   private void sampleIfDue(String name, long nowNanos, boolean counted)
@@ -85,7 +106,7 @@ final class TrendSampler {
       try {
         if (!status(pid.getAsLong(), "State:").startsWith("T")) {
           series.lastNanos = nowNanos;
-          Map<Resource, Double> sample = sample(name, pid.getAsLong());
+          Map<Resource, Double> sample = sample(name, series);
           if (counted) {
             series.samples.add(sample);
           }
@@ -102,13 +123,17 @@ final class TrendSampler {
     return TrendReport.of(duration, samples);
   }
 
-  private Map<Resource, Double> sample(String name, long pid)
+  private Map<Resource, Double> sample(String name, Series series)
       throws IOException, InterruptedException {
+    long pid = series.pid.getAsLong();
+    count(series);
     Map<Resource, Double> sample = LogSizes.of(cluster, name);
     ProcessSample process = ProcessSample.read(Path.of("/proc/" + pid));
     sample.put(Resource.NATIVE, (double) process.residentMib());
-    sample.put(Resource.DESCRIPTORS, (double) process.descriptors());
-    sample.put(Resource.THREADS, Double.parseDouble(status(pid, "Threads:")));
+    sample.put(Resource.DESCRIPTORS, series.descriptors.getAverage());
+    sample.put(Resource.THREADS, series.threads.getAverage());
+    series.descriptors = new LongSummaryStatistics();
+    series.threads = new LongSummaryStatistics();
     HeapHistogram heap = HeapHistogram.take(pid, cluster.resolve("log/" + name + ".histogram"));
     sample.put(Resource.HEAP, (double) heap.liveBytes() / MIB);
 

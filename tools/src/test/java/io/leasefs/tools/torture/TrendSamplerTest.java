@@ -4,6 +4,7 @@ import static io.leasefs.tools.torture.CheckedDirectory.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.file.Files;
@@ -41,16 +42,7 @@ class TrendSamplerTest {
   @EnabledOnOs(OS.LINUX)
   void samplesAJvmWithALargeHeapAndForgetsItWhenItEnds() throws Exception {
     write("log/s3.log");
-    Process child =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx6g",
-                "-Xlog:disable",
-                "-cp",
-                Path.of(Child.class.getProtectionDomain().getCodeSource().getLocation().toURI())
-                    .toString(),
-                Child.class.getName())
-            .start();
+    Process child = start(Child.class);
     Map<String, OptionalLong> pids = new HashMap<>(Map.of("s3", OptionalLong.of(child.pid())));
     List<String> log = new ArrayList<>();
     TrendSampler sampler = new TrendSampler(cluster, Duration.ofHours(1), () -> pids, log::add);
@@ -77,6 +69,49 @@ class TrendSamplerTest {
     assertThat(sampler.report().processes()).containsEntry("s3", Map.of());
   }
 
+  /** Opens 100 more descriptors for each byte of its input. */
+  static final class Opener {
+    public static void main(String[] arguments) throws IOException {
+      List<FileInputStream> held = new ArrayList<>();
+      System.out.println("ready");
+      while (System.in.read() >= 0) {
+        for (int i = 0; i < 100; i++) {
+          held.add(new FileInputStream("/dev/null"));
+        }
+        System.out.println(held.size());
+      }
+    }
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void sampleHasTheMeanOfTheDescriptorsSinceTheLastOne() throws Exception {
+    write("log/s3.log");
+    Process child = start(Opener.class);
+    Map<String, OptionalLong> pids = Map.of("s3", OptionalLong.of(child.pid()));
+    TrendSampler sampler = new TrendSampler(cluster, Duration.ofHours(1), () -> pids, _ -> {});
+    try {
+      assertThat(child.inputReader().readLine()).isEqualTo("ready");
+      for (int second = 0; second < 3; second++) {
+        sampler.poll(second * MINUTE / 60, true);
+      }
+      child.getOutputStream().write(1);
+      child.getOutputStream().flush();
+      assertThat(child.inputReader().readLine()).isEqualTo("100");
+
+      sampler.poll(MINUTE, true);
+      assertThat(descriptorPeak(sampler)).as("one count of four has them").isBetween(25.0, 45.0);
+      sampler.poll(2 * MINUTE, true);
+      assertThat(descriptorPeak(sampler)).isBetween(100.0, 120.0);
+    } finally {
+      child.destroy();
+    }
+  }
+
+  private static double descriptorPeak(TrendSampler sampler) {
+    return sampler.report().processes().get("s3").get(Resource.DESCRIPTORS).peak();
+  }
+
   @Test
   void logsAreAddedUpOverTheDisksOfOneProcess() throws IOException {
     write("log/master.log", "master/log/g/current/log_1-9", "master/log/g/sm/snapshot.1_9");
@@ -100,6 +135,17 @@ class TrendSamplerTest {
     assertThat(HeapHistogram.parse(lines).liveBytes()).isEqualTo(480);
     assertThatThrownBy(() -> HeapHistogram.parse(lines.subList(0, 2)))
         .isInstanceOf(IOException.class);
+  }
+
+  private static Process start(Class<?> main) throws Exception {
+    return new ProcessBuilder(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-Xmx6g",
+            "-Xlog:disable",
+            "-cp",
+            Path.of(main.getProtectionDomain().getCodeSource().getLocation().toURI()).toString(),
+            main.getName())
+        .start();
   }
 
   private void write(String... paths) throws IOException {
