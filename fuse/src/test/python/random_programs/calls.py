@@ -134,6 +134,10 @@ class Calls:
 
     def fallocate(self, fd: int, mode: str, offset: int, length: int) -> None:
         libc.fallocate(self.fds[fd], libc.FALLOCATE_MODES[mode], offset, length)
+        if self.is_reference and mode == "punch" and offset >= os.fstat(self.fds[fd]).st_size:
+            # In Linux 6.1, ext4 ignores a hole beyond the end of the file, and so keeps the setuid and setgid bits.
+            # Later versions remove them, as tmpfs and the mount do. Reserving a byte does that in every version.
+            libc.fallocate(self.fds[fd], libc.KEEP_SIZE, 0, 1)
 
     def copy(self, source: int, fd: int, start: int, offset: int, length: int) -> int:
         return os.copy_file_range(self.fds[source], self.fds[fd], length, start, offset)
