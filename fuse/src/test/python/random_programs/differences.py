@@ -69,8 +69,12 @@ def may_see_closed_lock(opening: Opening) -> bool:
 def unknown_attributes(process: str, file: File | None) -> set[str]:
     """Writes that are not flushed "reach the cluster after about a second".
 
+    A mount "stores the time of its last write in the cluster when it has finished writing".
+
     POSIX itself leaves open when a store through a mapping sets the modification time.
     """
     if file and not file.is_settled_for(process):
         return {"size", "mtime"}
-    return {"mtime"} if file and file.time_is_open else set()
+    if file and (file.time_is_open or file.time_kept_in not in (None, mount_of(process))):
+        return {"mtime"}
+    return set()

@@ -102,7 +102,7 @@ class Execution:
         if call.name in ("close", "fsync"):
             self.state.flushed(opening)
         if call.name == "close":
-            self.state.released(self.state.fds.pop(call.arguments["fd"]))
+            self.state.closed(self.state.fds.pop(call.arguments["fd"]))
         elif call.name == "fchmod":
             self._show_mode(opening.process, opening.file)
         elif call.name == "dup":
@@ -187,6 +187,8 @@ class Execution:
         if self.check(process, call) and file:
             if call.name == "truncate":
                 self.state.changed(process, file, buffered=False)
+            elif call.name == "set_times":
+                file.time_kept_in = None
             elif call.name == "chmod":
                 self._show_mode(process, file)
             elif removes:
