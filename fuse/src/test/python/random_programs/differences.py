@@ -75,6 +75,6 @@ def unknown_attributes(process: str, file: File | None) -> set[str]:
     """
     if file and not file.is_settled_for(process):
         return {"size", "mtime"}
-    if file and (file.time_is_open or file.time_kept_in not in (None, mount_of(process))):
+    if file and (file.time_is_open or file.unsent_time_in not in (None, mount_of(process))):
         return {"mtime"}
     return set()

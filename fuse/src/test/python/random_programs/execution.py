@@ -188,7 +188,7 @@ class Execution:
             if call.name == "truncate":
                 self.state.changed(process, file, buffered=False)
             elif call.name == "set_times":
-                file.time_kept_in = None
+                file.unsent_time_in = None
             elif call.name == "chmod":
                 self._show_mode(process, file)
             elif removes:

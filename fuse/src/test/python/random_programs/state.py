@@ -20,8 +20,9 @@ class File:
     length: int
     # The mount that has written to it since its last close, fsync or unlock there.
     unflushed_in: str | None = None
-    # The mount that has written to it since a writer last closed it there, or its time was set.
-    time_kept_in: str | None = None
+    # The mount that knows the time of the last write, while the master may not. A writer's close on that mount sends
+    # the time, and setting a time replaces it.
+    unsent_time_in: str | None = None
     # The mounts that have given up an open file description with a lock.
     closed_locks_in: set[str] = field(default_factory=set)
     # Whether it has been changed in a way that may or may not set its modification time.
@@ -98,7 +99,7 @@ class State:
 
     def changed(self, process: str, file: File, buffered: bool) -> None:
         if buffered:
-            file.unflushed_in = file.time_kept_in = mount_of(process)
+            file.unflushed_in = file.unsent_time_in = mount_of(process)
         old_length, file.length = file.length, file.status().st_size
         for opening in self._in_other_mount(process, file):
             opening.stale = True
@@ -109,15 +110,15 @@ class State:
 
     def written(self, opening: Opening) -> None:
         self.changed(opening.process, opening.file, buffered=not opening.flags & {"DIRECT", "SYNC", "DSYNC"})
-        opening.file.time_kept_in = mount_of(opening.process)
+        opening.file.unsent_time_in = mount_of(opening.process)
 
     def flushed(self, opening: Opening) -> None:
         if "PATH" not in opening.flags and opening.file.is_settled_for(opening.process):
             opening.file.unflushed_in = None
 
     def closed(self, opening: Opening) -> None:
-        if opening.can_write() and opening.file.time_kept_in == mount_of(opening.process):
-            opening.file.time_kept_in = None
+        if opening.can_write() and opening.file.unsent_time_in == mount_of(opening.process):
+            opening.file.unsent_time_in = None
         self.released(opening)
 
     def locked(self, opening: Opening, kind: str) -> None:
