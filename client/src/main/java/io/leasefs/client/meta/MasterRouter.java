@@ -68,6 +68,10 @@ public final class MasterRouter {
   private volatile ServerAddress current;
   private volatile boolean closed;
   private volatile boolean everAnswered;
+
+  /** When a master last gave the result of a change, or reported that one makes progress. */
+  private volatile long changeAnsweredNanos = Long.MIN_VALUE;
+
   private volatile @Nullable MasterRouter parent;
   private volatile Patience patience = Patience.UNTIL_THE_LIMIT;
   private volatile OwnChanges ownChanges = OwnChanges.UNCACHED;
@@ -265,13 +269,22 @@ public final class MasterRouter {
    */
   public <T> CompletableFuture<T> change(
       String what, BiFunction<MasterApi, RequestId, CompletableFuture<T>> change) {
+    return change(what, new QueueTime(), change);
+  }
+
+  /** Sends a change, and measures how long it waits behind this client's other changes. */
+  public <T> CompletableFuture<T> change(
+      String what,
+      QueueTime queueTime,
+      BiFunction<MasterApi, RequestId, CompletableFuture<T>> change) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    change(what, change, result, true);
+    enqueue(what, queueTime, change, result, true);
     return result;
   }
 
-  private <T> void change(
+  private <T> void enqueue(
       String what,
+      QueueTime queueTime,
       BiFunction<MasterApi, RequestId, CompletableFuture<T>> change,
       CompletableFuture<T> result,
       boolean greetAnew) {
@@ -280,7 +293,12 @@ public final class MasterRouter {
         greeted,
         greeting -> {
           ids.told(greeting.newestForgetting());
-          ids.take(id -> change(what, change, id, result, greetAnew ? greeted : null));
+          queueTime.entered(edges.clock().nanos(), () -> changeAnsweredNanos);
+          ids.take(
+              id -> {
+                queueTime.left();
+                send(what, queueTime, change, id, result, greetAnew ? greeted : null);
+              });
         },
         result::completeExceptionally);
   }
@@ -292,8 +310,9 @@ public final class MasterRouter {
    *     the change is retried once after a new greeting. That requires that it was sent only once,
    *     because only then is it certain to have had no effect.
    */
-  private <T> void change(
+  private <T> void send(
       String what,
+      QueueTime queueTime,
       BiFunction<MasterApi, RequestId, CompletableFuture<T>> change,
       RequestId id,
       CompletableFuture<T> result,
@@ -305,16 +324,20 @@ public final class MasterRouter {
     Futures.onDone(
         request.result,
         answer -> {
+          changeAnsweredNanos = edges.clock().nanos();
           ids.done(id);
           result.complete(answer);
         },
         failure -> {
+          if (failure.code().reaction() == ErrorCode.Reaction.TELL) {
+            changeAnsweredNanos = edges.clock().nanos();
+          }
           ids.done(id);
           if (greeted != null
               && request.failures == 1
               && failure.code() == ErrorCode.UNKNOWN_SESSION) {
             forget(greeted);
-            change(what, change, result, false);
+            enqueue(what, queueTime, change, result, false);
           } else {
             result.completeExceptionally(failure.ofRequest(id.toString()));
           }
@@ -566,6 +589,9 @@ public final class MasterRouter {
     private void keepWaiting(ServerAddress leader, LeaseFsException answer) {
       long now = edges.clock().nanos();
       current = leader;
+      if (!inconclusive.isEmpty()) {
+        changeAnsweredNanos = now;
+      }
       deadline = now + waitNanos + timeoutNanos;
       patience
           .after(leader, answer, now - begun, deadline - now)

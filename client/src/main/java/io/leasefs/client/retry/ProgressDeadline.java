@@ -52,6 +52,16 @@ public final class ProgressDeadline {
     keptNanos += excuse(Wait.RECOVERY, now);
   }
 
+  /**
+   * The operation has waited this long behind other requests of its client, which the master was
+   * answering. Unlike time in the queues of servers, this stays excused if the attempt fails.
+   */
+  public void queuedInClient(long nanos) {
+    long excused = Math.min(nanos, progressAt + FailureDetector.MAX_WAIT_NANOS - excusedUntil);
+    excusedUntil += excused;
+    keptNanos += retrying ? excused : 0;
+  }
+
   /** Returns the time since the last report, if a retry was already in the same wait then. */
   private long excuse(Wait wait, long now) {
     long before = excusedUntil;

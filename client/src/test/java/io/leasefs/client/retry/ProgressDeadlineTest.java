@@ -35,6 +35,26 @@ class ProgressDeadlineTest {
   }
 
   @Test
+  void timeInTheClientsOwnQueueIsExcusedOnceWhateverFailsAfterwards() {
+    deadline.queuedInClient(50);
+    assertThat(deadline.expiresAt()).isEqualTo(70);
+    deadline.attemptFailed();
+    assertThat(deadline.expiresAt()).isEqualTo(70);
+
+    deadline.queuedInClient(5);
+    deadline.attemptFailed();
+    assertThat(deadline.expiresAt()).isEqualTo(75);
+  }
+
+  @Test
+  void anEndlessQueueInTheClientStillEndsTheOperation() {
+    for (int i = 0; i < 10; i++) {
+      deadline.queuedInClient(FailureDetector.MAX_WAIT_NANOS / 4);
+    }
+    assertThat(deadline.expiresAt()).isEqualTo(FailureDetector.MAX_WAIT_NANOS + 20);
+  }
+
+  @Test
   void endlessRecoveriesStillEndTheOperation() {
     long length = FailureDetector.MAX_WAIT_NANOS / 4;
     deadline.attemptFailed();

@@ -6,6 +6,7 @@ import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.meta.QueueTime;
 import io.leasefs.client.write.frame.ChunkWrites;
 import io.leasefs.client.write.frame.LatestFrames;
 import io.leasefs.client.write.frame.Reopening;
@@ -48,6 +49,9 @@ final class AppendDriver implements ChunkWrites.Listener {
   private final WriteCore<CompletableFuture<Written>> core;
   private final LatestFrames latest = new LatestFrames();
   private final SerialExecutor mailbox = SerialExecutor.direct();
+
+  /** For the changes that writes wait for, of which the core requests one at a time. */
+  private final QueueTime queueTime = new QueueTime();
 
   // Confined to the mailbox.
   private long token;
@@ -242,6 +246,7 @@ final class AppendDriver implements ChunkWrites.Listener {
     timer = null;
     timerAt = WriteCore.NEVER;
     if (!closed) {
+      core.queuedInClient(queueTime.takeNanos());
       long now = now();
       carryOut(now >= core.wakeAt() ? core.tick(now) : List.of());
     }
@@ -310,6 +315,7 @@ final class AppendDriver implements ChunkWrites.Listener {
         confirmed(
             router.change(
                 path() + ": next chunk",
+                queueTime,
                 (master, id) ->
                     master.addChunk(
                         id,
@@ -318,9 +324,17 @@ final class AppendDriver implements ChunkWrites.Listener {
                         action.seal(),
                         action.neededBytes(),
                         edges.locality()))),
-        added ->
-            mailbox.execute(() -> carryOut(core.chunkAdded(added.layout(), added.birth(), now()))),
-        failure -> mailbox.execute(() -> carryOut(core.addFailed(failure, now()))));
+        added -> afterChange(() -> carryOut(core.chunkAdded(added.layout(), added.birth(), now()))),
+        failure -> afterChange(() -> carryOut(core.addFailed(failure, now()))));
+  }
+
+  /** Handles the result of a change that {@link #queueTime} has measured. */
+  private void afterChange(Runnable handler) {
+    mailbox.execute(
+        () -> {
+          core.queuedInClient(queueTime.takeNanos());
+          handler.run();
+        });
   }
 
   /** A failure needs no handling, because the core uses AddChunk if it has no spare. */
@@ -343,10 +357,11 @@ final class AppendDriver implements ChunkWrites.Listener {
         confirmed(
             router.change(
                 path() + ": next chunk",
+                queueTime,
                 (master, id) ->
                     master.attachSpare(id, file(), action.spare(), action.predecessorSeal()))),
-        layout -> mailbox.execute(() -> carryOut(core.attachAnswered(layout, now()))),
-        failure -> mailbox.execute(() -> carryOut(core.attachFailed(failure, now()))));
+        layout -> afterChange(() -> carryOut(core.attachAnswered(layout, now()))),
+        failure -> afterChange(() -> carryOut(core.attachFailed(failure, now()))));
   }
 
   private void reportSilent(WriteAction.ReportSilent<?> action) {
@@ -359,9 +374,11 @@ final class AppendDriver implements ChunkWrites.Listener {
 
   private void reopen() {
     Futures.onDone(
-        isExclusive() ? currentOpening() : Reopening.request(router, path(), token, file()),
+        isExclusive()
+            ? currentOpening()
+            : Reopening.request(router, queueTime, path(), token, file()),
         open ->
-            mailbox.execute(
+            afterChange(
                 () -> {
                   Optional<LeaseFsException> refusal = Reopening.refusal(opened, open);
                   if (refusal.isPresent()) {
@@ -373,7 +390,7 @@ final class AppendDriver implements ChunkWrites.Listener {
                       core.reopened(
                           open.session(), core.nextSequence(), open.last(), open.birth(), now()));
                 }),
-        failure -> mailbox.execute(() -> carryOut(core.reopenFailed(failure, now()))));
+        failure -> afterChange(() -> carryOut(core.reopenFailed(failure, now()))));
   }
 
   private void refuseReopening(OpenFile open, LeaseFsException refusal) {

@@ -408,6 +408,11 @@ public final class WriteCore<T> {
     return finish(now);
   }
 
+  /** A request to the master has waited this long behind the client's other changes. */
+  void queuedInClient(long nanos) {
+    timers.deadline.queuedInClient(nanos);
+  }
+
   /** Handles expired deadlines. */
   public List<WriteAction<T>> tick(long now) {
     sender.failExpired(now);

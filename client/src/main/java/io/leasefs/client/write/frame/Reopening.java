@@ -1,6 +1,7 @@
 package io.leasefs.client.write.frame;
 
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.meta.QueueTime;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -16,7 +17,7 @@ public final class Reopening {
 
   /** Checks the path first, because older masters would open and fence any file there. */
   public static CompletableFuture<OpenFile> request(
-      MasterRouter router, FilePath path, long token, FileId file) {
+      MasterRouter router, QueueTime queueTime, FilePath path, long token, FileId file) {
     return router
         .ask("stat " + path, master -> master.stat(path))
         .thenCompose(
@@ -24,6 +25,7 @@ public final class Reopening {
                 found.id().equals(file)
                     ? router.change(
                         path + ": opening it in a new session",
+                        queueTime,
                         (master, id) -> master.reopenForWrite(id, path, token, file))
                     : CompletableFuture.failedFuture(replaced()));
   }

@@ -5,6 +5,7 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.meta.QueueTime;
 import io.leasefs.client.retry.ProgressDeadline;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.write.frame.FileSync;
@@ -379,7 +380,9 @@ public final class AsyncEditor {
   private CompletableFuture<Void> reopen() {
     return router
         .ask("layout of " + path(), master -> master.layout(file, 0, 0))
-        .thenCompose(layout -> Reopening.request(router, layout.status().path(), token, file))
+        .thenCompose(
+            layout ->
+                Reopening.request(router, new QueueTime(), layout.status().path(), token, file))
         .thenAccept(
             again -> {
               Optional<LeaseFsException> refusal = Reopening.refusal(opening, again);

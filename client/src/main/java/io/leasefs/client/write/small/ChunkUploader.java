@@ -4,6 +4,7 @@ import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.meta.QueueTime;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.common.api.ChunkApi;
@@ -61,6 +62,9 @@ final class ChunkUploader {
 
   /** Servers that have failed since the last successful batch. */
   private final Set<ServerId> avoid = new TreeSet<>();
+
+  /** How long the requests for reservations wait behind the client's other changes. */
+  private final QueueTime queueTime = new QueueTime();
 
   private @Nullable HandleRange range;
 
@@ -168,12 +172,14 @@ final class ChunkUploader {
     Futures.onDone(
         router.change(
             "write",
+            queueTime,
             (master, id) -> master.reserveChunks(id, count, replication, failed, edges.locality())),
         reservation -> serial.execute(() -> reserved(reservation)),
         failure -> serial.execute(() -> notReserved(failure)));
   }
 
   private void reserved(Reservation reservation) {
+    excuseQueueTime();
     session.seen(reservation.session());
     HandleRange fresh = new HandleRange(reservation, batcher::release);
     range = fresh;
@@ -181,7 +187,13 @@ final class ChunkUploader {
     next();
   }
 
+  /** The timeout does not run while a request waits for its turn in this client. */
+  private void excuseQueueTime() {
+    progressNanos = Math.min(edges.clock().nanos(), progressNanos + queueTime.takeNanos());
+  }
+
   private void notReserved(LeaseFsException failure) {
+    excuseQueueTime();
     // Servers that were there before may only be restarting.
     boolean reconnecting = failure.code() == ErrorCode.TOO_FEW_SERVERS && range != null;
     if (reconnecting
