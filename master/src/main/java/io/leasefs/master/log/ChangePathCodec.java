@@ -128,7 +128,10 @@ final class ChangePathCodec {
 
   static Operation toModel(OperationProto.ChangePath from) {
     PathChange change = PathChangeCodec.toModel(from.getChange());
-    return operation(from.getCall(), from.getPath(), change, from.getWallMillis());
+    // A quota change is written under its own tag, which has no time. It must have none under this
+    // tag either, or the operation would differ after it is encoded again.
+    long time = change instanceof PathChange.SetQuota ? 0 : from.getWallMillis();
+    return operation(from.getCall(), from.getPath(), change, time);
   }
 
   private static Operation operation(
