@@ -69,6 +69,9 @@ public final class MasterRouter {
   private volatile boolean closed;
   private volatile boolean everAnswered;
 
+  /** When the leading master last answered any request, if only with a refusal. */
+  private volatile long heardNanos = Long.MIN_VALUE;
+
   /** When a master last gave the result of a change, or reported that one makes progress. */
   private volatile long changeAnsweredNanos = Long.MIN_VALUE;
 
@@ -293,14 +296,36 @@ public final class MasterRouter {
         greeted,
         greeting -> {
           ids.told(greeting.newestForgetting());
-          queueTime.entered(edges.clock().nanos(), () -> changeAnsweredNanos);
+          long entered = edges.clock().nanos();
+          queueTime.entered(entered, () -> changeAnsweredNanos);
           ids.take(
               id -> {
                 queueTime.left();
-                send(what, queueTime, change, id, result, greetAnew ? greeted : null);
+                if (edges.clock().nanos() - Math.max(entered, heardNanos) < timeoutNanos) {
+                  send(what, queueTime, change, id, result, greetAnew ? greeted : null);
+                } else {
+                  ids.done(id);
+                  result.completeExceptionally(neverSent(what));
+                }
               });
         },
         result::completeExceptionally);
+  }
+
+  /** The failure of a change that has spent its timeout in the queue while no master answered. */
+  private LeaseFsException neverSent(String what) {
+    return new LeaseFsException(
+        ErrorCode.TIMED_OUT,
+        ErrorReason.MASTER_UNANSWERED,
+        what + ": not sent, because no master answered earlier requests within " + timeoutText(),
+        "is a master running? try again, or give another address",
+        null);
+  }
+
+  private String timeoutText() {
+    return timeoutNanos % 1_000_000_000 == 0
+        ? timeoutNanos / 1_000_000_000 + " s"
+        : timeoutNanos / 1_000_000 + " ms";
   }
 
   /**
@@ -368,6 +393,7 @@ public final class MasterRouter {
 
   private void answeredBy(ServerAddress master) {
     current = master;
+    heardNanos = edges.clock().nanos();
     everAnswered = true;
     patience.answered(master);
   }
@@ -539,12 +565,15 @@ public final class MasterRouter {
           return;
         }
       }
+      boolean elsewhere = failure.code().reaction() == ErrorCode.Reaction.RETRY;
+      if (!elsewhere || isWaitingAtLeader(failure)) {
+        heardNanos = edges.clock().nanos();
+      }
       if (failure.reason() == ErrorReason.WAITING_FOR_DELEGATION
           || failure.reason() == ErrorReason.WAITING_FOR_COPY) {
         keepWaiting(asked, failure);
         return;
       }
-      boolean elsewhere = failure.code().reaction() == ErrorCode.Reaction.RETRY;
       if (!elsewhere) {
         current = asked;
         refusals++;
@@ -671,9 +700,8 @@ public final class MasterRouter {
               + ": no answer from master "
               + asked
               + " within "
-              + (timeoutNanos % 1_000_000_000 == 0
-                  ? timeoutNanos / 1_000_000_000 + " s ("
-                  : timeoutNanos / 1_000_000 + " ms (")
+              + timeoutText()
+              + " ("
               + failures
               + " attempts; last: "
               + failure.getMessage()
@@ -681,6 +709,12 @@ public final class MasterRouter {
           "is the master running there? try again, or give another address",
           failure);
     }
+  }
+
+  private static boolean isWaitingAtLeader(LeaseFsException failure) {
+    return failure.reason() == ErrorReason.WAITING_FOR_DELEGATION
+        || failure.reason() == ErrorReason.WAITING_FOR_COPY
+        || failure.reason() == ErrorReason.WAITING_FOR_CHUNK;
   }
 
   private static Optional<ServerAddress> leaderHint(LeaseFsException failure) {

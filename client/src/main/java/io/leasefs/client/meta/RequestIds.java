@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Numbers a client's changes and tracks the floor: the lowest number that still awaits an answer.
@@ -23,6 +24,9 @@ final class RequestIds {
   private final Queue<Consumer<RequestId>> waiting = new ArrayDeque<>();
   private long next = 1;
   private long newestForgetting;
+
+  /** Whether a thread is passing ids to waiters. */
+  private boolean handingOut;
 
   RequestIds(ClientId client) {
     this.client = client;
@@ -54,23 +58,40 @@ final class RequestIds {
     taker.accept(id);
   }
 
-  /** Marks a request as answered or abandoned. */
+  /**
+   * Marks a request as answered or abandoned. A waiter that fails at once calls this from within
+   * its callback, so only the outermost call serves the queue. A long queue would otherwise
+   * overflow the stack.
+   */
   void done(RequestId id) {
     synchronized (this) {
       awaited.remove(id.sequence());
-    }
-    while (true) {
-      Consumer<RequestId> taker;
-      RequestId drawn;
-      synchronized (this) {
-        if (waiting.isEmpty() || !hasRoom()) {
-          return;
-        }
-        taker = waiting.remove();
-        drawn = draw();
+      if (handingOut) {
+        return;
       }
-      taker.accept(drawn);
+      handingOut = true;
     }
+    try {
+      for (Runnable next = nextWaiter(); next != null; next = nextWaiter()) {
+        next.run();
+      }
+    } catch (RuntimeException | Error bug) {
+      synchronized (this) {
+        handingOut = false;
+      }
+      throw bug;
+    }
+  }
+
+  /** Draws the id of the first waiter. Returns null, and ends the handing out, if there is none. */
+  private synchronized @Nullable Runnable nextWaiter() {
+    handingOut = !waiting.isEmpty() && hasRoom();
+    if (!handingOut) {
+      return null;
+    }
+    Consumer<RequestId> taker = waiting.remove();
+    RequestId drawn = draw();
+    return () -> taker.accept(drawn);
   }
 
   private boolean hasRoom() {

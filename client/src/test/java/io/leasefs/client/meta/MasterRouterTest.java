@@ -315,6 +315,57 @@ class MasterRouterTest {
     assertThat(others).allMatch(CompletableFuture::isDone);
   }
 
+  private List<CompletableFuture<FileStatus>> mkdirsWithSilentMasters(int count) {
+    first.silent = true;
+    second.silent = true;
+    List<CompletableFuture<FileStatus>> changes = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      changes.add(mkdir());
+    }
+    return changes;
+  }
+
+  @Test
+  void queuedChangesDoNotEachWaitForTheTimeoutOfSilentMasters() {
+    var changes = mkdirsWithSilentMasters(20_000);
+    time.pass(9 * SECOND);
+    assertThat(changes.stream().filter(CompletableFuture::isDone).count()).isZero();
+
+    time.pass(11 * SECOND);
+    assertThat(changes.stream().filter(change -> !change.isCompletedExceptionally()).count())
+        .isZero();
+    LeaseFsException last =
+        changes.get(19_999).handle((done, failure) -> Futures.failureOf(failure)).join();
+    assertThat(last.code()).isEqualTo(ErrorCode.TIMED_OUT);
+    assertThat(last).matches(MasterRouter::isUnanswered).hasMessageContaining("not sent");
+
+    first.silent = false;
+    second.silent = false;
+    assertThat(mkdir()).isCompleted();
+  }
+
+  @Test
+  void queuedChangesAreSentIfAMasterHasAnsweredAnythingMeanwhile() {
+    var changes = mkdirsWithSilentMasters(3 * RequestIds.WINDOW);
+    for (int i = 0; i < 5; i++) {
+      time.pass(5 * SECOND);
+      assertThat(router.ask("greet", master -> master.greet(router.client()))).isCompleted();
+    }
+    first.silent = false;
+    second.silent = false;
+    time.pass(10 * SECOND);
+    assertThat(changes.get(changes.size() - 1)).isCompleted();
+  }
+
+  @Test
+  void closingFailsEveryChangeOfALongQueue() {
+    var changes = mkdirsWithSilentMasters(20_000);
+    router.close();
+    time.pass(5 * SECOND);
+    assertThat(changes.stream().filter(change -> !change.isCompletedExceptionally()).count())
+        .isZero();
+  }
+
   @Test
   void finalErrorsAreToldAtOnce() {
     first.failures.add(failure(ErrorCode.ALREADY_EXISTS));
