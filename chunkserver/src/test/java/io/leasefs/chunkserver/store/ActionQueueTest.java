@@ -391,6 +391,28 @@ class ActionQueueTest {
         .containsSubsequence("FORCE data", "WRITE journal", "FORCE journal", "WRITE data");
   }
 
+  @Test
+  void anOverwriteWaitsForTheDataFileWhileTheForceOfASealIsUnderWay() throws IOException {
+    StoredChunk chunk = create(Durability.REPLICATED);
+    fixture.submit(chunk, append(1, 100_000, false));
+    fixture.runAll();
+    fixture.submit(
+        chunk,
+        write(2, 0, 10),
+        new Append(3, model.add(MutationKind.SEAL, 100_000, new byte[0]), true),
+        new Commit(4, 2, 100_000));
+    assertThat(fixture.runOne()).isTrue();
+    long beforeAnyForce = fixture.disk.length(JOURNAL);
+    assertThat(operations).doesNotContain("FORCE data");
+
+    fixture.runAll();
+
+    assertThat(fixture.disk.length(JOURNAL))
+        .as("with the Applied record")
+        .isGreaterThan(beforeAnyForce);
+    assertThat(dataFileIsCurrent()).isTrue();
+  }
+
   /** Of a block that was overwritten in part, the rest was only in the kernel. */
   @Test
   void powerCutAfterAnOverwriteOfUnforcedBytesLeavesNoDamage() throws IOException {

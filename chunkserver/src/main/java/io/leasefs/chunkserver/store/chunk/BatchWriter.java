@@ -50,12 +50,6 @@ final class BatchWriter {
   private final boolean openedWithRecords;
   private final ArrayDeque<Group> groups = new ArrayDeque<>();
 
-  /**
-   * The number of running fsyncs of the data file. Until they finish, its bytes do not count as
-   * durable.
-   */
-  private int dataForces;
-
   BatchWriter(
       ChunkFile file,
       Fsyncs fsyncs,
@@ -215,15 +209,15 @@ final class BatchWriter {
     file.syncDirectory();
     boolean withData = synced && fsyncs.dataUnforced;
     withData |= group.needsData && fsyncs.dataUnforced;
-    Extent extent = watermarks.extent(withData || (synced && dataForces == 0));
+    Extent extent = watermarks.extent(withData || (synced && fsyncs.dataForces == 0));
     group.forcesLeft = withData ? 2 : 1;
     if (withData) {
       fsyncs.dataUnforced = false;
-      dataForces++;
+      fsyncs.dataForces++;
       fsyncs.force(
           file.data(),
           () -> {
-            dataForces--;
+            fsyncs.dataForces--;
             forced(group, extent);
           });
     }

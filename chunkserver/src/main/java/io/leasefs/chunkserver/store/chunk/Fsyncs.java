@@ -30,6 +30,12 @@ final class Fsyncs {
   /** Whether the data file has bytes that the journal cannot redo, and that no fsync will cover. */
   boolean dataUnforced;
 
+  /**
+   * The number of running fsyncs that have cleared {@link #dataUnforced}. Until they finish, the
+   * data file's bytes do not count as durable.
+   */
+  int dataForces;
+
   /** Whether anything was written since the last background flush began. Any thread. */
   volatile boolean dirty;
 

@@ -85,7 +85,7 @@ public final class Overwrites {
     Journal journal = file.journal();
     Applied overwritten = file.overwritten();
     long newest = file.newestOverlay();
-    if (fsyncs.dataUnforced) {
+    if (fsyncs.dataUnforced || fsyncs.dataForces > 0) {
       // dataUnforced stays set, so a synced write still waits for an fsync of its own.
       fsyncs.force(file.data(), () -> name(journal, overwritten, newest));
     } else {
