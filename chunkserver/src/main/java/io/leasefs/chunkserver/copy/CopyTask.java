@@ -225,10 +225,14 @@ final class CopyTask {
 
   private void rangePulled(CopyTarget target, CopyEnd end) {
     if (!end.seal().equals(command.seal())) {
-      throw new LeaseFsException(
-          ErrorCode.STALE_VERSION, "the source of chunk " + command.chunk() + " has another seal");
+      throw sourceHasAnotherSeal();
     }
     pullNext(target);
+  }
+
+  private LeaseFsException sourceHasAnotherSeal() {
+    return new LeaseFsException(
+        ErrorCode.STALE_VERSION, "the source of chunk " + command.chunk() + " has another seal");
   }
 
   private void finishSealed(CopyTarget target, Snapshot state, ChunkSeal seal) throws IOException {
@@ -240,6 +244,11 @@ final class CopyTask {
           "the copy of chunk " + command.chunk() + " does not match its seal " + seal);
     }
     if (command.original().isEmpty()) {
+      // The state comes with the last range. If an earlier range has been overwritten since it was
+      // pulled, the bytes still match the command's seal, but the state describes newer ones.
+      if (state.seal().get().checksum().filter(newest -> newest != seal.checksum()).isPresent()) {
+        throw sourceHasAnotherSeal();
+      }
       finish(target, state);
     } else if (state.seal().get().serial() == seal.serial()) {
       // The results of frames stay with the original, where their writers ask for them.

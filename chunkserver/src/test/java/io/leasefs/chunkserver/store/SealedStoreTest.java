@@ -390,6 +390,34 @@ class SealedStoreTest {
     assertThat(found).containsExactly("0x1 []", "0x3 [0]", "0x4 [2]");
   }
 
+  /** Release 0.5 could store this if a chunk was overwritten while it was being copied. */
+  @Test
+  void contentThatDoesNotMatchItsSealIsCorruptInBothLayouts() throws IOException {
+    put(List.of(withSealOfOtherContent(chunk(1, 70_000))), true);
+    retire(Samples.install(store, withSealOfOtherContent(chunk(2, 300_000)), 1));
+    List<Long> found = new ArrayList<>();
+    Scrubber scrubber =
+        new Scrubber(store, () -> 1 << 20, 1, (_, one) -> found.add(one.chunk().value()));
+
+    while (scrubber.rounds() == 0) {
+      var _ = scrubber.step(0);
+    }
+
+    assertThat(found).containsExactly(1L, 2L);
+    for (long handle : found) {
+      SealedReplica replica = requireNonNull(store.sealed(new ChunkHandle(handle)));
+      assertThatThrownBy(() -> replica.read(0, 10, Long.MAX_VALUE, ByteBuffer::allocate))
+          .hasMessageContaining("is corrupt on this server");
+      assertThatThrownBy(() -> store.activate(replica)).hasMessageContaining("its seal");
+    }
+  }
+
+  private static WholeChunk withSealOfOtherContent(WholeChunk chunk) {
+    ByteBuffer content = chunk.content();
+    ChunkSeal other = new ChunkSeal(1, content.remaining(), Crc32c.of(content) + 1);
+    return WholeChunk.created(chunk.spec(), other, content);
+  }
+
   @Test
   void aMissingDataFileIsNoticedAtStartUp() throws IOException {
     retire(Samples.install(store, chunk(1, 300_000), 1));

@@ -184,9 +184,22 @@ public final class SealedReplica implements ReplicaContent {
                               + entry.pack()
                               + " is corrupt"));
       known = (Checkpoint) JournalCodec.read(state, false);
+      requireMatchesSeal(known.blockCrcs());
       checkpoint = known;
     }
     return known;
+  }
+
+  /**
+   * Release 0.5 could store a copy whose bytes are older than its seal. Each block of such a
+   * replica matches its own checksum, so only this comparison exposes it.
+   */
+  private void requireMatchesSeal(int[] blockCrcs) throws CorruptBlockException {
+    if (blockCrcs.length != BlockTable.blocks(committedLength())
+        || new BlockTable(committedLength(), blockCrcs).contentChecksum() != checksum()) {
+      throw new CorruptBlockException(
+          "the block checksums of chunk " + handle() + " do not match its seal");
+    }
   }
 
   /** Reads from the pack record, and retries at its new position if compaction has moved it. */

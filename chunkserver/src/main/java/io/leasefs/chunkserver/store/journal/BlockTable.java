@@ -10,6 +10,17 @@ import java.util.Arrays;
 public final class BlockTable {
   public static final int BLOCK = 1 << 16;
 
+  /**
+   * What appending a whole block does to a CRC, for each value of each of its four bytes. That
+   * operation is linear, so four lookups replace a multiplication. Reads of sealed replicas need
+   * this, because they compare the whole table with the seal.
+   */
+  private static final int[] SHIFTED = new int[4 * 256];
+
+  static {
+    Arrays.setAll(SHIFTED, i -> Crc32c.combine((i % 256) << (8 * (i / 256)), 0, BLOCK));
+  }
+
   private int[] crcs;
   private long length;
 
@@ -99,10 +110,16 @@ public final class BlockTable {
   /** CRC32C of the whole content. */
   public int contentChecksum() {
     int crc = 0;
-    for (int block = 0; block < blocks(); block++) {
-      crc = Crc32c.combine(crc, crcs[block], lengthOf(block));
+    int whole = (int) (length / BLOCK);
+    for (int block = 0; block < whole; block++) {
+      crc =
+          SHIFTED[crc & 255]
+              ^ SHIFTED[256 + ((crc >>> 8) & 255)]
+              ^ SHIFTED[512 + ((crc >>> 16) & 255)]
+              ^ SHIFTED[768 + (crc >>> 24)]
+              ^ crcs[block];
     }
-    return crc;
+    return whole < blocks() ? Crc32c.combine(crc, crcs[whole], lengthOf(whole)) : crc;
   }
 
   public int[] toArray() {
