@@ -6,6 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies one action to many items without holding up the control loop. As many as fit in a {@link
@@ -21,6 +22,14 @@ public final class Backlog<T> {
   /** Limits {@link #poll} to 10,000 items per second. */
   private static final long POLL_NANOS_PER_ITEM = 100_000;
 
+  /** After a round of {@link #poll} that needed several tasks, it rests this many times as long. */
+  private static final int REST_PER_WORK = 4;
+
+  /** Bounds that rest, because the round may have included a pause of the whole process. */
+  private static final long MAX_REST_NANOS_PER_ITEM = 4_000_000;
+
+  private record Round(long startNanos, int items) {}
+
   private final SequencedSet<T> waiting = new LinkedHashSet<>();
   private final Clock clock;
   private final Executor later;
@@ -29,6 +38,9 @@ public final class Backlog<T> {
   private long sharedUntilNanos = Long.MIN_VALUE;
   private long nextPollNanos = Long.MIN_VALUE;
   private boolean scheduled;
+
+  /** The round of {@link #poll} that has items waiting, if any. */
+  private @Nullable Round round;
 
   public Backlog(Clock clock, Executor later, Consumer<T> action) {
     this.clock = clock;
@@ -47,13 +59,16 @@ public final class Backlog<T> {
 
   /**
    * For items that are checked again and again: adds them unless the last round is too recent. The
-   * more items there are, the less often each is checked.
+   * more items there are, and the slower the machine is, the less often each is checked. Rounds
+   * that followed each other without a rest would keep clients' requests from ever running.
    */
   public void poll(Collection<? extends T> items) {
     long now = clock.nanos();
-    if (now >= nextPollNanos) {
-      nextPollNanos = now + items.size() * POLL_NANOS_PER_ITEM;
+    if (round == null && now >= nextPollNanos) {
+      int count = items.size();
+      nextPollNanos = now + count * POLL_NANOS_PER_ITEM;
       addAll(items);
+      round = waiting.isEmpty() ? null : new Round(now, count);
     }
   }
 
@@ -90,6 +105,20 @@ public final class Backlog<T> {
   private void resume() {
     scheduled = false;
     startSlice();
-    work();
+    try {
+      work();
+    } finally {
+      if (round != null && waiting.isEmpty()) {
+        restAfter(round);
+        round = null;
+      }
+    }
+  }
+
+  private void restAfter(Round ended) {
+    long now = clock.nanos();
+    long rest =
+        Math.min(REST_PER_WORK * (now - ended.startNanos), ended.items * MAX_REST_NANOS_PER_ITEM);
+    nextPollNanos = Math.max(nextPollNanos, now + rest);
   }
 }

@@ -14,12 +14,24 @@ import java.util.function.Consumer;
  * The control loop's two-level task queue. Urgent tasks (heartbeats, renewals, timers, log results)
  * run before all others, so a backlog of requests cannot cost a lease. Thread-safe.
  *
+ * <p>Urgent tasks can keep the loop busy for minutes, for example when a slow machine fails over
+ * thousands of chunks. The other tasks then get a quarter of the time, so that clients do not take
+ * the master for dead.
+ *
  * <p>Requests are bounded here. Other tasks are bounded by their sources: one result per proposal,
  * one slice per background job.
  */
 public final class ControlQueue {
   /** A client has abandoned an attempt that is this old. */
   static final long REQUEST_EXPIRY_NANOS = 5_000_000_000L;
+
+  /** The time is shared once this many urgent tasks have run while others were waiting. */
+  private static final int OVERTAKES_BEFORE_SHARING = 64;
+
+  private static final int URGENT_TIME_PER_OTHER = 3;
+
+  /** An urgent task may have included a pause of the whole process, which is not paid back. */
+  private static final long MAX_OWED_NANOS = 100_000_000;
 
   private final Queue<Runnable> urgent = new ConcurrentLinkedQueue<>();
   private final Queue<Runnable> normal = new ConcurrentLinkedQueue<>();
@@ -28,6 +40,10 @@ public final class ControlQueue {
   private final Clock clock;
   private final int maxRequests;
   private final Consumer<Runnable> runner;
+
+  // Confined to the control loop, and counted since the normal queue was last empty.
+  private int overtakes;
+  private long owedNanos;
 
   /**
    * Two ways into one executor, which runs one task at a time.
@@ -97,8 +113,26 @@ public final class ControlQueue {
   }
 
   private void runNext() {
-    Runnable task = urgent.poll();
-    runner.accept(task != null ? task : normal.remove());
+    if (normal.isEmpty()) {
+      overtakes = 0;
+      owedNanos = 0;
+      runner.accept(urgent.remove());
+    } else if (urgent.isEmpty()) {
+      runner.accept(normal.remove());
+    } else if (overtakes < OVERTAKES_BEFORE_SHARING) {
+      overtakes++;
+      runner.accept(urgent.remove());
+    } else if (owedNanos > 0) {
+      owedNanos -= Math.min(timed(normal.remove()), MAX_OWED_NANOS);
+    } else {
+      owedNanos += Math.min(timed(urgent.remove()) / URGENT_TIME_PER_OTHER, MAX_OWED_NANOS);
+    }
+  }
+
+  private long timed(Runnable task) {
+    long start = clock.nanos();
+    runner.accept(task);
+    return clock.nanos() - start;
   }
 
   private static LeaseFsException overloaded(String reason) {
