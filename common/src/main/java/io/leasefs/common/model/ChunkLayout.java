@@ -14,7 +14,8 @@ import java.util.Optional;
  *     chunk has none, the servers that can reconstruct it.
  * @param seal present once its length is logged
  * @param token the primary's fencing token; 0 if there is none
- * @param recovering whether the replicas are catching up for the next version, at the first attempt
+ * @param recovering whether the replicas are catching up for the next version, at the first
+ *     attempt. Also true for a waiting writer while that version waits its turn behind many others.
  * @param fallbacks servers that can reconstruct a coded chunk if its locations do not answer
  */
 public record ChunkLayout(

@@ -111,7 +111,9 @@ public final class FailureReports {
           failed.member(),
           failed.why());
     }
-    replaceFailed(entry, blame.members);
+    if (!requests.isQueued(entry.handle())) {
+      replaceFailed(entry, blame.members);
+    }
   }
 
   /** The primary reports the first member that its predecessor in the chain does not reach. */

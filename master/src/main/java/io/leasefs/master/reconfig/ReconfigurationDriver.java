@@ -60,6 +60,9 @@ public final class ReconfigurationDriver {
   private final Map<ChunkHandle, Reconfiguration> moving = new TreeMap<>();
   private final Map<ChunkHandle, Waiting> waiting = new HashMap<>();
 
+  /** When each reconfiguration that waits without a deadline began to do so. */
+  private final Map<ChunkHandle, Long> blockedSince = new HashMap<>();
+
   /** Learners too far behind the last recovery source's journal; they must be copied again. */
   private final Map<ChunkHandle, Set<Member>> leftBehind = new HashMap<>();
 
@@ -126,6 +129,7 @@ public final class ReconfigurationDriver {
     }
     if (reconfiguration != null
         && reconfiguration.sealed(server, incarnation, restored.screen(entry, answer))) {
+      slots.advanced();
       step(entry);
       return;
     }
@@ -142,6 +146,7 @@ public final class ReconfigurationDriver {
   public void versionStarted(ServerId server, long incarnation, VersionStarted start) {
     Reconfiguration reconfiguration = moving.get(start.chunk());
     if (reconfiguration != null && reconfiguration.started(server, incarnation, start)) {
+      slots.advanced();
       links.worked(start.chunk(), start.seed(), server);
       ChunkEntry entry = metadata.chunk(start.chunk());
       if (entry != null) {
@@ -198,7 +203,7 @@ public final class ReconfigurationDriver {
           reconfiguration == null
               ? new Reconfiguration(version, Set.of(), now)
               : new Reconfiguration(version, reconfiguration, now));
-      waiting.remove(chunk);
+      setWaiting(chunk, Optional.empty(), now);
       events.record(
           EventKind.CHANGE_BEGUN,
           Optional.empty(),
@@ -300,19 +305,13 @@ public final class ReconfigurationDriver {
     }
     reconfiguration.avoid(links.of(chunk));
     reconfiguration.giveUp(awaited::isGivenUp);
-    Plan plan = reconfiguration.plan(entry, servers, settings(entry), clock.nanos());
+    Settings settings = settings(entry);
+    long now = clock.nanos();
+    Plan plan = reconfiguration.plan(entry, servers, settings, now);
     awaited.set(chunk, reconfiguration.awaitedDead());
     outbox.replace(chunk, Outbox.Slot.RECONFIGURE, plan.commands());
     deadlines.remove(chunk);
-    if (plan.waiting().isPresent()) {
-      Waiting on = plan.waiting().get();
-      waiting.put(chunk, on);
-      if (on.untilNanos() != Long.MAX_VALUE) {
-        deadlines.set(chunk, on.untilNanos());
-      }
-    } else {
-      waiting.remove(chunk);
-    }
+    setWaiting(chunk, plan.waiting(), now);
     if (proposals.isPaused(chunk)) {
       return;
     }
@@ -327,6 +326,16 @@ public final class ReconfigurationDriver {
       if (!(operation instanceof SealChunk seal && restored.adoptShorterSeal(entry, seal.seal()))) {
         proposals.propose(chunk, operation, () -> recovering(operation));
       }
+    }
+  }
+
+  private void setWaiting(ChunkHandle chunk, Optional<Waiting> wait, long now) {
+    wait.ifPresentOrElse(on -> waiting.put(chunk, on), () -> waiting.remove(chunk));
+    if (wait.isPresent() && wait.get().untilNanos() == Long.MAX_VALUE) {
+      blockedSince.putIfAbsent(chunk, now);
+    } else {
+      blockedSince.remove(chunk);
+      wait.ifPresent(on -> deadlines.set(chunk, on.untilNanos()));
     }
   }
 
@@ -405,11 +414,11 @@ public final class ReconfigurationDriver {
     }
   }
 
+  /** Time that working replicas needed to catch up does not count, however slow they were. */
   private void noteUnavailable(ChunkHandle chunk, Waiting on, long now) {
     Reconfiguration reconfiguration = moving.get(chunk);
     if (reconfiguration != null
-        && on.untilNanos() == Long.MAX_VALUE
-        && now - reconfiguration.begunNanos() >= UNAVAILABLE_NANOS
+        && now - blockedSince.getOrDefault(chunk, now) >= UNAVAILABLE_NANOS
         && unavailable.add(chunk)) {
       events.record(
           EventKind.CHUNK_UNAVAILABLE,
@@ -465,6 +474,7 @@ public final class ReconfigurationDriver {
   private void stopTracking(ChunkHandle chunk) {
     moving.remove(chunk);
     waiting.remove(chunk);
+    blockedSince.remove(chunk);
     deadlines.remove(chunk);
     involved.remove(chunk);
     unavailable.remove(chunk);
@@ -491,7 +501,7 @@ public final class ReconfigurationDriver {
    * Whether the chunk has a reconfiguration that waits for neither a missing replica nor a lease's
    * end.
    */
-  private boolean isActive(ChunkHandle chunk) {
+  boolean isActive(ChunkHandle chunk) {
     Reconfiguration reconfiguration = moving.get(chunk);
     Waiting on = waiting.get(chunk);
     return reconfiguration != null

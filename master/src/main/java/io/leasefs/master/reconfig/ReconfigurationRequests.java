@@ -130,6 +130,10 @@ public final class ReconfigurationRequests {
     }
   }
 
+  int count() {
+    return wanted.size();
+  }
+
   boolean isQueued(ChunkHandle chunk) {
     return wanted.containsKey(chunk);
   }
@@ -158,7 +162,7 @@ public final class ReconfigurationRequests {
   }
 
   void beginQueued() {
-    slots.expire(clock.nanos());
+    slots.expire(clock.nanos(), proposals::isInFlight);
     Slice slice = new Slice(clock, SLICE_CHUNKS);
     while (canBegin() && slice.take()) {
       ChunkHandle waiting = slots.pollWaiting();
@@ -220,6 +224,7 @@ public final class ReconfigurationRequests {
     if (entry == null || entry.pending().isEmpty()) {
       return;
     }
+    slots.advanced();
     driver.syncMoving(entry);
     Reconfiguration reconfiguration = driver.moving(chunk).orElse(null);
     if (reconfiguration != null) {

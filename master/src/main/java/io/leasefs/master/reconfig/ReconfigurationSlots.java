@@ -11,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedMap;
 import java.util.SequencedSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,10 +20,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReconfigurationSlots {
   /**
-   * A reconfiguration loses its slots after this time, so that stuck reconfigurations cannot block
-   * the others.
+   * A reconfiguration loses its slots after this time if none of them has advanced for as long, so
+   * that stuck reconfigurations cannot block the others. While they do advance, they are only slow,
+   * and beginning more would make them slower.
    */
-  static final long MAX_HOLD_NANOS = 2_000_000_000L;
+  private static final long STUCK_NANOS = 2_000_000_000L;
+
+  /** A reconfiguration loses its slots after this time even if others advance. */
+  private static final long MAX_HOLD_NANOS = 15_000_000_000L;
 
   private record Held(List<ServerId> servers, long sinceNanos) {}
 
@@ -38,6 +43,9 @@ final class ReconfigurationSlots {
 
   /** Includes every server that has both a free slot and a waiting chunk. */
   private final SequencedSet<ServerId> freed = new LinkedHashSet<>();
+
+  private boolean advancedSinceExpiry;
+  private long advancedNanos = Long.MIN_VALUE;
 
   ReconfigurationSlots(int slotsPerServer) {
     this.slotsPerServer = slotsPerServer;
@@ -70,9 +78,25 @@ final class ReconfigurationSlots {
     }
   }
 
-  /** Frees the slots that have been held for too long. */
-  void expire(long now) {
-    while (!held.isEmpty() && now - held.firstEntry().getValue().sinceNanos() >= MAX_HOLD_NANOS) {
+  /** Records that some reconfiguration has completed a step. */
+  void advanced() {
+    advancedSinceExpiry = true;
+  }
+
+  /**
+   * Frees the slots that have been held for too long.
+   *
+   * @param waitsForLog whether the chunk waits for this master itself, and so is not stuck
+   */
+  void expire(long now, Predicate<ChunkHandle> waitsForLog) {
+    if (advancedSinceExpiry) {
+      advancedSinceExpiry = false;
+      advancedNanos = now;
+    }
+    long limit = advancedNanos > now - STUCK_NANOS ? MAX_HOLD_NANOS : STUCK_NANOS;
+    while (!held.isEmpty()
+        && now - held.firstEntry().getValue().sinceNanos() >= limit
+        && !waitsForLog.test(held.firstEntry().getKey())) {
       release(held.firstEntry().getKey());
     }
   }

@@ -271,6 +271,23 @@ public final class Reconfigurator {
     }
   }
 
+  /**
+   * Whether the chunk's reconfiguration is one of more than the servers can work on at once, and
+   * needs nothing but time: it waits for its turn, or its first attempt is under way.
+   */
+  public boolean waitsInBacklog(ChunkHandle chunk) {
+    if (requests.count() + driver.count() <= ControlSettings.MOVES_PER_SERVER
+        || proposals.isPaused(chunk)) {
+      return false;
+    }
+    ChunkEntry entry = metadata.chunk(chunk);
+    if (entry == null || entry.pending().isEmpty()) {
+      return requests.isQueued(chunk);
+    }
+    return driver.isActive(chunk)
+        && entry.pending().get().version() == entry.active().version() + 1;
+  }
+
   /** Does everything that is due by time. */
   public void tick(long now) {
     if (syncAllAgain) {

@@ -99,7 +99,7 @@ final class LayoutService {
   CompletableFuture<ChunkLayout> chunkLayout(ChunkHandle chunk, long knownVersion, long waitNanos) {
     Optional<Identity> caller = Caller.current();
     if (waitNanos <= 0) {
-      return currentLayout(chunk, caller);
+      return currentLayout(chunk, caller, false);
     }
     long wait = Math.min(waitNanos, MAX_WAIT_NANOS);
     return loop.later(
@@ -121,7 +121,10 @@ final class LayoutService {
                                 || (entry.active().version() > knownVersion
                                     && entry.active().primary().isPresent()),
                         deadline,
-                        usable -> Requests.forward(currentLayout(chunk, caller), answer));
+                        _ -> {
+                          boolean queued = leader.reconfigurator().waitsInBacklog(chunk);
+                          Requests.forward(currentLayout(chunk, caller, queued), answer);
+                        });
               });
         });
   }
@@ -139,9 +142,10 @@ final class LayoutService {
   }
 
   private CompletableFuture<ChunkLayout> currentLayout(
-      ChunkHandle chunk, Optional<Identity> caller) {
+      ChunkHandle chunk, Optional<Identity> caller, boolean queued) {
     return requests.lookUp(
-        view -> layouts.forWaitingWriter(view, find(view, chunk, caller), loop.unreachable()));
+        view ->
+            layouts.forWaitingWriter(view, find(view, chunk, caller), queued, loop.unreachable()));
   }
 
   private static ChunkEntry find(LeaderState leader, ChunkHandle chunk, Optional<Identity> caller) {

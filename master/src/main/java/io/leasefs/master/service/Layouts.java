@@ -64,10 +64,14 @@ public final class Layouts {
   /**
    * Like {@link #byHandle}, for a writer that awaits a new version. A primary that keeps its lease
    * during a change is left out, because it would refuse every frame that is sent again.
+   *
+   * @param queued whether the chunk's change waits behind many others. The writer is then told that
+   *     the chunk is recovering, so that the wait does not count against its timeout.
    */
-  ChunkLayout forWaitingWriter(StateView view, ChunkEntry entry, Set<ServerId> unreachable) {
+  ChunkLayout forWaitingWriter(
+      StateView view, ChunkEntry entry, boolean queued, Set<ServerId> unreachable) {
     ChunkLayout layout = byHandle(view, entry, unreachable);
-    if (layout.seal().isPresent() || entry.pending().isEmpty()) {
+    if (layout.seal().isPresent() || (entry.pending().isEmpty() && !queued)) {
       return layout;
     }
     Configuration active = layout.configuration();
@@ -80,7 +84,7 @@ public final class Layouts {
         layout.locations(),
         layout.seal(),
         0,
-        layout.recovering());
+        layout.recovering() || queued);
   }
 
   /** A chunk at a position that it has or had in a file. One file can hold a chunk twice. */

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.lease.LeaseHistory;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
@@ -92,6 +93,30 @@ class LeaseMoveTest {
     assertThat(world.chunk(chunk).active().version()).isEqualTo(1);
     world.pass(2 * SECOND);
     assertThat(holder()).isEqualTo(next);
+  }
+
+  @Test
+  void chunkIsUnavailableOnlyOnceItHasWaitedASecondForTheLease() {
+    ServerId next = members().getLast();
+    world.server(holder().name()).kill();
+    world.servers.values().forEach(server -> server.answersRecover = false);
+    world.get(move(Optional.of(next)));
+    world.pass(3 * SECOND);
+    world.servers.values().forEach(server -> server.answersRecover = true);
+    while (world.server(next.name()).copy(chunk).accepted == 1) {
+      world.pass(10 * MILLIS);
+    }
+
+    world.pass(800 * MILLIS);
+    assertThat(unavailableEvents()).isZero();
+    world.pass(400 * MILLIS);
+    assertThat(unavailableEvents()).isOne();
+  }
+
+  private long unavailableEvents() {
+    return world.events.stream()
+        .filter(event -> event.kind() == EventKind.CHUNK_UNAVAILABLE)
+        .count();
   }
 
   @Test

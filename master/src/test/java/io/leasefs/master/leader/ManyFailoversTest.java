@@ -34,8 +34,10 @@ class ManyFailoversTest {
   void changesThatAreNotLoggedYetCountTowardsTheLimit() {
     world.log.loseQuorum();
     failServer();
-
     assertThat(begun()).isEqualTo(LIMIT);
+
+    world.pass(3 * SECOND);
+    assertThat(begun()).as("a slow log is no reason to begin more").isEqualTo(LIMIT);
   }
 
   @Test
@@ -60,6 +62,49 @@ class ManyFailoversTest {
     assertThat(begun()).isEqualTo(LIMIT);
     world.pass(2 * SECOND);
     assertThat(begun()).isEqualTo(2 * LIMIT);
+  }
+
+  @Test
+  void changesThatAdvanceSlowlyKeepTheirSlots() {
+    world.server("cs1").answersSeals = false;
+    world.server("cs2").answersSeals = false;
+    world.servers.values().forEach(server -> server.answersRecover = false);
+    failServer();
+
+    world.pass(SECOND);
+    world.server("cs1").answersSeals = true;
+    world.pass(3 * SECOND / 2);
+    world.server("cs2").answersSeals = true;
+    world.pass(3 * SECOND / 2);
+
+    assertThat(begun()).isEqualTo(LIMIT);
+  }
+
+  @Test
+  void writersAreToldThatTheirChunksOnlyWaitTheirTurn() {
+    world.servers.values().forEach(server -> server.answersSeals = false);
+    failServer();
+
+    assertThat(world.chunk(chunks.getFirst()).pending()).isPresent();
+    assertThat(isRecovering(chunks.getFirst())).isTrue();
+    assertThat(world.chunk(chunks.getLast()).pending()).isEmpty();
+    assertThat(isRecovering(chunks.getLast())).isTrue();
+  }
+
+  @Test
+  void writersAreNotToldSoIfTheChangeLacksReplicas() {
+    world.servers.values().forEach(server -> server.answersSeals = false);
+    failServer();
+    world.server("cs2").kill();
+    world.server("cs1").answersSeals = true;
+    world.pass(2 * SECOND);
+
+    assertThat(begun()).isGreaterThan(LIMIT);
+    assertThat(isRecovering(chunks.getFirst())).isFalse();
+  }
+
+  private boolean isRecovering(ChunkHandle chunk) {
+    return world.get(world.client.chunkLayout(chunk, 1, World.MILLIS)).recovering();
   }
 
   private void failServer() {
