@@ -200,7 +200,8 @@ public final class ChunkServer implements ChunkApi {
             edges.clock,
             edges.scheduler,
             forwards,
-            payloads);
+            payloads,
+            new AtomicInteger());
     table = new ReplicaTable(context, volumes, edges.pool);
     PeerService peerService = new PeerService(config.name(), table, forwards, payloads);
     FailureDetector detector = new FailureDetector(edges.detectorTicks, Optional.of(config.name()));

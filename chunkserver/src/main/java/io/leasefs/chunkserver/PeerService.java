@@ -135,6 +135,11 @@ final class PeerService implements PeerInbox {
   }
 
   @Override
+  public int replicas() {
+    return table.all().size();
+  }
+
+  @Override
   public void undeliverable(ServerId peer, ChunkHandle chunk) {
     ReplicaLoop loop = table.loaded(chunk);
     if (loop != null) {

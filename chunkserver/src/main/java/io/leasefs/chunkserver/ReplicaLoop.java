@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +56,7 @@ final class ReplicaLoop {
     void decided(ReplicaAction decision);
   }
 
-  /** The services that all replicas of a server share. */
+  /** The services and counters that all replicas of a server share. */
   record Context(
       ServerId self,
       BiConsumer<ServerId, PeerMessage> peers,
@@ -64,7 +65,8 @@ final class ReplicaLoop {
       Clock clock,
       Scheduler scheduler,
       FlightBudget budget,
-      PayloadReferences payloads) {}
+      PayloadReferences payloads,
+      AtomicInteger stalledReplicas) {}
 
   /** The maximum number of corruption events recorded for one replica. */
   private static final int MAX_CORRUPTION_EVENTS = 64;
@@ -79,6 +81,7 @@ final class ReplicaLoop {
   private final Executor executor;
   private final ChunkStore volume;
   private final PayloadLedger payloads;
+  private final StallTracker stall;
 
   private final Map<Long, Waiting> waiting = new HashMap<>();
 
@@ -136,6 +139,7 @@ final class ReplicaLoop {
     this.storage = storage;
     this.executor = executor;
     this.payloads = new PayloadLedger(context.payloads());
+    this.stall = new StallTracker(context.stalledReplicas());
     if (storage instanceof StoredChunk stored) {
       stored.queue().tell(this::post);
       markActive();
@@ -311,6 +315,7 @@ final class ReplicaLoop {
     }
     List<ReplicaAction.DiskAction> toDisk = new ArrayList<>();
     List<ReplicaAction> actions = core.step(event, now);
+    ReplicaReport before = report;
     report = core.report();
     for (ReplicaAction action : actions) {
       carryOut(action, now, toDisk);
@@ -320,7 +325,7 @@ final class ReplicaLoop {
     }
     submit(toDisk);
     payloads.releaseBelow(core.firstForwardableSerial());
-    rearm(now);
+    rearm(event, !report.equals(before), now);
     submitHeld();
     runAfterDiskTasks();
   }
@@ -442,8 +447,9 @@ final class ReplicaLoop {
    * Sets the timer for the state machine's next deadline, but only ever moves it earlier.
    * Postponing it on every write would wake the timer thread.
    */
-  private void rearm(long now) {
-    long wanted = core.wakeAt();
+  private void rearm(ReplicaEvent handled, boolean changed, long now) {
+    long due = core.wakeAt();
+    long wanted = stall.handled(handled, changed, due, now);
     if (wanted >= wakeAt) {
       return;
     }
@@ -474,6 +480,7 @@ final class ReplicaLoop {
   /** Stops the loop permanently, because the replica was deleted or the server is stopping. */
   void close() {
     closed = true;
+    stall.close();
     Scheduler.Cancellable pending = timer;
     if (pending != null) {
       pending.cancel();

@@ -30,6 +30,7 @@ class PeersTest {
   private final VirtualTime time = new VirtualTime();
   private final List<Object> reported = new ArrayList<>();
   private final List<RecordingStream> open = new ArrayList<>();
+  private int replicas;
 
   private final PeerInbox inbox =
       new PeerInbox() {
@@ -41,6 +42,11 @@ class PeersTest {
         @Override
         public void broken(ServerId peer, String why) {
           reported.add(peer);
+        }
+
+        @Override
+        public int replicas() {
+          return replicas;
         }
 
         @Override
@@ -111,6 +117,39 @@ class PeersTest {
 
     answerResetAndSend(message);
     assertThat(open).isEmpty();
+  }
+
+  @Test
+  void serverWithManyReplicasTriesADeadPeerLessOften() {
+    learn(1, 1);
+    assertThat(refusedConnections(10_000)).isEqualTo(100);
+
+    replicas = 1_100;
+    assertThat(refusedConnections(10_000)).isEqualTo(5);
+  }
+
+  @Test
+  void deadPeerIsTriedSoonOnceTheMasterNamesIt() {
+    replicas = 1_100;
+    learn(1, 1);
+    assertThat(refusedConnections(500)).isEqualTo(2);
+
+    learn(1, 1);
+    assertThat(refusedConnections(10)).isOne();
+  }
+
+  /** Keeps sending to a peer that refuses every connection. */
+  private int refusedConnections(int millis) {
+    int connections = 0;
+    for (int passed = 0; passed < millis; passed += 10) {
+      peers.send(server(1), new PeerMessage.Committed(chunk, 1, 0));
+      if (!open.isEmpty()) {
+        connections++;
+        open.removeFirst().broken.accept("refused");
+      }
+      time.pass(10);
+    }
+    return connections;
   }
 
   private void answerResetAndSend(PeerMessage message) {

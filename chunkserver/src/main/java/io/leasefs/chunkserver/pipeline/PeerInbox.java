@@ -12,6 +12,11 @@ public interface PeerInbox {
   /** Reports that a stream to this peer broke or cannot be opened. Messages may be lost. */
   void broken(ServerId peer, String why);
 
+  /** The number of replicas that {@link #broken} has to tell. */
+  default int replicas() {
+    return 0;
+  }
+
   /** A message about this chunk was dropped, because the peer cannot be reached. */
   void undeliverable(ServerId peer, ChunkHandle chunk);
 }

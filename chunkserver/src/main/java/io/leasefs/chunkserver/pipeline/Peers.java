@@ -70,7 +70,7 @@ public final class Peers {
   private final Map<ServerId, Outbound> outbound = new HashMap<>();
 
   /** When each unreachable peer may be tried again. Guarded by this. */
-  private final Map<ServerId, Long> unreachableUntil = new HashMap<>();
+  private final Map<ServerId, Retry> unreachableUntil = new HashMap<>();
 
   /** The peers for which a broken stream has been logged. */
   private final Set<ServerId> silent = new HashSet<>();
@@ -110,6 +110,16 @@ public final class Peers {
   }
 
   private record KnownAddress(ServerAddress address, boolean fromMaster) {}
+
+  /**
+   * When to connect again. Every failed attempt is reported to all replicas, so a server with many
+   * waits longer for a peer that keeps failing, unless the master has named that peer since.
+   */
+  private record Retry(long ifNamedNanos, long otherwiseNanos) {
+    boolean isDue(KnownAddress peer, long now) {
+      return now - (peer.fromMaster ? ifNamedNanos : otherwiseNanos) >= 0;
+    }
+  }
 
   /** Records server addresses received from the master. */
   public void learn(Map<ServerId, ServerAddress> listening) {
@@ -198,13 +208,13 @@ public final class Peers {
         stream.used = true;
         return stream;
       }
-      ServerAddress address = addressOf(to);
-      Long until = unreachableUntil.get(to);
-      if (closed || address == null || (until != null && clock.nanos() - until < 0)) {
+      KnownAddress known = directory.get(to);
+      Retry retry = unreachableUntil.get(to);
+      if (closed || known == null || (retry != null && !retry.isDue(known, clock.nanos()))) {
         return null;
       }
       replaced = stream;
-      stream = new Outbound(to, address);
+      stream = new Outbound(to, known.address);
       outbound.put(to, stream);
     }
     if (replaced != null) {
@@ -274,8 +284,10 @@ public final class Peers {
       if (!outbound.remove(stream.to, stream)) {
         return;
       }
-      unreachableUntil.put(stream.to, clock.nanos() + retryNanos);
       again = !silent.add(stream.to) && stream.lastAnswer == null;
+      long now = clock.nanos();
+      long pause = Math.max(retryNanos, again ? RetryPace.pauseNanos(inbox.replicas()) : 0);
+      unreachableUntil.put(stream.to, new Retry(now + retryNanos, now + pause));
       directory.computeIfPresent(
           stream.to, (server, found) -> new KnownAddress(found.address, false));
     }
