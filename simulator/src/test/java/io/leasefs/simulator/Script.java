@@ -358,6 +358,11 @@ final class Script implements AutoCloseable {
     return writer;
   }
 
+  /** A writer of another file in the same client process. */
+  Writer alsoWriting(Writer first, FilePath path) {
+    return opened(new Writer(first, path));
+  }
+
   /** Another process with the identity of one that has ended, which does the same as that did. */
   Writer sameAgain(Writer before) {
     Writer again =
@@ -425,6 +430,14 @@ final class Script implements AutoCloseable {
                   WriteLimits.DEFAULT.silentNanos(),
                   swarm.writesOn(),
                   writeTimeoutNanos));
+    }
+
+    private Writer(Writer other, FilePath path) {
+      this.path = path;
+      token = 0;
+      identity = other.identity;
+      process = other.process;
+      files = other.files;
     }
 
     private void open() {

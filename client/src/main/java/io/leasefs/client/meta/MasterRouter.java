@@ -22,6 +22,8 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,9 @@ public final class MasterRouter {
    */
   private static final int SHORT_BACK_OFFS = 4;
 
+  /** With this many requests under way, they may be waiting for each other at the master. */
+  private static final int MANY_REQUESTS = RequestIds.WINDOW;
+
   private static final int MAX_SPARE_IDS = 1024;
 
   private static final Set<ErrorCode> NO_REPLY =
@@ -65,6 +70,7 @@ public final class MasterRouter {
   private final long timeoutNanos;
   private final RequestIds ids;
   private final BlockingQueue<RequestIds> spareIds = new LinkedBlockingQueue<>(MAX_SPARE_IDS);
+  private final AtomicInteger underWay = new AtomicInteger();
   private volatile ServerAddress current;
   private volatile boolean closed;
   private volatile boolean everAnswered;
@@ -205,7 +211,35 @@ public final class MasterRouter {
    */
   public <T> CompletableFuture<T> ask(
       String what, long waitNanos, Function<MasterApi, CompletableFuture<T>> question) {
-    return start(what, waitNanos, a -> question.apply(edges.network().master(a)));
+    return ask(what, waitNanos, new QueueTime(), question);
+  }
+
+  /** Like {@link #ask}, and measures how long the request is queued at the master. */
+  public <T> CompletableFuture<T> ask(
+      String what,
+      long waitNanos,
+      QueueTime queueTime,
+      Function<MasterApi, CompletableFuture<T>> question) {
+    Request<T> request =
+        new Request<>(
+            what, waitNanos, a -> question.apply(edges.network().master(a)), Set.of(), queueTime);
+    request.next();
+    return request.result;
+  }
+
+  /** Whether this client has so many requests under way that it should send no needless ones. */
+  public boolean hasManyRequests() {
+    return underWay.get() >= MANY_REQUESTS;
+  }
+
+  /**
+   * Returns how long to wait between two checks of a stalled chunk. If a thousand writers each
+   * checked every second, the master would have no time for the failovers that they wait for. The
+   * interval therefore grows with the number of requests under way, up to a quarter of the timeout.
+   */
+  public long pollNanos(long usualNanos) {
+    long stretched = usualNanos * (underWay.get() / MANY_REQUESTS);
+    return Math.max(usualNanos, Math.min(stretched, timeoutNanos / 4));
   }
 
   /** Asks each listed master but the presumed leader once, and returns the timely answers. */
@@ -250,7 +284,15 @@ public final class MasterRouter {
   /** Sends an administrative request that is safe to repeat. */
   public <T> CompletableFuture<T> askAdmin(
       String what, long waitNanos, Function<AdminApi, CompletableFuture<T>> question) {
-    return start(what, waitNanos, a -> question.apply(edges.network().admin(a)));
+    Request<T> request =
+        new Request<>(
+            what,
+            waitNanos,
+            a -> question.apply(edges.network().admin(a)),
+            Set.of(),
+            new QueueTime());
+    request.next();
+    return request.result;
   }
 
   /** Removes something without a request id, so NOT_FOUND may be due to an earlier attempt. */
@@ -261,7 +303,8 @@ public final class MasterRouter {
             what,
             0,
             a -> removal.apply(edges.network().admin(a)),
-            Set.of(ErrorCode.BUSY, ErrorCode.NOT_FOUND));
+            Set.of(ErrorCode.BUSY, ErrorCode.NOT_FOUND),
+            new QueueTime());
     request.next();
     return request.result;
   }
@@ -345,7 +388,11 @@ public final class MasterRouter {
     // An overloaded master answers BUSY without looking for the result of an earlier attempt.
     Request<T> request =
         new Request<>(
-            what, 0, a -> change.apply(edges.network().master(a), id), Set.of(ErrorCode.BUSY));
+            what,
+            0,
+            a -> change.apply(edges.network().master(a), id),
+            Set.of(ErrorCode.BUSY),
+            queueTime);
     Futures.onDone(
         request.result,
         answer -> {
@@ -418,13 +465,6 @@ public final class MasterRouter {
     closed = true;
   }
 
-  private <T> CompletableFuture<T> start(
-      String what, long waitNanos, Function<ServerAddress, CompletableFuture<T>> attempt) {
-    Request<T> request = new Request<>(what, waitNanos, attempt, Set.of());
-    request.next();
-    return request.result;
-  }
-
   /**
    * One request and its attempts. Only the latest attempt can fail it, but any can answer it, so
    * that a slow master's work is not wasted.
@@ -432,8 +472,10 @@ public final class MasterRouter {
   private final class Request<T> {
     private final String what;
     private final long waitNanos;
+    private final QueueTime queueTime;
     private final Function<ServerAddress, CompletableFuture<T>> attempt;
     private final CompletableFuture<T> result = new CompletableFuture<>();
+    private final AtomicBoolean left = new AtomicBoolean();
     private final long begun = edges.clock().nanos();
     private long deadline;
     private long attemptBegun;
@@ -468,31 +510,57 @@ public final class MasterRouter {
         String what,
         long waitNanos,
         Function<ServerAddress, CompletableFuture<T>> attempt,
-        Set<ErrorCode> inconclusive) {
+        Set<ErrorCode> inconclusive,
+        QueueTime queueTime) {
+      this.queueTime = queueTime;
       this.inconclusive = inconclusive;
       this.what = what;
       this.waitNanos = waitNanos;
       this.attempt = attempt;
       this.deadline = begun + waitNanos + timeoutNanos;
+      underWay.incrementAndGet();
+      queueTime.entered(begun + waitNanos, () -> hasManyRequests() ? heardNanos : Long.MIN_VALUE);
+    }
+
+    private void succeed(T value) {
+      leave();
+      result.complete(value);
+    }
+
+    private void end(LeaseFsException failure) {
+      leave();
+      result.completeExceptionally(failure);
+    }
+
+    /** Precedes the result, whose callbacks may use {@link #queueTime} for another request. */
+    private void leave() {
+      if (!left.getAndSet(true)) {
+        queueTime.left();
+        underWay.decrementAndGet();
+      }
     }
 
     void next() {
       if (result.isDone()) {
+        leave(); // The caller may have cancelled it.
         return;
       }
       if (isClosed()) {
-        result.completeExceptionally(closedFailure());
+        end(closedFailure());
         return;
       }
       ServerAddress asked = target;
       attemptBegun = edges.clock().nanos();
-      long left = deadline - attemptBegun;
+      long remaining = deadline - attemptBegun;
       CompletableFuture<T> answer;
       try {
         answer = attempt.apply(asked);
       } catch (LeaseFsException refused) {
         failed(asked, refused);
         return;
+      } catch (RuntimeException bug) {
+        leave();
+        throw bug;
       }
       if (!everAnswered && failures == 0) {
         // The first call starts this process's network stack, which is slow on a loaded machine.
@@ -500,23 +568,15 @@ public final class MasterRouter {
       }
       if (answer.isDone() && !answer.isCompletedExceptionally()) {
         answeredBy(asked);
-        result.complete(answer.join());
+        succeed(answer.join());
         return;
       }
       CompletableFuture<T> bounded = new CompletableFuture<>();
       // A paused master accepts connections, so the others are tried early in the first round.
       boolean brief = waitNanos > 0 || (masters.size() > 1 && failures < masters.size());
-      long patience = Math.max(1, Math.min(left, brief ? waitNanos + LATE_NANOS : ATTEMPT_NANOS));
-      Scheduler.Cancellable timer =
-          edges
-              .scheduler()
-              .after(
-                  patience,
-                  () ->
-                      bounded.completeExceptionally(
-                          new LeaseFsException(
-                              ErrorCode.TIMED_OUT,
-                              "no answer within " + patience / 1_000_000 + " ms")));
+      long patience =
+          Math.max(1, Math.min(remaining, brief ? waitNanos + LATE_NANOS : ATTEMPT_NANOS));
+      Scheduler.Cancellable timer = limit(bounded, asked, 0, patience);
       Futures.onDone(
           answer,
           value -> {
@@ -530,7 +590,7 @@ public final class MasterRouter {
           value -> {
             timer.cancel();
             answeredBy(asked);
-            result.complete(value);
+            succeed(value);
           },
           failure -> {
             timer.cancel();
@@ -538,21 +598,54 @@ public final class MasterRouter {
           });
     }
 
+    /** Fails the attempt after a further wait, unless it is then still queued at the master. */
+    private Scheduler.Cancellable limit(
+        CompletableFuture<T> answer, ServerAddress asked, long waitedNanos, long moreNanos) {
+      long total = waitedNanos + moreNanos;
+      Runnable expired =
+          () -> {
+            if (!answer.isDone() && isQueuedAt(asked, total)) {
+              limit(answer, asked, total, LATE_NANOS);
+            } else {
+              answer.completeExceptionally(
+                  new LeaseFsException(
+                      ErrorCode.TIMED_OUT, "no answer within " + total / 1_000_000 + " ms"));
+            }
+          };
+      return edges.scheduler().after(moreNanos, expired);
+    }
+
+    /**
+     * Whether this is one of many requests that wait at a master which still answers, or which is
+     * the only one. Sending it again would then only make the queue longer. It is still sent again
+     * after half the timeout, in case it was lost.
+     */
+    private boolean isQueuedAt(ServerAddress asked, long waitedNanos) {
+      if (!hasManyRequests() || !asked.equals(current) || isClosed()) {
+        return false;
+      }
+      long now = edges.clock().nanos();
+      return (masters.size() == 1 || heardNanos > now - LATE_NANOS)
+          && waitedNanos - waitNanos + LATE_NANOS <= timeoutNanos / 2
+          && now + LATE_NANOS <= deadline;
+    }
+
     private void answeredLate(ServerAddress asked, T value) {
       if (!result.isDone() && !isClosed()) {
         answeredBy(asked);
-        result.complete(value);
+        succeed(value);
       }
     }
 
     private void failed(ServerAddress asked, LeaseFsException failure) {
       if (result.isDone()) {
+        leave();
         return;
       }
       failures++;
       inDoubt |= !inconclusive.isEmpty() && NO_REPLY.contains(failure.code());
       if (isClosed()) {
-        result.completeExceptionally(closedFailure());
+        end(closedFailure());
         return;
       }
       if (failure.code() == ErrorCode.UNREACHABLE
@@ -561,13 +654,16 @@ public final class MasterRouter {
         tlsFailures++;
         // A client that has worked before keeps trying, because a certificate may be renewed.
         if (!everAnswered && noLeader == null && tlsFailures >= masters.size()) {
-          result.completeExceptionally(tls.saying(asked + ": " + tls.getMessage()));
+          end(tls.saying(asked + ": " + tls.getMessage()));
           return;
         }
       }
       boolean elsewhere = failure.code().reaction() == ErrorCode.Reaction.RETRY;
       if (!elsewhere || isWaitingAtLeader(failure)) {
         heardNanos = edges.clock().nanos();
+        if (failure.code() != ErrorCode.BUSY) {
+          queueTime.left(); // The master has looked at the request, so it no longer waits its turn.
+        }
       }
       if (failure.reason() == ErrorReason.WAITING_FOR_DELEGATION
           || failure.reason() == ErrorReason.WAITING_FOR_COPY) {
@@ -629,8 +725,7 @@ public final class MasterRouter {
     }
 
     private void fail(LeaseFsException failure) {
-      result.completeExceptionally(
-          inDoubt && inconclusive.contains(failure.code()) ? outcomeUnknown(failure) : failure);
+      end(inDoubt && inconclusive.contains(failure.code()) ? outcomeUnknown(failure) : failure);
     }
 
     private LeaseFsException outcomeUnknown(LeaseFsException failure) {

@@ -4,16 +4,19 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures how long a change waits inside the client before it is sent. A client has only {@value
- * RequestIds#WINDOW} changes under way, so one with many threads can queue more than a master
- * answers within a timeout. An operation that has a timeout of its own uses this class to leave
- * that wait out of it.
+ * Measures how long a request waits behind the other requests of its client. A client with many
+ * threads can queue more than a master answers within a timeout. An operation that has a timeout of
+ * its own uses this class to leave that wait out of it.
  *
- * <p>The wait is measured only up to the master's latest answer to one of the client's changes, so
- * the timeout still runs when the master is silent. Measures one change at a time. Thread-safe.
+ * <p>There are two queues. A change first waits inside the client, which has only {@value
+ * RequestIds#WINDOW} changes under way. Any request may then wait at the master, which is measured
+ * only if the client has many requests there.
+ *
+ * <p>A wait is measured only up to the master's latest answer to the client, so the timeout still
+ * runs when the master is silent. Measures one request at a time. Thread-safe.
  */
 public final class QueueTime {
-  /** Tells when the master last answered; null while no change waits. */
+  /** Tells when the master last answered; null while no request waits. */
   private @Nullable LongSupplier lastAnswer;
 
   private long measuredUntil;

@@ -357,6 +357,61 @@ class MasterRouterTest {
     assertThat(changes.get(changes.size() - 1)).isCompleted();
   }
 
+  private void statsWithSilentMasters(int count) {
+    first.silent = true;
+    second.silent = true;
+    for (int i = 0; i < count; i++) {
+      Futures.ignore(stat());
+    }
+  }
+
+  private void answerOtherRequestsFor(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      assertThat(router.ask("greet", master -> master.greet(router.client()))).isCompleted();
+      time.pass(SECOND);
+    }
+  }
+
+  @Test
+  void manyRequestsAreNotSentAgainUntilHalfTheTimeoutWhileTheMasterAnswersOthers() {
+    statsWithSilentMasters(200);
+    answerOtherRequestsFor(4);
+    assertThat(asked).hasSize(200);
+
+    answerOtherRequestsFor(1);
+    assertThat(asked).hasSize(400);
+  }
+
+  @Test
+  void manyRequestsLeaveAMasterThatAnswersNothing() {
+    statsWithSilentMasters(200);
+    time.pass(2 * SECOND);
+
+    assertThat(Collections.frequency(asked, "m2")).isEqualTo(200);
+  }
+
+  @Test
+  void pollsSlowDownOnlyWhileManyRequestsAreUnderWay() {
+    statsWithSilentMasters(640);
+    assertThat(router.pollNanos(SECOND / 10)).isEqualTo(SECOND);
+    assertThat(router.pollNanos(SECOND)).isEqualTo(10 * SECOND / 4);
+
+    for (int i = 0; i < RequestIds.WINDOW; i++) {
+      stat().cancel(false);
+      assertThatThrownBy(
+              () ->
+                  router.ask(
+                      "bug",
+                      master -> {
+                        throw new IllegalStateException();
+                      }))
+          .isInstanceOf(IllegalStateException.class);
+    }
+    time.pass(11 * SECOND);
+    assertThat(router.hasManyRequests()).isFalse();
+    assertThat(router.pollNanos(SECOND)).isEqualTo(SECOND);
+  }
+
   @Test
   void closingFailsEveryChangeOfALongQueue() {
     var changes = mkdirsWithSilentMasters(20_000);

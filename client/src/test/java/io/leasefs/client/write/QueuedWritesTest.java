@@ -80,6 +80,7 @@ class QueuedWritesTest {
   private boolean sessionEnded;
   private boolean withoutServers;
   private int failingStores;
+  private long addsChunksFrom;
   private AsyncAppender appender;
 
   @BeforeEach
@@ -159,6 +160,31 @@ class QueuedWritesTest {
     assertThat(failureOf(write)).isEqualTo(ErrorCode.TOO_FEW_SERVERS);
   }
 
+  @Test
+  void theRequestForAChunkOutlastsTheTimeoutAmongManyAtAMasterThatAnswersOthers() {
+    addsChunksFrom = time.nanos() + 3 * TIMEOUT / 2;
+    keepRequestsUnderWay(100);
+    assertSucceedsAfterTheTimeout(append());
+  }
+
+  @Test
+  void manyRequestsDoNotProlongAWriteThatIsRefused() {
+    withoutServers = true;
+    keepRequestsUnderWay(100);
+    var write = append();
+    time.pass(TIMEOUT + SECOND);
+    assertThat(failureOf(write)).isEqualTo(ErrorCode.TOO_FEW_SERVERS);
+  }
+
+  private void keepRequestsUnderWay(int count) {
+    for (int i = 0; i < count; i++) {
+      Futures.onDone(
+          router.ask("slow", master -> after(SECOND, STATUS)),
+          status -> keepRequestsUnderWay(1),
+          failure -> {});
+    }
+  }
+
   private void queue(int changes) {
     for (int i = 0; i < changes; i++) {
       Futures.ignore(
@@ -229,6 +255,9 @@ class QueuedWritesTest {
     public CompletableFuture<AddedChunk> addChunk(
         RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
       var chunk = Layouts.chunk(0, 0, 1 << 20, 1, 1, List.of(1), Optional.empty());
+      if (time.nanos() < addsChunksFrom) {
+        return new CompletableFuture<>();
+      }
       return withoutServers
           ? refusal(ErrorCode.TOO_FEW_SERVERS)
           : after(MILLI, new AddedChunk(chunk, Optional.empty()));

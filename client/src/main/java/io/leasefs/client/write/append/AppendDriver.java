@@ -53,6 +53,9 @@ final class AppendDriver implements ChunkWrites.Listener {
   /** For the changes that writes wait for, of which the core requests one at a time. */
   private final QueueTime queueTime = new QueueTime();
 
+  /** The same for requests for the layout, which can be under way at the same time as a change. */
+  private final QueueTime pollQueueTime = new QueueTime();
+
   // Confined to the mailbox.
   private long token;
   private long floor;
@@ -60,6 +63,9 @@ final class AppendDriver implements ChunkWrites.Listener {
   private long timerAt = WriteCore.NEVER;
   private boolean closed;
   private boolean fenced;
+
+  /** Whether a request for the chunk's layout is under way. Confined to the mailbox. */
+  private boolean polling;
 
   /** The numbers of the openings that share this object. Guarded by the owner. */
   final TreeSet<Long> openings = new TreeSet<>();
@@ -246,10 +252,14 @@ final class AppendDriver implements ChunkWrites.Listener {
     timer = null;
     timerAt = WriteCore.NEVER;
     if (!closed) {
-      core.queuedInClient(queueTime.takeNanos());
+      excuseQueueTime();
       long now = now();
       carryOut(now >= core.wakeAt() ? core.tick(now) : List.of());
     }
+  }
+
+  private void excuseQueueTime() {
+    core.queuedInClient(Math.max(queueTime.takeNanos(), pollQueueTime.takeNanos()));
   }
 
   // ChunkWrites.Listener
@@ -299,15 +309,26 @@ final class AppendDriver implements ChunkWrites.Listener {
   }
 
   private void fetchLayout(WriteAction.FetchLayout<?> action) {
+    long wait = router.pollNanos(action.waitNanos());
+    polling = true;
     Futures.onDone(
         confirmed(
             router.ask(
                 path() + ": layout of chunk " + action.chunk(),
-                action.waitNanos(),
-                master ->
-                    master.chunkLayout(action.chunk(), action.knownVersion(), action.waitNanos()))),
-        layout -> mailbox.execute(() -> carryOut(core.layoutArrived(layout, now()))),
-        failure -> mailbox.execute(() -> carryOut(core.layoutFailed(failure, now()))));
+                wait,
+                pollQueueTime,
+                master -> master.chunkLayout(action.chunk(), action.knownVersion(), wait))),
+        layout -> afterPoll(() -> carryOut(core.layoutArrived(layout, now()))),
+        failure -> afterPoll(() -> carryOut(core.layoutFailed(failure, now()))));
+  }
+
+  private void afterPoll(Runnable handler) {
+    mailbox.execute(
+        () -> {
+          polling = false;
+          excuseQueueTime();
+          handler.run();
+        });
   }
 
   private void addChunk(WriteAction.AddChunk<?> action) {
@@ -332,7 +353,7 @@ final class AppendDriver implements ChunkWrites.Listener {
   private void afterChange(Runnable handler) {
     mailbox.execute(
         () -> {
-          core.queuedInClient(queueTime.takeNanos());
+          excuseQueueTime();
           handler.run();
         });
   }
@@ -365,6 +386,10 @@ final class AppendDriver implements ChunkWrites.Listener {
   }
 
   private void reportSilent(WriteAction.ReportSilent<?> action) {
+    // The master remembers a report, so a busy client repeats it no more often than it polls.
+    if (!action.connectionReset() && polling && router.hasManyRequests()) {
+      return;
+    }
     Futures.ignore(
         router.ask(
             path() + ": report of a silent primary",

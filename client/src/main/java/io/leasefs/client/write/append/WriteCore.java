@@ -408,7 +408,7 @@ public final class WriteCore<T> {
     return finish(now);
   }
 
-  /** A request to the master has waited this long behind the client's other changes. */
+  /** A request to the master has waited this long behind the client's other requests. */
   void queuedInClient(long nanos) {
     timers.deadline.queuedInClient(nanos);
   }

@@ -129,7 +129,9 @@ final class WriteAttempt implements ChunkWrites.Listener {
     timer =
         edges
             .scheduler()
-            .after(WriteLimits.DEFAULT.silentNanos(), () -> inRound(round, this::check));
+            .after(
+                router.pollNanos(WriteLimits.DEFAULT.silentNanos()),
+                () -> inRound(round, this::check));
   }
 
   private void inRound(int round, Runnable task) {
@@ -228,7 +230,8 @@ final class WriteAttempt implements ChunkWrites.Listener {
     long known = version;
     // Other refusals can follow the ordering of the frame, so they prove nothing.
     boolean rejected = refusal.equals(Optional.of(ErrorCode.NOT_FOUND));
-    long wait = RetryPolicy.DEFAULT.pauseNanos(++rounds, edges.random().nextLong());
+    long wait =
+        router.pollNanos(RetryPolicy.DEFAULT.pauseNanos(++rounds, edges.random().nextLong()));
     Futures.onDone(
         router.ask(
             "layout of chunk " + frame.chunk(),
