@@ -32,6 +32,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
@@ -59,6 +60,8 @@ class QueuedWritesTest {
   private static final long TIMEOUT = WriteLimits.DEFAULT.timeoutNanos();
   private static final SessionId SESSION = new SessionId(1);
   private static final FileStatus STATUS = Layouts.status(0, 1, 0);
+  private static final ChunkLayout CHUNK =
+      Layouts.chunk(0, 0, 1 << 20, 1, 1, List.of(1), Optional.empty());
 
   /** The client sends 64 at a time, and each takes a second, so they outlast the timeout. */
   private static final int MANY = 3_000;
@@ -81,6 +84,9 @@ class QueuedWritesTest {
   private boolean withoutServers;
   private int failingStores;
   private long addsChunksFrom;
+  private boolean primarySilent;
+  private long reportNanos = MILLI;
+  private int reports;
   private AsyncAppender appender;
 
   @BeforeEach
@@ -176,6 +182,23 @@ class QueuedWritesTest {
     assertThat(failureOf(write)).isEqualTo(ErrorCode.TOO_FEW_SERVERS);
   }
 
+  @Test
+  void aSilentPrimaryIsReportedEverySecond() {
+    primarySilent = true;
+    Futures.ignore(append());
+    time.pass(20 * SECOND + SECOND / 2);
+    assertThat(reports).isEqualTo(20);
+  }
+
+  @Test
+  void aSlowMasterGetsTheNextReportOnlyAfterItHasAnsweredTheLast() {
+    primarySilent = true;
+    reportNanos = 3 * SECOND + SECOND / 2;
+    Futures.ignore(append());
+    time.pass(20 * SECOND + SECOND / 2);
+    assertThat(reports).isEqualTo(5);
+  }
+
   private void keepRequestsUnderWay(int count) {
     for (int i = 0; i < count; i++) {
       Futures.onDone(
@@ -254,13 +277,25 @@ class QueuedWritesTest {
     @Override
     public CompletableFuture<AddedChunk> addChunk(
         RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
-      var chunk = Layouts.chunk(0, 0, 1 << 20, 1, 1, List.of(1), Optional.empty());
       if (time.nanos() < addsChunksFrom) {
         return new CompletableFuture<>();
       }
       return withoutServers
           ? refusal(ErrorCode.TOO_FEW_SERVERS)
-          : after(MILLI, new AddedChunk(chunk, Optional.empty()));
+          : after(MILLI, new AddedChunk(CHUNK, Optional.empty()));
+    }
+
+    @Override
+    public CompletableFuture<ChunkLayout> chunkLayout(
+        ChunkHandle chunk, long knownVersion, long waitNanos) {
+      return after(waitNanos, CHUNK);
+    }
+
+    @Override
+    public CompletableFuture<Void> reportSilent(
+        ChunkHandle chunk, long version, boolean connectionReset) {
+      reports++;
+      return after(reportNanos, null);
     }
 
     @Override
@@ -307,6 +342,9 @@ class QueuedWritesTest {
 
     @Override
     public void send(Frame frame) {
+      if (primarySilent) {
+        return;
+      }
       var applied = new FrameAnswer.Applied(0, frame.version(), 1, Optional.empty());
       var answer =
           new NamedAnswer(frame.chunk(), frame.session().value(), frame.sequence(), applied);

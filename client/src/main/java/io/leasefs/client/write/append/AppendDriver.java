@@ -25,8 +25,10 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.SessionId;
 import java.nio.ByteBuffer;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -66,6 +68,12 @@ final class AppendDriver implements ChunkWrites.Listener {
 
   /** Whether a request for the chunk's layout is under way. Confined to the mailbox. */
   private boolean polling;
+
+  /**
+   * The reports that the master has not answered yet. The core repeats a report every second, and
+   * sending each would flood a master just when it is slow. Confined to the mailbox.
+   */
+  private final Set<WriteAction.ReportSilent<?>> reports = new HashSet<>();
 
   /** The numbers of the openings that share this object. Guarded by the owner. */
   final TreeSet<Long> openings = new TreeSet<>();
@@ -390,11 +398,17 @@ final class AppendDriver implements ChunkWrites.Listener {
     if (!action.connectionReset() && polling && router.hasManyRequests()) {
       return;
     }
-    Futures.ignore(
+    if (!reports.add(action)) {
+      return;
+    }
+    Runnable ended = () -> mailbox.execute(() -> reports.remove(action));
+    Futures.onDone(
         router.ask(
             path() + ": report of a silent primary",
             master ->
-                master.reportSilent(action.chunk(), action.version(), action.connectionReset())));
+                master.reportSilent(action.chunk(), action.version(), action.connectionReset())),
+        done -> ended.run(),
+        failure -> ended.run());
   }
 
   private void reopen() {
