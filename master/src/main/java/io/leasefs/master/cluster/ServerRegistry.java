@@ -50,6 +50,7 @@ public final class ServerRegistry {
     private long disconnectedNanos;
     private boolean connected;
     private boolean everConnected;
+    private boolean leftSlowMaster;
     private Optional<Long> stoppedMillis = Optional.empty();
     private boolean reportedInFull;
     private List<DiskReport> disks = List.of();
@@ -139,6 +140,11 @@ public final class ServerRegistry {
     /** Whether its heartbeat stream was open and has since been reset or closed. */
     boolean streamLost() {
       return everConnected && !connected;
+    }
+
+    /** Whether the end of its heartbeat stream suggests that its process has ended. */
+    boolean seemsCrashed() {
+      return streamLost() && !leftSlowMaster;
     }
 
     /** Event fields for a silent server: the time since its last heartbeat and since it failed. */
@@ -443,12 +449,18 @@ public final class ServerRegistry {
     }
   }
 
-  /** Records that the server's heartbeat stream ended. */
-  public void disconnected(ServerId id, long now) {
+  /**
+   * Records that the server's heartbeat stream ended.
+   *
+   * @param masterWasSlow whether this master has just been paused. A working server closes a stream
+   *     on which it gets no answer, and opens another.
+   */
+  public void disconnected(ServerId id, boolean masterWasSlow, long now) {
     Server server = servers.get(id);
     if (server != null) {
       server.connected = false;
       server.disconnectedNanos = now;
+      server.leftSlowMaster = masterWasSlow && server.stoppedMillis.isEmpty();
       changed(id);
     }
   }

@@ -304,7 +304,7 @@ public final class ServerStatus {
     }
     boolean overdue =
         now - server.lastContactNanos() >= sources.allowedSilenceNanos.applyAsLong(now);
-    return overdue || server.streamLost() ? Health.SILENT : Health.LIVE;
+    return overdue || server.seemsCrashed() ? Health.SILENT : Health.LIVE;
   }
 
   private Service service() {

@@ -171,7 +171,7 @@ public final class HeartbeatService {
     stream.broken.accept("closed");
     ServerId server = stream.server;
     if (server != null && streams.remove(server, stream)) {
-      registry.disconnected(server, clock.nanos());
+      servers.disconnected(server);
       if (term.serving()) {
         reconfigurator.driver().serverChanged(server);
       }

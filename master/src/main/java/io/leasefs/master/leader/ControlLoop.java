@@ -242,7 +242,8 @@ public final class ControlLoop {
 
   private void run(Runnable task) {
     if (leadership.serving()) {
-      leader.pauses().running(clock.nanos());
+      long now = clock.nanos();
+      leader.pauses().running(now, timer == null ? 0 : now - timerNanos);
     }
     flushed = false;
     try {

@@ -8,6 +8,8 @@ import org.slf4j.LoggerFactory;
  * Detects pauses of the master itself (SIGSTOP, garbage collection, swapping). Silence during a
  * pause says nothing about other processes, so they get a grace period to be heard again. Delaying
  * an expiry on the granting side is always safe.
+ *
+ * <p>A master that runs, but so slowly that heartbeats wait in its queue, counts as paused too.
  */
 public final class PauseDetector {
   private static final Logger logger = LoggerFactory.getLogger(PauseDetector.class);
@@ -23,12 +25,23 @@ public final class PauseDetector {
     this.graceEndNanos = now;
   }
 
-  /** Called before every task; a leader runs at least two per heartbeat interval. */
-  public void running(long now) {
+  /**
+   * Called before every task; a leader runs at least two per heartbeat interval.
+   *
+   * @param lagNanos how long the periodic tick has been overdue. It shares a queue with heartbeats.
+   */
+  public void running(long now, long lagNanos) {
     long gap = now - lastRunNanos;
     if (gap > terms.heartbeatNanos()) {
       logger.warn("the master was paused millis={}", gap / 1_000_000);
       pausedNanos = gap + (lastRunNanos < graceEndNanos ? pausedNanos : 0);
+      graceEndNanos = now + terms.evidenceNanos();
+    } else if (lagNanos > terms.heartbeatNanos()) {
+      if (now >= graceEndNanos) {
+        logger.warn("the master is slow to handle heartbeats millis={}", lagNanos / 1_000_000);
+        pausedNanos = 0;
+      }
+      pausedNanos = Math.max(pausedNanos, lagNanos);
       graceEndNanos = now + terms.evidenceNanos();
     }
     lastRunNanos = now;

@@ -71,6 +71,7 @@ public final class ServerView implements Reconfiguration.Servers {
   private final ReplicaMap replicas;
   private final StateReads state;
   private final Clock clock;
+  private final PauseDetector pauses;
   private final ServerStatus.Sources sources;
 
   /** Where {@link #countUpTo} begins, so that it does not pass the same dead servers each time. */
@@ -89,6 +90,7 @@ public final class ServerView implements Reconfiguration.Servers {
     this.replicas = replicas;
     this.state = state;
     this.clock = clock;
+    this.pauses = pauses;
     this.sources =
         new ServerStatus.Sources(
             clock::nanos,
@@ -102,6 +104,12 @@ public final class ServerView implements Reconfiguration.Servers {
   public void sync() {
     registry.syncAll(state.read(StateView::servers), clock.nanos());
     maintenance.sync(state.read(StateView::maintenance), clock.wallMillis(), clock.nanos());
+  }
+
+  /** Records that the server's heartbeat stream has ended. */
+  public void disconnected(ServerId server) {
+    long now = clock.nanos();
+    registry.disconnected(server, pauses.excusedNanos(now) > 0, now);
   }
 
   /** Corrects the maintenance periods by the Unix time on which most servers agree. */

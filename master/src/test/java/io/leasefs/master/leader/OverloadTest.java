@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasefs.common.api.AdminApi.LeaseStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.leader.World.FakeServer;
@@ -62,6 +63,62 @@ class OverloadTest {
         .filteredOn(server -> server.session().isPresent())
         .extracting(server -> server.server().name())
         .containsExactly("cs1");
+  }
+
+  @Test
+  void streamThatIsClosedDuringAPauseOfTheMasterIsNoSignOfACrash() {
+    ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
+    world.pass(SECOND);
+    world.stall(5 * SECOND);
+    primaryOf(chunk).kill();
+
+    assertSealedOnlyOnceThePrimaryStaysSilent(chunk);
+  }
+
+  @Test
+  void streamThatIsClosedWhileTheMasterIsSlowIsNoSignOfACrash() {
+    ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
+    world.pass(SECOND);
+    runSlowTasks(5 * SECOND);
+    primaryOf(chunk).kill();
+
+    assertSealedOnlyOnceThePrimaryStaysSilent(chunk);
+  }
+
+  @Test
+  void slowMasterEndsNoSessionOfServersWhoseHeartbeatsItHasNotSeenYet() {
+    world.servers.values().forEach(FakeServer::freeze);
+    runSlowTasks(15 * SECOND);
+    world.pass(SECOND);
+    world.servers.values().forEach(FakeServer::thaw);
+    world.pass(5 * SECOND);
+
+    assertThat(world.events)
+        .extracting(event -> event.kind())
+        .doesNotContain(EventKind.SESSION_ENDED, EventKind.SERVER_SILENT);
+  }
+
+  /** Keeps the control loop busy without a pause, while no timer gets its turn. */
+  private void runSlowTasks(long nanos) {
+    for (long passed = 0; passed < nanos; passed += SECOND / 2) {
+      world.stall(SECOND / 2);
+      var _ = world.loop.urgently((_, reply) -> reply.complete(true));
+      world.settle();
+    }
+  }
+
+  private FakeServer primaryOf(ChunkHandle chunk) {
+    return world.server(world.chunk(chunk).active().primary().orElseThrow().name());
+  }
+
+  private void assertSealedOnlyOnceThePrimaryStaysSilent(ChunkHandle chunk) {
+    world.get(world.client.reportSilent(chunk, 1, false));
+    world.pass(SECOND);
+    assertThat(world.chunk(chunk).pending()).isEmpty();
+    assertThat(world.chunk(chunk).seal()).isEmpty();
+
+    world.pass(2 * SECOND);
+    assertThat(world.chunk(chunk).seal()).isPresent();
   }
 
   @Test
