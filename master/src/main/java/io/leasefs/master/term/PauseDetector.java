@@ -19,10 +19,14 @@ public final class PauseDetector {
   private long graceEndNanos;
   private long pausedNanos;
 
+  /** A pause that begins before this time counts as part of the previous one. */
+  private long samePauseUntilNanos;
+
   public PauseDetector(LeaseTerms terms, long now) {
     this.terms = terms;
     this.lastRunNanos = now;
     this.graceEndNanos = now;
+    this.samePauseUntilNanos = now;
   }
 
   /**
@@ -34,8 +38,9 @@ public final class PauseDetector {
     long gap = now - lastRunNanos;
     if (gap > terms.heartbeatNanos()) {
       logger.warn("the master was paused millis={}", gap / 1_000_000);
-      pausedNanos = gap + (lastRunNanos < graceEndNanos ? pausedNanos : 0);
+      pausedNanos = gap + (lastRunNanos < samePauseUntilNanos ? pausedNanos : 0);
       graceEndNanos = now + terms.evidenceNanos();
+      samePauseUntilNanos = graceEndNanos;
     } else if (lagNanos > terms.heartbeatNanos()) {
       if (now >= graceEndNanos) {
         logger.warn("the master is slow to handle heartbeats millis={}", lagNanos / 1_000_000);
