@@ -2,7 +2,9 @@ package io.leasefs.cluster.loopback;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
 
+import com.google.common.primitives.Bytes;
 import com.google.gson.JsonElement;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
@@ -10,8 +12,10 @@ import io.leasefs.client.RecordAppender;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.Location;
 import io.leasefs.server.disk.LocalDisk;
+import io.leasefs.server.events.EventLines;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -175,7 +179,7 @@ class DamageTest {
       assertThat(shell.run("cat", "/file").mustBe(0).outBytes()).isEqualTo(content);
     }
     awaitGoodCopies("/file", 3);
-    assertThat(repaired(holders)).contains("[0]").contains("[3]").contains("[6]");
+    awaitRepairs("[0]", "[3]", "[6]");
     for (String holder : holders) {
       cluster.stopChunkServer(holder);
       cluster.startChunkServer(holder);
@@ -194,27 +198,63 @@ class DamageTest {
     try (LeaseFs client = cluster.client();
         RecordAppender records = client.recordAppender("/records")) {
       var _ = records.append(ByteBuffer.wrap(record));
-      List<String> holders = holders("/records");
-      flip(only(holders.get(0), ".data"), 10);
-      flip(only(holders.get(2), ".data"), 70_000);
-      shell.run("chunk", "verify", "/records").mustBe(7);
+      corruptTwoCopies("/records");
+      awaitGoodCopies("/records", 3);
+      awaitRepairs("[0]", "[1]");
       var _ = records.append(ByteBuffer.wrap(record));
       awaitGoodCopies("/records", 3);
-      assertThat(repaired(holders)).contains("[0]").contains("[1]");
     }
+    assertThat(shell.run("cat", "/records").mustBe(0).outBytes())
+        .isEqualTo(Bytes.concat(record, record));
   }
 
-  /** What these servers recorded of mended copies. */
-  private String repaired(List<String> servers) throws IOException {
-    StringBuilder all = new StringBuilder();
-    for (String server : servers) {
-      for (String line : Files.readAllLines(cluster.folder(server).resolve("events.jsonl"))) {
-        if (line.contains("REPLICA_MENDED")) {
-          all.append(line).append('\n');
-        }
-      }
+  /**
+   * The write needs two replicas, so it goes on after the first repair. The other corrupt replica
+   * is then left out of the new version, and may be copied whole before its own repair has begun.
+   */
+  @Test
+  void writeToAChunkWithOneWholeCopyOfThreeWaitsForARepair() throws Exception {
+    stop();
+    cluster = InProcessCluster.start(3);
+    shell = cluster.shell();
+    shell.run("touch", "/records").mustBe(0);
+    byte[] record = noise(100_000);
+    try (LeaseFs client = cluster.client();
+        RecordAppender records = client.recordAppender("/records")) {
+      var _ = records.append(ByteBuffer.wrap(record));
+      corruptTwoCopies("/records");
+      var _ = records.append(ByteBuffer.wrap(record));
+      assertThat(repairedBlocks()).isNotEmpty().isSubsetOf("[0]", "[1]");
+      awaitGoodCopies("/records", 3);
     }
-    return all.toString();
+    assertThat(shell.run("cat", "/records").mustBe(0).outBytes())
+        .isEqualTo(Bytes.concat(record, record));
+  }
+
+  /** Corrupts block 0 of one replica and block 1 of another, and has their servers notice it. */
+  private void corruptTwoCopies(String path) throws IOException {
+    List<String> holders = holders(path);
+    flip(only(holders.get(0), ".data"), 10);
+    flip(only(holders.get(2), ".data"), 70_000);
+    shell.run("chunk", "verify", path).mustBe(7);
+  }
+
+  /** A repaired block can be read some time before the repair is durable and recorded. */
+  private void awaitRepairs(String... blocks) {
+    await("repairs of " + List.of(blocks), () -> repairedBlocks().equals(Set.of(blocks)));
+  }
+
+  /** The blocks of each repair that a chunkserver has recorded, such as "[0]". */
+  private Set<String> repairedBlocks() {
+    Set<String> blocks = new HashSet<>();
+    for (String server : cluster.names()) {
+      contentOf(cluster.folder(server).resolve(EventLines.FILE).toFile())
+          .lines()
+          .flatMap(line -> EventLines.parse(line).stream())
+          .filter(event -> event.kind() == EventKind.REPLICA_MENDED)
+          .forEach(event -> blocks.add(event.fields().get("blocks")));
+    }
+    return blocks;
   }
 
   @Test
