@@ -10,6 +10,11 @@ import org.slf4j.LoggerFactory;
  * an expiry on the granting side is always safe.
  *
  * <p>A master that runs, but so slowly that heartbeats wait in its queue, counts as paused too.
+ *
+ * <p>Pauses that follow each other closely add up, because the master may have heard nobody between
+ * them. They must not add up for ever, or a master that keeps pausing would notice a failure later
+ * and later. So they are collected in groups. A new group begins once the master has run for as
+ * long as a grace period, and only the last two groups count.
  */
 public final class PauseDetector {
   private static final Logger logger = LoggerFactory.getLogger(PauseDetector.class);
@@ -21,6 +26,11 @@ public final class PauseDetector {
 
   /** A pause that begins before this time counts as part of the previous one. */
   private long samePauseUntilNanos;
+
+  /** For how long the master has paused, and has run, since the last group of pauses began. */
+  private long groupPausedNanos;
+
+  private long groupRanNanos;
 
   public PauseDetector(LeaseTerms terms, long now) {
     this.terms = terms;
@@ -38,18 +48,36 @@ public final class PauseDetector {
     long gap = now - lastRunNanos;
     if (gap > terms.heartbeatNanos()) {
       logger.warn("the master was paused millis={}", gap / 1_000_000);
-      pausedNanos = gap + (lastRunNanos < samePauseUntilNanos ? pausedNanos : 0);
-      graceEndNanos = now + terms.evidenceNanos();
-      samePauseUntilNanos = graceEndNanos;
-    } else if (lagNanos > terms.heartbeatNanos()) {
-      if (now >= graceEndNanos) {
-        logger.warn("the master is slow to handle heartbeats millis={}", lagNanos / 1_000_000);
-        pausedNanos = 0;
+      paused(now, gap);
+    } else {
+      groupRanNanos += gap;
+      if (lagNanos > terms.heartbeatNanos()) {
+        slow(now, lagNanos);
       }
-      pausedNanos = Math.max(pausedNanos, lagNanos);
-      graceEndNanos = now + terms.evidenceNanos();
     }
     lastRunNanos = now;
+  }
+
+  private void paused(long now, long nanos) {
+    boolean followsClosely = lastRunNanos < samePauseUntilNanos;
+    if (!followsClosely || groupRanNanos >= terms.evidenceNanos()) {
+      pausedNanos = followsClosely ? groupPausedNanos : 0;
+      groupPausedNanos = 0;
+      groupRanNanos = 0;
+    }
+    pausedNanos += nanos;
+    groupPausedNanos += nanos;
+    graceEndNanos = now + terms.evidenceNanos();
+    samePauseUntilNanos = graceEndNanos;
+  }
+
+  private void slow(long now, long lagNanos) {
+    if (now >= graceEndNanos) {
+      logger.warn("the master is slow to handle heartbeats millis={}", lagNanos / 1_000_000);
+      pausedNanos = 0;
+    }
+    pausedNanos = Math.max(pausedNanos, lagNanos);
+    graceEndNanos = now + terms.evidenceNanos();
   }
 
   /** How much of anyone's silence is explained by recent pauses; zero after the grace period. */

@@ -364,6 +364,31 @@ class ControlLoopTest {
   }
 
   @Test
+  void masterThatKeepsPausingEndsOnlyTheSessionOfASilentServer() {
+    World world = World.with("cs1", "cs2", "cs3", "cs4");
+    pauseHalfOfTheTime(world, 600 * SECOND);
+    ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
+    pauseHalfOfTheTime(world, 3 * SECOND);
+    FakeServer old = primary(world, chunk);
+
+    old.freeze();
+    pauseHalfOfTheTime(world, 30 * SECOND);
+
+    assertThat(world.events)
+        .filteredOn(event -> event.kind() == EventKind.SESSION_ENDED)
+        .extracting(event -> event.subject().orElseThrow())
+        .containsExactly(old.id);
+    assertThat(primary(world, chunk)).isNotEqualTo(old);
+  }
+
+  private static void pauseHalfOfTheTime(World world, long nanos) {
+    for (long end = world.now + nanos; world.now < end; ) {
+      world.stall(1500 * MILLIS);
+      world.pass(1500 * MILLIS);
+    }
+  }
+
+  @Test
   void drainedPrimaryHandsOverWithinTwoHundredMilliseconds() {
     World world = World.with("cs1", "cs2", "cs3", "cs4");
     ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
