@@ -685,7 +685,6 @@ public final class ReplicaCore {
       primary.end();
       replica.emit(
           new ReplicaAction.ReleaseLease(new Heartbeat.LeaseName(replica.handle(), version)));
-      replica.note(EventKind.DISK_FAILED, version, replica.now());
     }
     endRoles();
     refuseEarlyBelow(Long.MAX_VALUE);

@@ -18,6 +18,7 @@ import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.PeerMessage.Health;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import java.util.ArrayList;
@@ -26,6 +27,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  *
@@ -475,6 +478,25 @@ class WritePathTest {
             r ->
                 assertThat(r.report().state())
                     .isEqualTo(io.leasefs.common.api.Heartbeat.ReplicaState.DAMAGED));
+  }
+
+  static List<ReplicaEvent> faultsOfOneReplica() {
+    return List.of(
+        new ReplicaEvent.DamageFound("block 0 does not match"),
+        new ReplicaEvent.DiskFailed("No space left on device", true),
+        new ReplicaEvent.DiskFailed("I/O error"));
+  }
+
+  /** The disk's monitor records the failure of a disk, once for all its replicas. */
+  @ParameterizedTest
+  @MethodSource("faultsOfOneReplica")
+  void primaryWithAnUnusableReplicaReleasesWithoutRecordingAFailedDisk(ReplicaEvent fault) {
+    a.step(fault);
+
+    assertThat(a.all(ReplicaAction.ReleaseLease.class)).hasSize(1);
+    assertThat(a.all(ReplicaAction.Note.class))
+        .extracting(ReplicaAction.Note::kind)
+        .doesNotContain(EventKind.DISK_FAILED);
   }
 
   @Test

@@ -45,6 +45,7 @@ public final class LoadRules {
           EventKind.SESSION_ENDED,
           EventKind.LEASE_EXPIRED,
           EventKind.CHUNK_UNAVAILABLE,
+          EventKind.REPLICA_DAMAGED,
           EventKind.DISK_FAILED);
 
   private record Fetch(Host server, ChunkHandle chunk) {}
