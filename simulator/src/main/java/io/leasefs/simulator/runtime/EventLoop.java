@@ -239,8 +239,13 @@ public final class EventLoop {
     coverage.exempted().merge(exemption.label(), 1L, Long::sum);
   }
 
+  /**
+   * Records the run's first violation. A paused task whose process is killed ends with {@link
+   * ProcessDied}. A future may catch that and run its failure handlers, which a real process would
+   * never do, so their reports are ignored.
+   */
   public void violated(String invariant, String message) {
-    if (violation == null) {
+    if (violation == null && !isEnding()) {
       violation = new Violation(invariant, message);
       note("VIOLATION " + invariant + ": " + message);
     }

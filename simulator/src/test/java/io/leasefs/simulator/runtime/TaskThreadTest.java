@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -135,6 +136,37 @@ class TaskThreadTest {
     pass(1_000 * MILLI);
     assertThat(told).isEmpty();
     assertThat(loop.violation()).isNull();
+  }
+
+  @Test
+  void futureThatFailsBecauseItsProcessIsKilledViolatesNothing() {
+    pauseAStepWhoseEndViolatesAnInvariant();
+    host.end();
+    loop.abandon(host);
+
+    assertThat(told).containsExactly("failed");
+    assertThat(loop.violation()).isNull();
+  }
+
+  @Test
+  void pausedTaskOfALiveProcessStillViolates() {
+    pauseAStepWhoseEndViolatesAnInvariant();
+    pass(1_000 * MILLI);
+
+    assertThat(told).containsExactly("first acts after 500", "succeeded");
+    assertThat(loop.violation()).isNotNull();
+  }
+
+  private void pauseAStepWhoseEndViolatesAnInvariant() {
+    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, null, 0, 500 * MILLI));
+    var _ =
+        CompletableFuture.runAsync(() -> readAndAct("first"), session)
+            .whenComplete(
+                (_, failure) -> {
+                  told.add(failure == null ? "succeeded" : "failed");
+                  loop.violated("I22", "the step has ended");
+                });
+    pass(100 * MILLI);
   }
 
   @Test
