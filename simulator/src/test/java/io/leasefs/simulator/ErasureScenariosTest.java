@@ -17,6 +17,7 @@ import io.leasefs.client.write.frame.FileSync;
 import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MirrorApi;
@@ -38,6 +39,7 @@ import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.log.MasterBackup;
 import io.leasefs.simulator.rules.ToleranceRules;
 import io.leasefs.simulator.runtime.Rates;
+import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.world.ChunkNode;
 import java.io.ByteArrayInputStream;
@@ -381,6 +383,24 @@ class ErasureScenariosTest {
     script.until(60 * SECOND, "a new member", () -> !chunk(0).active().members().contains(before));
     assertThat(holder(0).id()).isEqualTo(before.server());
     assertThat(holder(0).disk().bytes(dataFile(0))).isEqualTo(files.get(path(0)));
+    readAll();
+  }
+
+  /** With five servers, a member can be rebuilt only on another disk of its own server. */
+  @Test
+  void aMemberThatReturnsDuringItsRebuildInPlaceIsKept() {
+    convert(5);
+    ChunkNode node = holder(0);
+    Member before = chunk(0).active().members().getFirst();
+    await(script.world.disks().change(node, DiskChange.ADD, SecondDisk.PATH));
+    node.stores().getFirst().health().fail("it does not respond");
+    script.until(60 * SECOND, "a rebuild", () -> chunk(0).isReplaced(before));
+    kill(node);
+    script.restart(node);
+    script.pass(10 * SECOND);
+    assertThat(chunk(0).active().members()).containsExactly(before);
+    assertThat(chunk(0).learners()).isEmpty();
+    kill(holder(1), holder(2));
     readAll();
   }
 

@@ -155,6 +155,9 @@ public final class OrphanCollector {
     if (!facts.isOutside(entry, server, report) || entry.pending().isPresent()) {
       return false;
     }
+    if (facts.isIntactMember(entry, server, report)) {
+      return false; // the chunk relies on it again if its learner is removed
+    }
     if (ReplicaFacts.isWhole(entry, report) && facts.reliesOnDegradedStripe(entry.handle())) {
       return false;
     }

@@ -54,6 +54,16 @@ public final class ReplicaFacts {
         && report.seal().equals(entry.seal());
   }
 
+  /**
+   * Whether the replica is a member with the logged seal and version. Such a member may have a
+   * learner that was meant to replace it, for example if its disk has returned after a failure.
+   */
+  public boolean isIntactMember(ChunkEntry entry, ServerId server, ReplicaReport report) {
+    return isMember(entry, server, report.replica())
+        && isWhole(entry, report)
+        && accepted(server, report) >= entry.active().version();
+  }
+
   /** Whether the replica's content differs from the record because log entries were lost. */
   public static boolean hasDiverged(ChunkEntry entry, ReplicaReport report) {
     return report.accepted() > entry.active().version()
@@ -113,13 +123,17 @@ public final class ReplicaFacts {
         .isPresent();
   }
 
-  /** The number of reachable, undamaged members at the active version or with its seal. */
+  /**
+   * The number of reachable, undamaged members at the active version or with its seal. A member
+   * that is being replaced does not count, because it would justify its own deletion.
+   */
   int good(ChunkEntry entry) {
     int good = 0;
     for (Member member : entry.active().members()) {
       long accepted = replicas.accepted(entry.handle(), member);
       long active = entry.active().version();
       if (!isReportedBad(entry, member)
+          && !entry.isReplaced(member)
           && (accepted == active || (accepted > active && holdsSeal(entry, member)))
           && servers.status(member.server()).isResponsive()) {
         good++;

@@ -244,8 +244,8 @@ final class LearnerTracker {
   }
 
   /**
-   * Whether the copy must start again: it is damaged, it predates the current seal, or an orphan on
-   * its server prevents it.
+   * Whether the copy must start again: it is damaged, it predates the current seal, or another
+   * replica on its server prevents it.
    */
   private boolean isUseless(ChunkEntry entry, Learner learner) {
     Optional<ReplicaReport> report = replicas.find(entry.handle(), learner.member().server());
@@ -254,14 +254,19 @@ final class LearnerTracker {
     }
     long version = entry.active().version();
     if (!report.get().replica().equals(learner.member().replica())) {
-      // A member's replica is no obstacle: it is deleted for its replacement.
       return report.get().accepted() >= version
           && !needsRebuild(entry)
-          && !ReplicaFacts.isMember(entry, learner.member().server(), report.get().replica());
+          && !makesWayForLearner(entry, learner.member().server(), report.get());
     }
     boolean early = !holdsLoggedSeal(entry, report.get()) || report.get().accepted() < version;
     boolean sealed = entry.seal().isPresent() && entry.pending().isEmpty();
     return sealed ? early : report.get().state() == ReplicaState.DAMAGED;
+  }
+
+  /** A member is deleted for its replacement, unless it has turned out to be intact. */
+  private boolean makesWayForLearner(ChunkEntry entry, ServerId server, ReplicaReport report) {
+    return ReplicaFacts.isMember(entry, server, report.replica())
+        && (entry.pending().isPresent() || !replicaFacts.isIntactMember(entry, server, report));
   }
 
   /** A copy that lacks blocks counts only while no better one can be made. */
