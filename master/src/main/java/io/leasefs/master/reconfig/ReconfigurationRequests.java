@@ -190,13 +190,23 @@ public final class ReconfigurationRequests {
     boolean reopens =
         asked.reason == ReconfigurationReason.REOPEN
             || asked.reason == ReconfigurationReason.OVERWRITE;
-    if (superseded || sealed != reopens) {
+    if (superseded || sealed != reopens || (reopens && staysSealedForMirror(entry))) {
       dequeue(chunk);
     } else if (slots.tryAcquire(chunk, reachableMembers(entry), clock.nanos())) {
       dequeue(chunk);
       begin(entry, asked);
       driver.releaseIdleSlots(chunk);
     }
+  }
+
+  /**
+   * A mirror may have stopped a writer since it asked to reopen the chunk. The next seal would then
+   * change a modification time that the mirror has already sent. A truncated chunk is still
+   * reopened, because its replicas must be trimmed.
+   */
+  private boolean staysSealedForMirror(ChunkEntry entry) {
+    return !entry.hasFixedLength()
+        && metadata.read(view -> view.mirrorErrorOnWrite(entry.spec().file())).isPresent();
   }
 
   private void begin(ChunkEntry entry, Wanted asked) {

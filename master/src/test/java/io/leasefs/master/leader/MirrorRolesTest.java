@@ -257,6 +257,61 @@ class MirrorRolesTest {
   }
 
   @Test
+  void aWriteThatWaitsForACopyReopensNoChunkAfterTheLastSnapshotOfASwitch() {
+    mirror.pair(Role.SOURCE, UNLEASED);
+    world.writeSmallFiles(List.of("/data/f"));
+    world.get(world.client.createSnapshot(mirror.request(), DATA, "first"));
+    MasterApi.OpenFile open =
+        world.get(world.client.openForWrite(world.request(), DATA.child("f"), 0));
+    world.servers.values().forEach(server -> server.makesCopies = false);
+    var write = world.client.locateWrite(open.status().id(), open.openNumber(), 0);
+    world.settle();
+    mirror.take(new MirrorStep.Freeze());
+    world.get(world.client.createSnapshot(mirror.request(), DATA, "last"));
+    long sent = world.state.stat(open.status().path()).modifiedMillis();
+
+    world.servers.values().forEach(server -> server.makesCopies = true);
+    assertReadOnly(write);
+    world.pass(5 * SECOND);
+
+    assertThat(world.state.chunkAt(open.status().id(), 0).orElseThrow().isSealed()).isTrue();
+    assertThat(world.state.stat(open.status().path()).modifiedMillis()).isEqualTo(sent);
+
+    mirror.take(new MirrorStep.Thaw());
+    world.get(world.client.locateWrite(open.status().id(), open.openNumber(), 0));
+    assertThat(world.state.chunkAt(open.status().id(), 0).orElseThrow().isSealed()).isFalse();
+  }
+
+  @Test
+  void anOpenThatWaitsForASealReopensNoChunkOfAFrozenSource() {
+    mirror.pair(Role.SOURCE, UNLEASED);
+    MasterApi.OpenFile open = world.create("/data/f", 3);
+    ChunkHandle chunk = open.last().orElseThrow().handle();
+    world.pass(SECOND);
+    var primary = world.server(world.chunk(chunk).active().primary().orElseThrow().name());
+    primary.sendsLate = true;
+    world.get(
+        world.client.close(
+            world.request(),
+            open.status().id(),
+            open.openNumber(),
+            Optional.empty(),
+            Optional.empty(),
+            false));
+    var opening = world.client.openForWrite(world.request(), open.status().path(), 0);
+    world.settle();
+    mirror.take(new MirrorStep.Freeze());
+    long version = world.chunk(chunk).active().version();
+
+    primary.late.run();
+    world.pass(5 * SECOND);
+
+    assertThat(opening).isDone();
+    assertThat(world.chunk(chunk).isSealed()).isTrue();
+    assertThat(world.chunk(chunk).active().version()).isEqualTo(version);
+  }
+
+  @Test
   void aRestoredSourceHasNoLeaseUntilItsMirrorEnds() {
     mirror.pair(Role.SOURCE, LEASED);
     restore();
