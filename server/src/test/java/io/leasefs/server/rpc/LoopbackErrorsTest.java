@@ -153,13 +153,24 @@ class LoopbackErrorsTest {
     assertThat(e.getMessage()).matches("internal error in Stat, request [0-9a-f]{16}");
   }
 
+  private static ServerAddress unusedAddress() throws IOException {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      return new ServerAddress("127.0.0.1", socket.getLocalPort());
+    }
+  }
+
+  private void startMasterWithEmptyTrash(ServerAddress at) {
+    servers.listen(
+        at,
+        new MasterServer(
+            api(MasterApi.class, () -> CompletableFuture.completedFuture(List.of())),
+            api(AdminApi.class, CompletableFuture::new),
+            api(ClusterApi.class, CompletableFuture::new)));
+  }
+
   @Test
   void nobodyListeningIsUnreachableAndNamesTheAddress() throws Exception {
-    int port;
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = socket.getLocalPort();
-    }
-    ServerAddress at = new ServerAddress("127.0.0.1", port);
+    ServerAddress at = unusedAddress();
     LeaseFsException e = failure(new RemoteMaster(channels, at, 10 * SECOND).nodes());
     assertThat(e.code()).isEqualTo(ErrorCode.UNREACHABLE);
     assertThat(e.getMessage()).startsWith("cannot reach " + at + ": ").contains("refused");
@@ -168,20 +179,35 @@ class LoopbackErrorsTest {
 
   @Test
   void aServerThatComesUpLaterIsReachedAtTheNextCall() throws Exception {
-    int port;
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = socket.getLocalPort();
-    }
-    ServerAddress at = new ServerAddress("127.0.0.1", port);
+    ServerAddress at = unusedAddress();
     RemoteMaster remote = new RemoteMaster(channels, at, 10 * SECOND);
     assertThat(failure(remote.trash()).code()).isEqualTo(ErrorCode.UNREACHABLE);
-    servers.listen(
-        at,
-        new MasterServer(
-            api(MasterApi.class, () -> CompletableFuture.completedFuture(List.of())),
-            api(AdminApi.class, CompletableFuture::new),
-            api(ClusterApi.class, CompletableFuture::new)));
+    startMasterWithEmptyTrash(at);
     assertThat(remote.trash().get(5, TimeUnit.SECONDS)).isEmpty();
+  }
+
+  /** gRPC fails the calls that wait for a connection before it reports the channel as failed. */
+  @Test
+  void aCallMadeWhileAFailureIsReportedConnectsAgain() throws Exception {
+    ServerAddress at = unusedAddress();
+    RemoteMaster remote = new RemoteMaster(channels, at, 10 * SECOND);
+    CompletableFuture<Object> second = new CompletableFuture<>();
+    // The first call starts on the only network thread, so it cannot fail before it has a callback.
+    channels
+        .timers()
+        .execute(
+            () -> {
+              var _ =
+                  remote
+                      .trash()
+                      .exceptionallyCompose(
+                          refused -> {
+                            startMasterWithEmptyTrash(at);
+                            return remote.trash();
+                          })
+                      .whenComplete((trash, e) -> second.complete(e == null ? trash : e));
+            });
+    assertThat(second.get(30, TimeUnit.SECONDS)).isEqualTo(List.of());
   }
 
   @Test

@@ -65,6 +65,7 @@ public final class Connection extends Channel {
   private long tlsVersion;
   private boolean used;
   private boolean stale;
+  private boolean failing;
   private boolean closed;
 
   Connection(ServerAddress address, @Nullable Tls tls, Supplier<ManagedChannel> opener) {
@@ -102,9 +103,9 @@ public final class Connection extends Channel {
     synchronized (this) {
       ConnectivityState state = channel.getState(false);
       boolean moved = byName && (stale || (used && state == ConnectivityState.IDLE));
+      boolean failed = failing || state == ConnectivityState.TRANSIENT_FAILURE;
       long newestTls = tls == null ? 0 : tls.version();
-      if (closed
-          || !(moved || newestTls != tlsVersion || state == ConnectivityState.TRANSIENT_FAILURE)) {
+      if (closed || !(moved || failed || newestTls != tlsVersion)) {
         return channel;
       }
       old = channel;
@@ -113,6 +114,7 @@ public final class Connection extends Channel {
       tlsVersion = newestTls;
       used = false;
       stale = false;
+      failing = false;
     }
     old.shutdown(); // outside the lock: it may run callbacks
     return fresh;
@@ -128,6 +130,14 @@ public final class Connection extends Channel {
       used = true;
       stale |= suspect;
     }
+  }
+
+  /**
+   * When an attempt to connect fails, gRPC first fails the waiting calls, and only then changes the
+   * channel's state. A call in between would get the old error without a new attempt.
+   */
+  private synchronized void callWasUnavailable(ManagedChannel on) {
+    failing |= on.equals(channel) && channel.getState(false) == ConnectivityState.CONNECTING;
   }
 
   synchronized boolean isDisconnected() {
@@ -173,6 +183,9 @@ public final class Connection extends Channel {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
+      if (status.getCode() == Status.Code.UNAVAILABLE) {
+        callWasUnavailable(on);
+      }
       if (status.getCode() == Status.Code.UNIMPLEMENTED && optional) {
         callEnded(on, false);
         super.onClose(status, trailers);
