@@ -312,6 +312,22 @@ class MirrorRolesTest {
   }
 
   @Test
+  void aCloneOutsideAFrozenSourceCanReopenItsChunk() {
+    mirror.pair(Role.SOURCE, UNLEASED);
+    world.writeSmallFiles(List.of("/data/f"));
+    FilePath clone = new FilePath("/clone");
+    world.get(
+        world.client.cloneTree(
+            world.request(), DATA.child("f"), clone, SnapshotApi.CloneMode.CREATE));
+    mirror.take(new MirrorStep.Freeze());
+
+    MasterApi.OpenFile open = world.get(world.client.openForWrite(world.request(), clone, 0));
+    world.get(world.client.locateWrite(open.status().id(), open.openNumber(), 0));
+
+    assertThat(world.state.chunkAt(open.status().id(), 0).orElseThrow().isSealed()).isFalse();
+  }
+
+  @Test
   void aRestoredSourceHasNoLeaseUntilItsMirrorEnds() {
     mirror.pair(Role.SOURCE, LEASED);
     restore();
