@@ -36,7 +36,7 @@ tls:
 
 # Each section with "resources" also takes nodeSelector, tolerations, priorityClassName and podAnnotations.
 master:
-  # Settings of docs/operating/configuration.md, such as "trash.expiry: 24h". With --set, write trash-expiry=24h.
+  # Settings of docs/reference/configuration.md, such as "trash.expiry: 24h". With --set, write trash-expiry=24h.
   settings: {}
   # An empty className selects the default StorageClass. To change a disk later, see docs/operating/kubernetes-servers.md.
   storage: {className: "", size: 10Gi}

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
- * Keeps docs/operating/configuration.md and conf/ in step with the servers' settings; {@code
+ * Keeps docs/reference/configuration.md and conf/ in step with the servers' settings; {@code
  * -Ddocs.update=true} rewrites the page's tables.
  */
 class ConfigurationReferenceTest {
-  private static final Path PAGE = Path.of("../docs/operating/configuration.md");
+  private static final Path PAGE = Path.of("../docs/reference/configuration.md");
   private static final String MARKER =
       "<!-- The rest is generated: run ConfigurationReferenceTest with -Ddocs.update=true. -->\n";
 

@@ -36,7 +36,7 @@ final class ReadmePage {
   static final String TUTORIAL = "docs/using/tutorial.md";
 
   /** It is generated from the help, whose examples HelpExamplesTest runs. */
-  private static final String COMMAND_REFERENCE = "docs/using/cli.md";
+  private static final String COMMAND_REFERENCE = "docs/reference/cli.md";
 
   /** The folder of this module, which Maven tells, or below the root of the source tree. */
   static final Path MODULE = Path.of(System.getProperty("basedir", "cluster")).toAbsolutePath();
@@ -80,7 +80,7 @@ final class ReadmePage {
   /** The names of the pages for users and operators that are not generated, in order. */
   static List<String> manual() throws IOException {
     List<String> names = new ArrayList<>();
-    for (String directory : List.of("docs/operating", "docs/using")) {
+    for (String directory : List.of("docs/operating", "docs/reference", "docs/using")) {
       try (Stream<Path> files = Files.list(MODULE.resolveSibling(directory))) {
         files.map(file -> directory + "/" + file.getFileName()).sorted().forEach(names::add);
       }

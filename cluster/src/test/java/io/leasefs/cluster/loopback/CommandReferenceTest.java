@@ -15,11 +15,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Keeps docs/using/cli.md equal to the help of the commands; {@code -Ddocs.update=true} rewrites
- * it.
+ * Keeps docs/reference/cli.md equal to the help of the commands; {@code -Ddocs.update=true}
+ * rewrites it.
  */
 class CommandReferenceTest {
-  private static final Path PAGE = Path.of("../docs/using/cli.md");
+  private static final Path PAGE = Path.of("../docs/reference/cli.md");
 
   private final StringBuilder page = new StringBuilder();
 
