@@ -12,6 +12,7 @@ import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.workload.ClientStack;
 import io.leasefs.simulator.workload.StoredFiles;
 import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.Driver;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -51,7 +52,7 @@ public final class LivenessRun {
     this.seed = seed;
     this.loop = loop;
     this.plan = LivenessPlan.draw(random);
-    this.driver = new Driver(loop, plan, random);
+    this.driver = new Driver(loop, plan.swarm(), plan.masters(), random);
     this.world = driver.world;
     this.owner = driver.newClient(Driver.User.OWNER);
     this.files = new StoredFiles(world, owner);

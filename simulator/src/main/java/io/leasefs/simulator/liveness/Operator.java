@@ -4,6 +4,7 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.ClusterHealth;
 import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.Driver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

@@ -7,6 +7,7 @@ import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.Driver;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -5,6 +5,7 @@ import io.leasefs.common.api.Problem;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.Driver;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;

@@ -1,6 +1,7 @@
 package io.leasefs.simulator.liveness;
 
 import io.leasefs.simulator.workload.StoredFiles;
+import io.leasefs.simulator.world.Driver;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -9,7 +10,7 @@ import java.util.function.Supplier;
  * writes. Otherwise the status names a command, and the same holds after that command.
  */
 final class RecoveryRules {
-  static final String NAME = "RECOVERY";
+  static final String NAME = Driver.RECOVERY;
 
   /** A client's session, a lease and the repair delay take 100 s together. */
   static final long BOUND_NANOS = 120 * Driver.SECOND;

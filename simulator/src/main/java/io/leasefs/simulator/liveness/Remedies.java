@@ -4,6 +4,7 @@ import io.leasefs.common.api.Problem;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.Driver;
 
 /**
  * Does what the status asks for. It ignores the advice for problems that the cluster must resolve

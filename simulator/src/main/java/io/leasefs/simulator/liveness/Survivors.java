@@ -9,6 +9,7 @@ import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.workload.StoredFiles;
 import io.leasefs.simulator.world.BrokenDisk;
 import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.Driver;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.HashSet;
 import java.util.List;

@@ -7,6 +7,7 @@ import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.workload.StoredFiles;
 import io.leasefs.simulator.world.BrokenDisk;
 import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.Driver;
 import java.util.List;
 import java.util.Optional;
 

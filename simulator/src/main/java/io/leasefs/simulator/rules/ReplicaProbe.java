@@ -35,7 +35,7 @@ public final class ReplicaProbe {
     return ScopedValue.where(LOOKING, true).call(server::copies);
   }
 
-  static Optional<ChunkServer.Copy> find(ChunkServer server, ChunkHandle chunk) {
+  public static Optional<ChunkServer.Copy> find(ChunkServer server, ChunkHandle chunk) {
     return ScopedValue.where(LOOKING, true).call(() -> server.copy(chunk));
   }
 

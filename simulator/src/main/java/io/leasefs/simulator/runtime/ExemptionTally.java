@@ -19,6 +19,16 @@ import java.util.function.ToDoubleFunction;
 public final class ExemptionTally {
   private static final double FALSE_ALARM_PROBABILITY = 1e-6;
 
+  /** The cases that are more common in storms, whose faults damage disks on any server. */
+  private static final Map<Exemption, Double> STORM_SHARES =
+      Map.of(
+          Exemption.I3_DAMAGED, 0.75,
+          Exemption.I3_LOST_DISK, 0.35,
+          Exemption.I4_LOST_HISTORY, 0.08,
+          Exemption.I6_FORGOTTEN, 0.95,
+          Exemption.I10_REBUILT, 0.33,
+          Exemption.I29_UNEXAMINED, 0.44);
+
   private final Multiset<Exemption> using = EnumMultiset.create(Exemption.class);
   private final ToDoubleFunction<Exemption> maxShare;
   private long runs;
@@ -34,6 +44,10 @@ public final class ExemptionTally {
 
   public static ExemptionTally ofLivenessRuns() {
     return new ExemptionTally(Exemption::maxLivenessShare);
+  }
+
+  public static ExemptionTally ofStormRuns() {
+    return new ExemptionTally(one -> STORM_SHARES.getOrDefault(one, one.maxShare()));
   }
 
   /** Adds one run. */

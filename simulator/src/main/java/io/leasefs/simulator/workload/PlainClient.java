@@ -4,6 +4,7 @@ import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.frame.FileSync;
+import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FilePath;
@@ -61,6 +62,17 @@ public final class PlainClient {
             open ->
                 ClientStack.andFinally(
                     writes.apply(open).thenCompose(_ -> open.close()), _ -> open.release()));
+  }
+
+  /** Opens an editor, which sends each write at once, applies the change, and closes it. */
+  public CompletableFuture<?> withEditor(
+      FilePath path, Function<AsyncEditor, CompletableFuture<?>> change) {
+    return stack.edit(path, change);
+  }
+
+  /** Permanently deletes a file, a directory tree or a snapshot. */
+  public CompletableFuture<?> deleteTree(FilePath path) {
+    return stack.deleteTree(path);
   }
 
   public CompletableFuture<FileStatus> stat(FilePath path) {

@@ -109,7 +109,7 @@ public final class ChunkNode {
   }
 
   /** Identifies the running kernel, as Linux's boot id does. */
-  String bootId() {
+  public String bootId() {
     return "boot-" + id + "-" + boot;
   }
 

@@ -3,6 +3,7 @@ package io.leasefs.simulator.world;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.simulator.disk.SimulatedDisk;
@@ -105,10 +106,13 @@ public final class DiskFaults {
 
   /** Takes a hanging disk out of service, as a timeout that is longer than any run would. */
   public void timeOut(ChunkNode node) {
+    timeOut(node, node.stores());
+  }
+
+  /** The same for some of the server's data directories. */
+  public void timeOut(ChunkNode node, List<ChunkStore> volumes) {
     loop.note("TIMEOUT of the disk of " + node.host);
-    requireNonNull(node.volumes)
-        .all()
-        .forEach(volume -> volume.health().fail("it does not respond"));
+    volumes.forEach(volume -> volume.health().fail("it does not respond"));
     checks.forces.timedOut(node.id);
     checks.acknowledgements.forgets(node.id);
   }

@@ -247,7 +247,7 @@ public final class SimulatedMasters {
   }
 
   /** Starts every master that is not running. */
-  void startAll() {
+  public void startAll() {
     for (Host host : hosts()) {
       if (host.process() == null) {
         start(host);

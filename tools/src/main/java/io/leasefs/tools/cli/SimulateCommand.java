@@ -18,6 +18,7 @@ import io.leasefs.simulator.liveness.LivenessRun;
 import io.leasefs.simulator.runtime.Coverage;
 import io.leasefs.simulator.runtime.ExemptionTally;
 import io.leasefs.simulator.runtime.Violation;
+import io.leasefs.simulator.storm.StormRun;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,6 +58,7 @@ import picocli.CommandLine.Option;
           leasefs simulate --seed 17 --trace    # every event
           leasefs simulate --seeds 1..10000 --failed-only
           leasefs simulate --liveness --seeds 1..100
+          leasefs simulate --storm --seeds 1..1000
           leasefs simulate --seed 17 --faults 3 --events 4711    # the beginning of a run
         """)
 public final class SimulateCommand extends BaseCommand {
@@ -108,6 +110,11 @@ public final class SimulateCommand extends BaseCommand {
       description = "Run only a mirror between two clusters, with switches and promotions.")
   private boolean mirror;
 
+  @Option(
+      names = "--storm",
+      description = "Run many faults on a few stored files; check repair, and excuse no loss.")
+  private boolean storm;
+
   @Override
   protected int run() {
     // The simulated servers' logs are not part of this command's output.
@@ -117,6 +124,11 @@ public final class SimulateCommand extends BaseCommand {
     }
     if (liveness && mirror) {
       throw invalid("--liveness cannot be combined with --mirror", "use only one of them");
+    }
+    if (storm && (liveness || mirror)) {
+      throw invalid(
+          "--storm cannot be combined with " + (liveness ? "--liveness" : "--mirror"),
+          "use only one of them");
     }
     long first = seed == null ? 1 : seed;
     long last = first;
@@ -144,7 +156,7 @@ public final class SimulateCommand extends BaseCommand {
     if (faults < 0 || events < 0) {
       throw invalid("--faults and --events cannot be negative");
     }
-    Sum sum = new Sum(liveness ? ExemptionTally.ofLivenessRuns() : new ExemptionTally());
+    Sum sum = new Sum(newTally());
     if (trace() || jobs == 1) {
       for (long left = last - first; left >= 0; left--) {
         long each = last - left;
@@ -156,6 +168,7 @@ public final class SimulateCommand extends BaseCommand {
     }
     if (!liveness
         && !mirror
+        && !storm
         && !trace()
         && faults == Integer.MAX_VALUE
         && events == Long.MAX_VALUE) {
@@ -167,6 +180,13 @@ public final class SimulateCommand extends BaseCommand {
     return sum.failed == 0 && sum.isDecided() && sum.exemptions.excesses().isEmpty()
         ? ExitCode.DONE
         : ExitCode.CHECK_FAILED;
+  }
+
+  private ExemptionTally newTally() {
+    if (storm) {
+      return ExemptionTally.ofStormRuns();
+    }
+    return liveness ? ExemptionTally.ofLivenessRuns() : new ExemptionTally();
   }
 
   /** Runs the seeds in parallel. The output and its order do not depend on the number of jobs. */
@@ -195,6 +215,9 @@ public final class SimulateCommand extends BaseCommand {
     Consumer<String> lines = trace() ? this::traced : null;
     if (mirror) {
       return MirrorRun.run(each, lines, faults, events);
+    }
+    if (storm) {
+      return StormRun.run(each, lines, faults, events);
     }
     return liveness
         ? LivenessRun.run(each, lines, faults, events)

@@ -1,12 +1,12 @@
-package io.leasefs.simulator.liveness;
+package io.leasefs.simulator.world;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.workload.ClientStack;
-import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -14,9 +14,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /** Lets sequential code wait for the simulated cluster, and checks the safety rules meanwhile. */
-final class Driver {
-  static final long MILLI = 1_000_000;
-  static final long SECOND = 1_000 * MILLI;
+public final class Driver {
+  public static final long MILLI = 1_000_000;
+  public static final long SECOND = 1_000 * MILLI;
+
+  /** The invariant that a call breaks if it fails or does not end. */
+  public static final String RECOVERY = "RECOVERY";
 
   /** Several times a client's timeout. */
   private static final long CALL_LIMIT_NANOS = 120 * SECOND;
@@ -25,44 +28,48 @@ final class Driver {
   private static final int CHECK_EVERY = 2_000;
 
   /** Ends the sequential code after a violation, or at the event limit. */
-  static final class RunEnded extends RuntimeException {}
+  public static final class RunEnded extends RuntimeException {}
 
   /** The users of the client hosts. Only the first claims no place in the cluster. */
-  enum User {
+  public enum User {
     OWNER,
     NEWCOMER,
     OPERATOR
   }
 
-  final EventLoop loop;
-  final SimulatedWorld world;
-  final Random random;
+  public final EventLoop loop;
+  public final SimulatedWorld world;
+  public final Random random;
   private final Swarm swarm;
   private long nextCheck = CHECK_EVERY;
 
-  Driver(EventLoop loop, LivenessPlan plan, Random random) {
+  public Driver(EventLoop loop, Swarm swarm, int masters, Random random) {
     this.loop = loop;
-    this.swarm = plan.swarm();
-    this.world = new SimulatedWorld(loop, swarm, plan.masters());
+    this.swarm = swarm;
+    this.world = new SimulatedWorld(loop, swarm, masters);
     this.random = random;
   }
 
   /** Replaces this user's process with one that knows nothing. */
-  ClientStack newClient(User user) {
-    Host host = world.clientHosts().get(List.of(User.values()).indexOf(user));
-    world.kill(host);
-    return new ClientStack(world, host.begin(this), swarm);
+  public ClientStack newClient(User user) {
+    return new ClientStack(world, newProcess(user), swarm);
   }
 
-  <T> T pick(List<T> choices) {
+  public SimulatedProcess newProcess(User user) {
+    Host host = world.clientHosts().get(List.of(User.values()).indexOf(user));
+    world.kill(host);
+    return host.begin(this);
+  }
+
+  public <T> T pick(List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  void pass(long nanos) {
+  public void pass(long nanos) {
     pass(nanos, () -> false);
   }
 
-  void pass(long nanos, BooleanSupplier isDone) {
+  public void pass(long nanos, BooleanSupplier isDone) {
     long limit = loop.now() + nanos;
     while (!loop.isOver() && !isDone.getAsBoolean() && loop.step(limit)) {
       if (loop.steps() >= nextCheck) {
@@ -75,7 +82,7 @@ final class Driver {
   }
 
   /** Evaluates a condition once a second, and returns whether it came to hold in time. */
-  boolean poll(long nanos, BooleanSupplier condition) {
+  public boolean poll(long nanos, BooleanSupplier condition) {
     long limit = loop.now() + nanos;
     while (!condition.getAsBoolean()) {
       if (loop.now() >= limit) {
@@ -87,33 +94,33 @@ final class Driver {
   }
 
   /** Waits for a call that may fail, but must end. */
-  Optional<LeaseFsException> failureOf(String what, CompletableFuture<?> call) {
+  public Optional<LeaseFsException> failureOf(String what, CompletableFuture<?> call) {
     pass(CALL_LIMIT_NANOS, call::isDone);
-    require(RecoveryRules.NAME, call.isDone(), what + " does not end");
+    require(RECOVERY, call.isDone(), what + " does not end");
     return call.isCompletedExceptionally()
         ? Optional.of(Futures.failureOf(call.exceptionNow()))
         : Optional.empty();
   }
 
   /** Waits for a call that must succeed. */
-  <T> T await(String what, CompletableFuture<T> call) {
+  public <T> T await(String what, CompletableFuture<T> call) {
     failureOf(what, call)
-        .ifPresent(failure -> fail(RecoveryRules.NAME, what + " fails: " + failure.getMessage()));
+        .ifPresent(failure -> fail(RECOVERY, what + " fails: " + failure.getMessage()));
     return call.join();
   }
 
-  void require(String invariant, boolean holds, String otherwise) {
+  public void require(String invariant, boolean holds, String otherwise) {
     if (!holds) {
       fail(invariant, otherwise);
     }
   }
 
-  void fail(String invariant, String message) {
+  public void fail(String invariant, String message) {
     loop.violated(invariant, message);
     throw new RunEnded();
   }
 
-  void checkSafety() {
+  public void checkSafety() {
     nextCheck = loop.steps() + CHECK_EVERY;
     world.check();
   }

@@ -1,0 +1,121 @@
+package io.leasefs.simulator.storm;
+
+import static io.leasefs.simulator.world.Driver.MILLI;
+
+import io.leasefs.master.state.StateView;
+import io.leasefs.simulator.storm.Inventory.Sources;
+import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.Driver;
+import io.leasefs.simulator.world.SimulatedWorld;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+
+/**
+ * Faults that destroy data. Each strikes only if the disks still hold every block afterwards, and
+ * returns whether it did.
+ *
+ * <p>The master must also have a fair chance. It has had time to learn of the last damage, and no
+ * replica is corrupt unnoticed, because no design can choose well among several such replicas.
+ */
+final class Damage {
+  /** A server's session ends within this time, and its scrubber completes a round. */
+  private static final long NOTICE_NANOS = 1_500 * MILLI;
+
+  private final Driver driver;
+  private final SimulatedWorld world;
+  private final Outages outages;
+  private long noticedNanos;
+
+  Damage(Driver driver, Outages outages) {
+    this.driver = driver;
+    this.world = driver.world;
+    this.outages = outages;
+  }
+
+  boolean flipBit(ChunkNode node) {
+    List<String> names =
+        node.disk().names().stream()
+            .filter(name -> name.endsWith(".data") || name.endsWith(".pack"))
+            .filter(name -> node.disk().length(name) > 0)
+            .toList();
+    if (names.isEmpty() || !isAllowed()) {
+      return false;
+    }
+    Inventory others = Inventory.without(node, world);
+    if (others.with(node).hasUnknownDamage()) {
+      return false;
+    }
+    String name = driver.pick(names);
+    long position = driver.random.nextLong(node.disk().length(name));
+    flip(node, name, position);
+    if (others.with(node).lostBlock(Sources.MEMBERS).isPresent()) {
+      flip(node, name, position);
+      return false;
+    }
+    done("FLIP at " + node.id() + " in " + name + " at " + position);
+    world.checks().forces.excuse(node.id());
+    world.checks().acknowledgements.forgets(node.id());
+    world.checks().replicas.forgetsPromises(node.id());
+    return true;
+  }
+
+  private static void flip(ChunkNode node, String name, long position) {
+    try {
+      node.disk().flipBit(name, position, 0);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * The last copy of a block may be a former replica on a server that is down. That server stays
+   * down until the master knows of the loss, which would otherwise delete the replica.
+   */
+  boolean wipe(ChunkNode node) {
+    if (!isDispensable(node, Sources.MEMBERS_AND_ABSENT)) {
+      return false;
+    }
+    outages.prolong(NOTICE_NANOS + 500 * MILLI);
+    done("WIPE of " + node.id());
+    world.disks().wipe(node);
+    outages.restartLater(node);
+    return true;
+  }
+
+  /** Kills a server that will never start again. */
+  boolean loseForGood(ChunkNode node) {
+    if (!isDispensable(node, Sources.MEMBERS)) {
+      return false;
+    }
+    done("LOSS of " + node.id());
+    world.kill(node.host());
+    return true;
+  }
+
+  /** Waits until the master has had time to learn of the last damage. */
+  void awaitNotice() {
+    driver.pass(Math.max(0, noticedNanos + 500 * MILLI - driver.loop.now()));
+  }
+
+  private boolean isDispensable(ChunkNode node, Sources sources) {
+    if (!isAllowed()) {
+      return false;
+    }
+    Inventory others = Inventory.without(node, world);
+    return !others.hasUnknownDamage() && others.lostBlock(sources).isEmpty();
+  }
+
+  private boolean isAllowed() {
+    return driver.loop.now() > noticedNanos
+        && (!world.masters().areSeveral() || world.masters().group().isApplied())
+        && world.state().read(StateView::reservedCopies).isEmpty()
+        && Inventory.chunks(world).stream()
+            .allMatch(chunk -> chunk.isSealed() && chunk.pending().isEmpty());
+  }
+
+  private void done(String what) {
+    driver.loop.note(what);
+    noticedNanos = driver.loop.now() + NOTICE_NANOS;
+  }
+}

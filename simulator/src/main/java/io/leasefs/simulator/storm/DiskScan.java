@@ -1,0 +1,106 @@
+package io.leasefs.simulator.storm;
+
+import io.leasefs.chunkserver.replica.ReplicaCore;
+import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.StoredChunk;
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.store.chunk.SealedReplica;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.edge.Disk;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.simulator.disk.SimulatedDisk;
+import io.leasefs.simulator.runtime.SecondDisk;
+import io.leasefs.simulator.world.ChunkNode;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads the replicas from a fork of a machine's disks, whether or not its server runs. */
+final class DiskScan {
+  private static final String STATE_FILE = "disk";
+
+  private static final Clock STOPPED =
+      new Clock() {
+        @Override
+        public long nanos() {
+          return 0;
+        }
+
+        @Override
+        public long wallMillis() {
+          return 0;
+        }
+      };
+
+  private DiskScan() {}
+
+  static List<StoredReplica> of(ChunkNode node, LeaseTerms terms) {
+    List<StoredReplica> found = new ArrayList<>();
+    SimulatedDisk fork = node.disk().fork(0);
+    if (fork.exists(STATE_FILE)) {
+      found.addAll(read(node, fork, terms));
+    }
+    if (fork.exists(SecondDisk.path(STATE_FILE))) {
+      found.addAll(read(node, new SecondDisk(fork), terms));
+    }
+    return found;
+  }
+
+  private static List<StoredReplica> read(ChunkNode node, Disk disk, LeaseTerms terms) {
+    ChunkStore store;
+    try {
+      store = open(node, disk);
+    } catch (IOException | LeaseFsException _) {
+      return List.of(); // its server could not use it either
+    }
+    List<StoredReplica> found = new ArrayList<>();
+    for (Optional<ChunkHandle> next = store.handleAfter(new ChunkHandle(0));
+        next.isPresent();
+        next = store.handleAfter(next.get())) {
+      StoredChunk inFiles = store.chunk(next.get()).orElse(null);
+      SealedReplica packed = store.packed(next.get());
+      if (inFiles != null) {
+        found.add(examine(node, ReplicaCore.restarted(inFiles.image(), terms).report(), inFiles));
+      } else if (packed != null) {
+        found.add(examine(node, packed.report(), packed));
+      }
+    }
+    return found;
+  }
+
+  /** The store runs no background task. */
+  private static ChunkStore open(ChunkNode node, Disk disk) throws IOException {
+    return ChunkStore.open(
+        new ChunkStore.Dependencies(
+            disk,
+            node.id(),
+            _ -> {},
+            scans -> scans.forEach(Runnable::run),
+            (_, _) -> () -> {},
+            STOPPED,
+            () -> 1,
+            node.bootId(),
+            100,
+            4,
+            _ -> {}));
+  }
+
+  private static StoredReplica examine(
+      ChunkNode node, ReplicaReport report, ReplicaContent content) {
+    int blocks = (int) Math.ceilDiv(content.committedLength(), Frame.PIECE);
+    BitSet intact = new BitSet();
+    intact.set(0, blocks);
+    try {
+      content.badBlocks(0, Long.MAX_VALUE).forEach(block -> intact.clear(block.intValue()));
+    } catch (IOException | LeaseFsException _) {
+      intact.clear();
+    }
+    return new StoredReplica(node, report, intact, intact.cardinality() == blocks);
+  }
+}

@@ -1,0 +1,32 @@
+package io.leasefs.simulator.storm;
+
+import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.simulator.rules.ReplicaProbe;
+import io.leasefs.simulator.world.ChunkNode;
+import java.util.BitSet;
+import java.util.Optional;
+
+/**
+ * A replica as a restart of its server would find it.
+ *
+ * @param intact the blocks that match their checksums
+ * @param whole whether all blocks do
+ */
+record StoredReplica(ChunkNode node, ReplicaReport report, BitSet intact, boolean whole) {
+  ChunkHandle chunk() {
+    return report.spec().handle();
+  }
+
+  /** Whether it is corrupt, and its server is down or has not noticed. */
+  boolean hasUnknownDamage() {
+    return !whole
+        && Optional.ofNullable(node.host().process())
+            .map(process -> process.service(ChunkServer.class))
+            .flatMap(server -> ReplicaProbe.find(server, chunk()))
+            .filter(copy -> copy.core().report().state() == ReplicaState.DAMAGED)
+            .isEmpty();
+  }
+}

@@ -1,0 +1,116 @@
+package io.leasefs.simulator.storm;
+
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.Operation;
+import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.Driver;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+
+/** Chooses which fault strikes which server, and when. */
+final class Storm {
+  private final Driver driver;
+  private final StormPlan plan;
+  private final Timers timers;
+  private final Outages outages;
+  private final Damage damage;
+  private final Commands commands;
+  private final StormFiles files;
+  private final int maxFaults;
+  private final List<String> struck = new ArrayList<>();
+  private int timedFaults;
+
+  Storm(
+      Driver driver,
+      StormPlan plan,
+      Timers timers,
+      Outages outages,
+      Damage damage,
+      Commands commands,
+      StormFiles files,
+      int maxFaults) {
+    this.driver = driver;
+    this.plan = plan;
+    this.timers = timers;
+    this.outages = outages;
+    this.damage = damage;
+    this.commands = commands;
+    this.files = files;
+    this.maxFaults = maxFaults;
+  }
+
+  void run() {
+    driver.world.masters().onProposal((_, operation) -> proposed(operation));
+    long end = driver.loop.now() + plan.stormNanos();
+    while (driver.loop.now() < end) {
+      driver.pass(driver.random.nextLong(2 * plan.faultEveryNanos()));
+      strike(driver.pick(plan.faults()), anyServer());
+    }
+    timers.cancelAll();
+  }
+
+  /** The kinds of the faults so far, in order. */
+  List<String> struck() {
+    return List.copyOf(struck);
+  }
+
+  /** May strike the server that a decision concerns, while the decision is carried out. */
+  private void proposed(Operation operation) {
+    Random random = driver.random;
+    ServerId server = subjectOf(operation);
+    boolean inPlace = operation instanceof Operation.OrderReplica one && one.replaces().isPresent();
+    if (server != null
+        && timedFaults < plan.timedFaults()
+        && random.nextInt(inPlace ? 2 : 8) == 0) {
+      timedFaults++;
+      ChunkNode node =
+          random.nextInt(3) > 0 ? driver.world.chunkServers().node(server) : anyServer();
+      timers.after(
+          random.nextLong(4 * plan.wireNanos() + plan.logNanos()),
+          () -> strike(random.nextBoolean() ? Fault.KILL : driver.pick(plan.faults()), node));
+    }
+  }
+
+  private @Nullable ServerId subjectOf(Operation operation) {
+    return switch (operation) {
+      case Operation.OrderReplica order -> order.place().server();
+      case Operation.JoinReplica join -> join.server();
+      case Operation.RemoveReplica remove -> remove.server();
+      case Operation.ReadmitReplica readmit -> readmit.replica().member().server();
+      case Operation.StripeOperation _, Operation.ReplaceChunk _ -> anyServer().id();
+      default -> null;
+    };
+  }
+
+  private void strike(Fault fault, ChunkNode node) {
+    if (struck.size() < maxFaults && inject(fault, node)) {
+      driver.loop.note("FAULT " + fault + " " + node.id());
+      struck.add(fault.name());
+    }
+  }
+
+  /** Returns false if the fault is not possible now. */
+  private boolean inject(Fault fault, ChunkNode node) {
+    return switch (fault) {
+      case KILL -> outages.kill(node);
+      case POWER_CUT -> outages.cutPower(node);
+      case FREEZE -> outages.freeze(node);
+      case DISK_OUT -> outages.takeDiskOut(node);
+      case DISK_FULL -> outages.fillDisk(node);
+      case BIT_FLIP -> damage.flipBit(node);
+      case WIPE -> damage.wipe(node);
+      case STEP_DOWN -> outages.deposeLeader();
+      case DRAIN -> commands.drain(node);
+      case DISK_DRAIN -> commands.drainDisk(node);
+      case POLICY -> commands.togglePolicy();
+      case OVERWRITE -> files.overwriteOne();
+      case DELETE -> files.deleteOne();
+    };
+  }
+
+  private ChunkNode anyServer() {
+    return driver.pick(driver.world.chunkServers().nodes());
+  }
+}

@@ -1,0 +1,134 @@
+package io.leasefs.simulator.storm;
+
+import static io.leasefs.simulator.world.Driver.MILLI;
+import static io.leasefs.simulator.world.Driver.SECOND;
+
+import io.leasefs.common.api.DiskChange;
+import io.leasefs.simulator.Outcome;
+import io.leasefs.simulator.rules.Checks;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Rates;
+import io.leasefs.simulator.runtime.SecondDisk;
+import io.leasefs.simulator.runtime.SplitMixRandom;
+import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.Driver;
+import io.leasefs.simulator.world.SimulatedWorld;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A run that stores a few files, lets a {@link Storm} pass, and demands a full recovery. */
+public final class StormRun {
+  private static final long PLAN = 0x73746f726dL;
+  private static final long START_NANOS = 10 * SECOND;
+
+  private final long seed;
+  private final EventLoop loop;
+  private final StormPlan plan;
+  private final Driver driver;
+  private final SimulatedWorld world;
+  private final StormFiles files;
+  private final Storm storm;
+  private final Aftermath aftermath;
+
+  private StormRun(long seed, EventLoop loop, int maxFaults) {
+    Random random = new SplitMixRandom(new SplitMixRandom(seed ^ PLAN).nextLong());
+    this.seed = seed;
+    this.loop = loop;
+    this.plan = StormPlan.draw(random);
+    this.driver = new Driver(loop, plan.swarm(), plan.masters(), random);
+    this.world = driver.world;
+    this.files = new StormFiles(driver, plan);
+    Timers timers = new Timers(driver);
+    Outages outages = new Outages(driver, timers);
+    Damage damage = new Damage(driver, outages);
+    Commands commands = new Commands(driver, plan, timers);
+    this.storm = new Storm(driver, plan, timers, outages, damage, commands, files, maxFaults);
+    this.aftermath = new Aftermath(driver, plan, damage, commands, files);
+    loop.note(plan.toString());
+  }
+
+  /** Runs one seed. */
+  public static Outcome run(long seed) {
+    return run(seed, null, Integer.MAX_VALUE, Long.MAX_VALUE);
+  }
+
+  /**
+   * Runs a prefix of one seed, with at most the given numbers of faults and events.
+   *
+   * @param trace receives one line per event
+   */
+  public static Outcome run(
+      long seed, @Nullable Consumer<String> trace, int maxFaults, long maxEvents) {
+    EventLoop loop = new EventLoop(seed, trace);
+    loop.cutAfter(maxEvents);
+    StormRun run = new StormRun(seed, loop, maxFaults);
+    try {
+      run.startCluster();
+      run.files.store();
+      run.storm.run();
+      run.aftermath.run();
+    } catch (Driver.RunEnded _) {
+      loop.note("ENDED EARLY");
+    }
+    run.driver.checkSafety();
+    return run.outcome();
+  }
+
+  private void startCluster() {
+    Random random = driver.random;
+    List<ChunkNode> nodes = world.chunkServers().nodes();
+    if (random.nextInt(3) == 0) {
+      world.chunkServers().drawRacks(random);
+    }
+    if (random.nextBoolean()) {
+      world.hosts().forEach(host -> host.setRates(Rates.drawModerate(random)));
+    }
+    world.masters().setRepairDelays(plan.repairDelays());
+    world.startAll();
+    driver.require(
+        Aftermath.NAME,
+        driver.poll(START_NANOS, () -> world.liveServers() == nodes.size()),
+        "the cluster does not start");
+    for (ChunkNode node : nodes.subList(0, plan.secondDisks())) {
+      driver.await("adding a disk", world.disks().change(node, DiskChange.ADD, SecondDisk.PATH));
+    }
+    driver.pass(400 * MILLI);
+  }
+
+  private Outcome outcome() {
+    Checks checks = world.checks();
+    Map<String, Integer> counts = new TreeMap<>();
+    storm.struck().forEach(fault -> counts.merge(fault, 1, Integer::sum));
+    return new Outcome(
+        seed,
+        loop.digest(),
+        loop.steps(),
+        loop.sinceTheBeginning(),
+        files.acknowledged(),
+        /* unknown= */ 0,
+        checks.leases.grants(),
+        checks.acknowledgements.tenures(),
+        checks.leases.failovers(),
+        List.of("STORM"),
+        plan.masters(),
+        world.masters().elections(),
+        checks.leases.handOverNanos(),
+        checks.leases.earlyHandOverNanos(),
+        counts,
+        storm.struck(),
+        /* stops= */ Map.of(),
+        loop.coverage(),
+        /* histories= */ 0,
+        /* undecided= */ 0,
+        /* convergeNanos= */ 0,
+        /* unavailable= */ false,
+        Optional.ofNullable(loop.violation()),
+        loop.violation() == null ? List.of() : loop.newest(),
+        plan.toString());
+  }
+}
