@@ -4,7 +4,7 @@
 #   docker compose build && docker compose up -d
 #   docker compose run --rm cli ls /           runs as the administrator "admin"
 #
-# Each container sees only its own key. docs/operating/security.md has the details.
+# Each container sees only its own key. docs/reference/deployment.md has the details.
 
 x-secure: &secure
   depends_on:

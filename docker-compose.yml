@@ -4,7 +4,7 @@
 #   docker compose exec master leasefs ls /
 #   http://127.0.0.1:9801/                     the web console
 #
-# Works with Compose 1.29 and later. docs/operating/docker.md describes the ports and variables.
+# Works with Compose 1.29 and later. docs/reference/deployment.md describes the ports and variables.
 
 x-server: &server
   image: ${LEASEFS_IMAGE:-leasefs:latest}

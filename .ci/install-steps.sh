@@ -28,7 +28,7 @@ on() { # host, script: runs it in a login, and keeps its output in $scratch/out
 commands() { # page, heading: prints the commands below it, and fails if there are none
   awk -v heading="$2" '/^ *```/ { kind = kind ? "" : $1; next }
     kind { if (on && (kind == "```bash" || sub(/^ *\$ /, ""))) print; next }
-    sub(/^#+ /, "") { on = $0 == heading }' "$ci/../docs/operating/$1.md" | grep .
+    sub(/^#+ /, "") { on = $0 == heading }' "$ci/../docs/$1.md" | grep .
 }
 
 page() { # page, heading, [sed script that adapts the commands], [host]
@@ -90,16 +90,16 @@ step_install() {
   on desk 'sudo apt-get install -y ./leasefs.deb; ls /opt/leasefs/lib/aot/{short,data,service}.aot'
   mkdir -p "$scratch/caches/leasefs"
   cp -aT "$scratch/desk/opt/leasefs/lib/aot" "$scratch/caches/leasefs/aot+opt+leasefs"
-  page install "Use data disks"
-  page install "Install the cluster"
+  page operating/install "Use data disks"
+  page operating/install "Install the cluster"
   ls "$scratch"/fs{1,2,3}/{disk1,disk2,meta}/leasefs/VERSION
   [[ -z $(find "$scratch"/fs[123]/var/lib/leasefs -type f) ]]
-  page install "Store a file"
+  page operating/install "Store a file"
   grep -c '^hello$' "$scratch/out" | grep -x 3
 
   say "the listening ports are those of the page"
   ip netns exec fs1 ss -Hltn 'sport != 22' | awk '{ sub(/.*:/, "", $4); print $4 }' | sort -u |
-    diff - <(awk -F '|' '/^\| 9/ { print $2 }' "$ci/../docs/operating/install.md" | grep -oE '[0-9]+' | sort)
+    diff - <(awk -F '|' '/^\| 9/ { print $2 }' "$ci/../docs/reference/deployment.md" | grep -oE '[0-9]+' | sort)
 
   say "start-up caches, private buckets, backups and the mount helpers"
   on fs1 'sudo grep -q service.aot /proc/$(systemctl show --value -p MainPID leasefs@chunkserver)/maps'
@@ -118,16 +118,16 @@ step_install() {
 }
 
 step_kill_primary() {
-  page install "Kill a primary"
+  page reference/deployment "Kill a primary"
   grep -q '^gap ' "$scratch/out"
   on desk 'leasefs wait --for healthy --timeout 5m'
 }
 
 step_add_user() {
-  page users "Add a user"
+  page operating/security "Add a user"
   on desk 'scp leasefs.deb leasefs-cluster/users/etl.context client:work'
   on client 'sudo apt-get install -y ./leasefs.deb'
-  page users Connect "" client
+  page operating/security "Connect as a user" "" client
   grep -x 'etl role=user groups=data' "$scratch/out"
   on client 'leasefs context ls | grep fs1:9800,fs2:9800,fs3:9800'
 }
@@ -136,7 +136,7 @@ step_mirror() { # Both contexts name the one cluster.
   on desk '
     echo mirrored | leasefs put -p - /site-a/file
     leasefs context export | tee main.context >dr.context'
-  page mirror "With systemd" 's|main:/data|main:/site-a|; s|dr:/data|dr:/site-b|'
+  page operating/mirror "With systemd" 's|main:/data|main:/site-a|; s|dr:/data|dr:/site-b|'
   on desk '
     retry leasefs mirror verify /site-a /site-b
     [[ $(leasefs cat /site-b/file) == mirrored ]]
@@ -161,7 +161,7 @@ step_expiring_user() {
 step_add_disk() {
   start_writer
   on desk 'leasefs init -q fs2 --disk /absent/leasefs; refused "/absent does not exist" send fs2'
-  page hosts "Add a disk"
+  page reference/deployment "Add a disk"
   grep -E '/disk3/leasefs +ok' "$scratch/out"
   check_writer
 }
@@ -216,7 +216,7 @@ expect_new_servers() { # how many masters and chunkservers support feature level
 step_upgrade() {
   start_writer
   on desk 'processes fs2 >processes'
-  page upgrade "Upgrade the servers"
+  page operating/upgrade "Upgrade the servers"
   grep "until you restart them" "$scratch/out"
   grep -c "which the .* has been using" "$scratch/out" | grep -x 2
   on desk '
@@ -226,8 +226,8 @@ step_upgrade() {
     for service in master chunkserver; do
       sed -i "/^data:/d; \$a data: /var/lib/leasefs/$service" leasefs-cluster/hosts/fs2/$service.conf
     done'
-  page upgrade "Check the settings from 0.5"
-  page hosts "Restart all servers"
+  page operating/upgrade "From 0.5 or older"
+  page reference/deployment "Restart all servers"
   expect_new_servers 6
   [[ ! -e $scratch/fs2/disk1/ignored ]]
   check_writer
@@ -235,17 +235,17 @@ step_upgrade() {
 
 step_move_master() {
   start_writer
-  page hosts "Move a master's directory"
+  page reference/deployment "Move a master's directory"
   [[ -z $(ls "$scratch/fs1/var/lib/leasefs/master") ]]
   check_writer
 }
 
 step_go_back() {
   start_writer
-  page upgrade "Go back"
+  page operating/upgrade "Go back"
   say "a running console outlives its jars"
   on desk 'curl -fsS --cacert leasefs-cluster/ca/ca.crt -o /dev/null https://fs2:9801/'
-  page hosts "Restart all servers"
+  page reference/deployment "Restart all servers"
   expect_new_servers 0
   [[ -z $(ls "$scratch/fs1/var/lib/leasefs/master") ]]
   check_writer
@@ -254,14 +254,14 @@ step_go_back() {
 step_finalize() {
   start_writer
   on desk 'rm -f before-upgrade.backup'
-  page upgrade "Upgrade the servers"
+  page operating/upgrade "Upgrade the servers"
   [[ ! -s $scratch/fs1/etc/leasefs/master.env ]]
   on desk '
     ssh fs2 sudo systemctl restart leasefs@master
     leasefs wait --for healthy --timeout 5m
     refused "too old" leasefs upgrade finalize'
-  page hosts "Restart all servers"
-  page upgrade Finalize
+  page reference/deployment "Restart all servers"
+  page operating/upgrade Finalize
   on desk 'leasefs status | grep "^features level 3"'
   check_writer
 }
@@ -283,13 +283,13 @@ step_renew() {
   cp "$scratch/short.crt" "$ca.crt"
   for option in --renew --renew-ca; do
     before=$(<"$scratch/fs1/etc/leasefs/tls/cs1.crt")
-    page install "Renew the certificates" "s/--renew/$option/"
+    page operating/security "Renew the certificates" "s/--renew/$option/"
     [[ $(<"$scratch/fs1/etc/leasefs/tls/cs1.crt") != "$before" ]]
     retry serves_certificate 9801 master1
     retry serves_certificate 9811 cs1
     retry serves_certificate 9000 s3
     on desk 'scp leasefs-cluster/users/etl.context client:work'
-    page users "Renew a user's certificate" "" client
+    page operating/security "Renew a user's certificate" "" client
     [[ $option != --renew ]] || on desk '{ leasefs doctor || true; } | grep -i "expires"'
   done
   for file in "$scratch"/{client/home/ops/.config/leasefs/etl.tls,fs2/etc/leasefs/tls}/*.crt; do
@@ -314,7 +314,7 @@ lose_masters() { # hosts: restarts their masters with empty directories, which m
 }
 
 resume_service() {
-  page hosts "Resume service"
+  page reference/deployment "Resume service"
   on desk '
     [[ $(leasefs masters ls | grep -cE " (leader|follower) ") == 3 ]]
     leasefs cat /data/bash | cmp - /usr/bin/bash
@@ -325,7 +325,7 @@ step_lose_two_masters() {
   on client 'fusermount3 -u files'
   on desk 'leasefs masters transfer-leader 3; echo last | leasefs put - /last'
   lose_masters fs1 fs2
-  page hosts "If one master has its directory"
+  page reference/deployment "If one master has its directory"
   resume_service
 }
 
@@ -344,7 +344,7 @@ step_lose_all_masters() {
     on $host 'retry sudo journalctl -q -u leasefs@master --grep "9811 belongs to a cluster"'
   done
   on desk 'refused "was not reached" leasefs wait --for leader --timeout 10s'
-  page hosts "If no master has its directory"
+  page reference/deployment "If no master has its directory"
   resume_service
 }
 
@@ -353,12 +353,12 @@ step_replace_running_host() {
   on desk '
     refused "cs3 is still in the cluster" leasefs init --remove fs3
     refused "is still running" leasefs node rm cs3 --yes'
-  page install "Add a host"
-  page hosts "Add a master"
-  page hosts "Remove a host"
-  page hosts "Distribute the list of masters"
+  page operating/install "Add a host"
+  page reference/deployment "Add a master"
+  page reference/deployment "Remove a host"
+  page reference/deployment "Distribute the list of masters"
   grep -cxE "scrub.every: 2h|master: fs1:9800,fs2:9800,fs4:9800" "$scratch/fs2/etc/leasefs/chunkserver.conf" | grep -x 2
-  page hosts "Restart all servers"
+  page reference/deployment "Restart all servers"
   check_writer
 }
 
@@ -367,11 +367,11 @@ step_replace_dead_host() {
   on desk 'leasefs masters transfer-leader 1'
   ip link set fs1 down
   echo 1 >"$cgroup/fs1/cgroup.kill"
-  page install "Add a host" s/4/5/g
-  page hosts "Add a master" s/4/5/g
-  page hosts "Remove a host" '/ssh|sleep/d; s/3/1/g'
-  page hosts "Distribute the list of masters"
-  page hosts "Restart all servers"
+  page operating/install "Add a host" s/4/5/g
+  page reference/deployment "Add a master" s/4/5/g
+  page reference/deployment "Remove a host" '/ssh|sleep/d; s/3/1/g'
+  page reference/deployment "Distribute the list of masters"
+  page reference/deployment "Restart all servers"
   on desk '
     leasefs context ls | grep " fs2:9800,fs4:9800,fs5:9800"
     leasefs masters transfer-leader 5

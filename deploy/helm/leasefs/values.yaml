@@ -38,7 +38,7 @@ tls:
 master:
   # Settings of docs/reference/configuration.md, such as "trash.expiry: 24h". With --set, write trash-expiry=24h.
   settings: {}
-  # An empty className selects the default StorageClass. To change a disk later, see docs/operating/kubernetes-servers.md.
+  # An empty className selects the default StorageClass. To change a disk later, see docs/reference/deployment.md.
   storage: {className: "", size: 10Gi}
   # Holds four copies of the metadata, unless you set backup.keep. An empty className selects that of "storage".
   backupStorage: {className: "", size: 10Gi}
@@ -116,7 +116,7 @@ csi:
     name: leasefs
     reclaimPolicy: Delete
     allowVolumeExpansion: true
-    # See docs/operating/volumes.md. The values are strings: {maxFiles: "100000"}, or use --set-string.
+    # See docs/reference/deployment.md. The values are strings: {maxFiles: "100000"}, or use --set-string.
     parameters: {}
     mountOptions: []
   # Answers the kubelet. Run it on the same nodes as the mounter.

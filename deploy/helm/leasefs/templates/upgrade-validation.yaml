@@ -8,11 +8,11 @@
 {{- $claim := get $claims .metadata.name }}
 {{- $size := .spec.resources.requests.storage }}
 {{- if ne (include "leasefs.bytes" $size) (include "leasefs.bytes" $claim.size) }}
-{{- fail (printf "%s.%s.size is %s, but the StatefulSet has %s: set it back, or follow 'Grow the disks' in docs/operating/kubernetes-servers.md" $server $claim.value $claim.size $size) }}
+{{- fail (printf "%s.%s.size is %s, but the StatefulSet has %s: set it back, or follow 'Grow the disks' in docs/reference/deployment.md" $server $claim.value $claim.size $size) }}
 {{- end }}
 {{- $class := .spec.storageClassName | default "" }}
 {{- if ne $class ($claim.className | default "") }}
-{{- fail (printf "%s.%s.className differs from the StatefulSet's, %q: set it back, or follow 'Move to other disks' in docs/operating/kubernetes-servers.md" $server $claim.value $class) }}
+{{- fail (printf "%s.%s.className differs from the StatefulSet's, %q: set it back, or follow 'Move to other disks' in docs/reference/deployment.md" $server $claim.value $class) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -46,6 +46,6 @@
 {{- $wanted := include "leasefs.caSecret" . }}
 {{- if and $current (not .Values.tls.secrets) (not (has $wanted $mounted)) }}
 {{- if ne (dig "data" "tls.key" "" $current) (lookup "v1" "Secret" $namespace $wanted | dig "data" "tls.key" "") }}
-{{- fail (printf "tls.caSecret has changed, but the Secret %s does not have the key of the CA that the running pods trust: set it back, or follow 'Replace the CA' in docs/operating/kubernetes-certificates.md" $wanted) }}
+{{- fail (printf "tls.caSecret has changed, but the Secret %s does not have the key of the CA that the running pods trust: set it back, or follow 'Replace the CA' in docs/reference/deployment.md" $wanted) }}
 {{- end }}
 {{- end }}

@@ -20,7 +20,7 @@
 {{- end }}
 {{- with .Values.master.settings }}
 {{- if and .restore (not (or (get . "restore-master") (get . "restore.master"))) }}
-{{- fail "master.settings.restore needs master.settings.restore-master, the number of the master that has the file: see docs/operating/kubernetes-restore.md" }}
+{{- fail "master.settings.restore needs master.settings.restore-master, the number of the master that has the file: see 'Restore the metadata' in docs/reference/deployment.md" }}
 {{- end }}
 {{- end }}
 {{- if and .Values.s3.enabled (not .Values.s3.keysSecret) }}

@@ -1,4 +1,4 @@
-"""Tests the export of docs/operating/nfs.md beside a second mount. .ci/exports-check sets both up."""
+"""Tests the export of docs/operating/exports.md beside a second mount. .ci/exports-check sets both up."""
 import fcntl
 import os
 import pickle

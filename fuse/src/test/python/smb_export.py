@@ -1,4 +1,4 @@
-"""Tests the share of docs/operating/smb.md beside a second mount. .ci/exports-check sets both up."""
+"""Tests the share of docs/operating/exports.md beside a second mount. .ci/exports-check sets both up."""
 import fcntl
 import os
 import re

@@ -256,7 +256,7 @@ public final class InitCommand extends BaseCommand {
       warn("with two hosts, writes to replicated files stop while either is down");
     }
     if (inventory.masters().size() == 1) {
-      note("there is one master; see docs/operating/hosts.md to run three");
+      note("there is one master; see docs/reference/deployment.md to run three");
     }
     if (inventory.masters().size() == 2) {
       warn("with two masters, the cluster stops while either is down");
