@@ -125,6 +125,16 @@ class SimulationTest {
     overloadedClusterSlowsDownWithoutFailing(72_304_070);
   }
 
+  /** The backup holds a pending truncation, which then applies to another handle. */
+  @Test
+  @Tag("slow")
+  void restoreTrimsALaterCopyOfATruncatedChunk() {
+    Outcome outcome = outcomeOf(53_000_018);
+
+    assertPassed(outcome);
+    assertThat(outcome.coverage().evaluated()).containsKey("RESTORE.trimmed");
+  }
+
   @Test
   void sameSeedIsTheSameOverloadRun() {
     long seed = overloadSeeds().findFirst().orElseThrow();
