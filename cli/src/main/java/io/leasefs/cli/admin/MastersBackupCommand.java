@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
           Restore it with 'leasefs master --data EMPTY_DIR --restore FILE'.
 
           If a majority of the masters is lost for good, you need no backup: a surviving master
-          can restore from its own log (docs/operating/restore.md). To restore on another host,
+          can restore from its own log (docs/operating/backup.md). To restore on another host,
           stop the survivor and pass its data directory to --from. Of several such backups,
           restore the one with the highest term or, for equal terms, the highest entry.
 

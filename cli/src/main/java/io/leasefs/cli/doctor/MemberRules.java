@@ -30,7 +30,7 @@ final class MemberRules {
               "there is no leader",
               "start a majority of the masters, and let them reach each other's Raft ports;"
                   + " if a majority has lost its data, restart all masters with the setting"
-                  + " 'restore.master: ID', which names a survivor; see docs/operating/restore.md"));
+                  + " 'restore.master: ID', which names a survivor; see docs/operating/backup.md"));
     }
     for (MasterStatus master : all) {
       if (master.state() == MasterState.UNREACHABLE) {

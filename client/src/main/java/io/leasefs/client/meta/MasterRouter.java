@@ -776,7 +776,7 @@ public final class MasterRouter {
             what + ": " + noLeader.getMessage(),
             "start a majority of the masters; see 'leasefs masters ls';"
                 + " if a majority has lost its data, restart all masters with the setting"
-                + " 'restore.master: ID', which names a survivor; see docs/operating/restore.md",
+                + " 'restore.master: ID', which names a survivor; see docs/operating/backup.md",
             failure);
       }
       if (waiting != null && edges.clock().nanos() - waitingNanos < ATTEMPT_NANOS) {
