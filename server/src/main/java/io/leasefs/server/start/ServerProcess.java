@@ -40,8 +40,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -97,6 +99,9 @@ public final class ServerProcess implements AutoCloseable {
 
   private volatile Supplier<Health> health = () -> Health.STARTING;
 
+  /** Why the process ends. It is printed after the parts have stopped, so that it comes last. */
+  private volatile @Nullable LeaseFsException refusal;
+
   private ServerProcess(String role, Config config, boolean within) {
     this.role = role;
     this.config = config;
@@ -122,6 +127,7 @@ public final class ServerProcess implements AutoCloseable {
       printHelp(System.out, role, all);
       System.exit(0);
     }
+    ServerProcess started = null;
     try {
       Config config = new ConfigReader(all).read(arguments, System.getenv());
       LogSetup.forServer(config.get(ServerKeys.LOG_LEVEL), config.find(ServerKeys.LOG_FILE));
@@ -129,10 +135,8 @@ public final class ServerProcess implements AutoCloseable {
       Thread.setDefaultUncaughtExceptionHandler(process::threadDied);
       process.bindProcessMetrics();
       Runtime.getRuntime().addShutdownHook(new Thread(process::stopOrHalt, "stop"));
-      for (Config.Setting setting : config.settings()) {
-        logger.info(
-            "setting name={} value={} source={}", setting.name(), setting.text(), setting.source());
-      }
+      started = process;
+      logSettings(config);
       server.start(process);
       if (config.get(ServerKeys.END_WITH_INPUT)) {
         Thread watch = new Thread(ServerProcess::endWithInput, "standard input");
@@ -140,12 +144,35 @@ public final class ServerProcess implements AutoCloseable {
         watch.start();
       }
     } catch (LeaseFsException e) {
-      refuse(role, e);
+      if (started == null) {
+        print(role, e);
+      } else {
+        started.refusal = e;
+      }
+      System.exit(e.code().exitCode());
     } catch (Exception e) {
       logger.error("start failed role={}", role, e);
       System.err.println("leasefs: " + role + ": start failed: " + e);
       System.exit(1);
     }
+  }
+
+  /** Logs each setting that was given on a line of its own, and all defaults on one. */
+  private static void logSettings(Config config) {
+    StringJoiner defaults = new StringJoiner(" ");
+    for (Config.Setting setting : config.settings()) {
+      switch (setting.source()) {
+        case "unset" -> {}
+        case "default" -> defaults.add(setting.name() + "=" + setting.text());
+        default ->
+            logger.info(
+                "setting name={} value={} source={}",
+                setting.name(),
+                setting.text(),
+                setting.source());
+      }
+    }
+    logger.info("defaults {}", defaults);
   }
 
   /**
@@ -162,6 +189,10 @@ public final class ServerProcess implements AutoCloseable {
   private void stopOrHalt() {
     Thread stopper = Thread.ofPlatform().name("stop").start(this::stop);
     Uninterruptibles.joinUninterruptibly(stopper, STOP_LIMIT);
+    LeaseFsException refused = refusal;
+    if (refused != null) {
+      print(role, refused);
+    }
     if (stopper.isAlive()) {
       Exception where = new TimeoutException("after " + STOP_LIMIT.toSeconds() + " s");
       where.setStackTrace(stopper.getStackTrace());
@@ -371,16 +402,17 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Ends the process as for a startup failure: prints an error that the operator can fix, stops the
-   * parts, and exits with the error's exit code. Returns immediately.
+   * Ends the process as for a startup failure: stops the parts, prints an error that the operator
+   * can fix, and exits with the error's exit code. Returns immediately.
    */
   public void refuse(LeaseFsException why) {
     logger.error("refused role={} reason=\"{}\"", role, why.getMessage());
     if (within) {
       return;
     }
+    refusal = why;
     // Exit from a new thread, because stopping a part may wait for the calling thread.
-    new Thread(() -> refuse(role, why), "refuse").start();
+    new Thread(() -> System.exit(why.code().exitCode()), "refuse").start();
   }
 
   /** The process, for fault injection; empty if other servers share it. */
@@ -444,12 +476,11 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  private static void refuse(String role, LeaseFsException e) {
+  private static void print(String role, LeaseFsException e) {
     System.err.println("leasefs: " + role + ": " + e.getMessage());
     if (e.hint() != null) {
       System.err.println("hint: " + e.hint());
     }
-    System.exit(e.code().exitCode());
   }
 
   private static void printHelp(PrintStream out, String role, List<ConfigKey<?>> keys) {

@@ -119,6 +119,10 @@ class ServerProcessTest {
       String address = "127.0.0.1:" + taken.getLocalPort();
       assertThat(refusal("--data", data(), "--admin", address).get(0))
           .startsWith("leasefs: sample: " + address + ": the admin port cannot be opened");
+      List<String> printed = Files.readAllLines(temporary.resolve("stderr1"), UTF_8);
+      assertThat(printed.getLast()).startsWith("hint: ");
+      assertThat(printed).filteredOn(line -> line.contains("setting name=")).hasSize(2);
+      assertThat(printed).anyMatch(line -> line.matches(".* defaults .*log.level=info.*"));
     }
   }
 
