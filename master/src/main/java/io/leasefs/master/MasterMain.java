@@ -27,6 +27,7 @@ import io.leasefs.master.log.ratis.RatisOperationLog;
 import io.leasefs.master.log.ratis.RatisSettings;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.service.IdentityService;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
@@ -62,6 +63,7 @@ import io.leasefs.server.start.ServerProcess;
 import io.leasefs.server.threads.SecureRandomSource;
 import io.leasefs.server.threads.SerialThread;
 import io.leasefs.server.threads.TimerThread;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -409,6 +411,10 @@ public final class MasterMain {
       ServerProcess process, Master master, ReplicatedState state, SerialThread control) {
     LockMetrics.register(process.metrics(), state);
     CacheMetrics.register(process.metrics(), master::cacheStats);
+    FunctionCounter.builder(
+            "leasefs.master.quota.refusals", state, own -> own.read(StateView::quotaRefusals))
+        .description("changes that a directory's quota has refused")
+        .register(process.metrics());
     Gauge.builder("leasefs.master.leading", () -> master.role().leading() ? 1 : 0)
         .register(process.metrics());
     Gauge.builder("leasefs.master.log.applied", state, ReplicatedState::lastApplied)

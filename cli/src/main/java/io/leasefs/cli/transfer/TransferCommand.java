@@ -2,14 +2,20 @@ package io.leasefs.cli.transfer;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import com.google.common.base.Throwables;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.QuotaUsage;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Mixin;
 
@@ -68,7 +74,38 @@ abstract class TransferCommand extends BaseCommand {
       long length = LeaseFs.join(copy.start(source, target));
       progress.finish("");
       return length;
+    } catch (LeaseFsException e) {
+      throw withRoomLeft(e, source.lengthBytes(), target.toString());
     }
+  }
+
+  /**
+   * Says how much of a file did not fit in a quota. The master's figures include the part that was
+   * uploaded, which has been discarded by now.
+   */
+  private LeaseFsException withRoomLeft(LeaseFsException failure, long lengthBytes, String target) {
+    Optional<String> directory =
+        Throwables.getRootCause(failure) instanceof LeaseFsException cause
+                && cause.code() == ErrorCode.QUOTA_EXCEEDED
+            ? ErrorSubjects.path(cause)
+            : Optional.empty();
+    Optional<QuotaUsage> usage =
+        directory.flatMap(path -> Tolerated.get(() -> client().quota(path), ErrorCode.values()));
+    if (usage.isEmpty() || usage.get().quota().maxBytes() == Quota.UNLIMITED) {
+      return failure;
+    }
+    long roomBytes = Math.max(0, usage.get().quota().maxBytes() - usage.get().usedBytes());
+    // The bytes of a file that is being replaced may or may not count as room.
+    boolean isNew =
+        Tolerated.get(() -> client().exists(target), ErrorCode.values()).equals(Optional.of(false));
+    return roomBytes >= lengthBytes || !isNew
+        ? failure
+        : failure.hinting(
+            "the file has %s, but the quota has room for %s; free %s, or see 'leasefs quota --help'"
+                .formatted(
+                    Quantities.human(lengthBytes),
+                    Quantities.human(roomBytes),
+                    Quantities.human(lengthBytes - roomBytes)));
   }
 
   final <S, T> CopyReport copyTree(FileTree<S> from, TreeEntry<S> source, FileTree<T> to, T target)

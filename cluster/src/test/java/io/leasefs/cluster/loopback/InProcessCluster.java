@@ -6,6 +6,7 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.master.MasterMain;
 import io.leasefs.server.start.ServerProcess;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -119,6 +120,10 @@ public final class InProcessCluster implements AutoCloseable {
   /** A client of this cluster. */
   public LeaseFs client() {
     return LeaseFs.connect(LeaseFsConfig.of(List.of(masterAddress())));
+  }
+
+  MeterRegistry masterMetrics() {
+    return Objects.requireNonNull(master).metrics();
   }
 
   /** Where the master listens. */

@@ -2,11 +2,15 @@ package io.leasefs.cluster.loopback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.cli.command.Waiting;
 import io.leasefs.common.model.FilePath;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Quotas, owners and modes on a cluster without TLS. */
 class QuotaCommandsTest {
@@ -63,6 +67,45 @@ class QuotaCommandsTest {
           .doesNotContain(FilePath.HIDDEN_PREFIX);
     }
     pipe(8 * MIB, "put --chunk-size 16MiB - /tight/f").mustBe(0);
+  }
+
+  @Test
+  void aRefusedUploadSaysHowMuchIsMissing(@TempDir Path local) throws Exception {
+    pipe(18 * MIB, "put -p - /team/old").mustBe(0);
+    run("quota set --bytes 20MiB /team").mustBe(0);
+    Path file = Files.write(local.resolve("new"), new byte[6 * MIB]);
+    assertThat(run("put " + file + " /team/new").mustBe(9).err())
+        .contains("of 20971520 bytes used, counting unfinished writes, and at least ")
+        .contains("hint: the file has 6.0 MiB, but the quota has room for 2.0 MiB; free 4.0 MiB");
+  }
+
+  @Test
+  void refusalsAreCountedInAMetric() throws Exception {
+    run("mkdir /counted").mustBe(0);
+    run("quota set --files 1 --bytes 1 /counted").mustBe(0);
+    double before = refusals();
+    run("touch /counted/f").mustBe(0);
+    assertThat(refusals()).isEqualTo(before);
+    run("mkdir /counted/d").mustBe(9);
+    assertThat(refusals()).isEqualTo(before + 1);
+    pipe(2 * MIB, "append - /counted/f").mustBe(9);
+    assertThat(refusals()).isGreaterThan(before + 1);
+  }
+
+  private static double refusals() {
+    return cluster.masterMetrics().get("leasefs.master.quota.refusals").functionCounter().count();
+  }
+
+  @Test
+  void statusNamesTheDirectoryWhoseScheduledSnapshotDoesNotFit() throws Exception {
+    pipe(10, "put -p - /nightly/f").mustBe(0);
+    run("quota set --retained 5 /nightly").mustBe(0);
+    run("snapshot schedule /nightly --every 1h --keep 1d").mustBe(0);
+    new Waiting("the warning", 30_000_000_000L)
+        .until(() -> run("status").out().contains("scheduled snapshot"));
+    assertThat(run("status").out())
+        .contains("the scheduled snapshot of /nightly failed with QUOTA_EXCEEDED");
+    run("snapshot unschedule /nightly").mustBe(0);
   }
 
   @Test

@@ -205,7 +205,7 @@ final class RepairExplainer {
         !placer.candidatesFor(entry, server -> !occupied.contains(server)).isEmpty()
             ? "repair is queued"
             : "no other chunkserver can take a replica: start or add one, free space, undo a drain,"
-                + " or lower the goal with 'leasefs setrep'";
+                + " or lower the replication with 'leasefs setrep'";
     return new Wait(chunk, state + next, Optional.empty(), -1);
   }
 

@@ -233,7 +233,8 @@ public final class ReplicationPlanner {
         }
       }
       if (last != null) {
-        steps.add(new DropCopy(facts.chunk(), last.member(), "one more than the goal"));
+        steps.add(
+            new DropCopy(facts.chunk(), last.member(), "one more than the replication factor"));
       }
     }
   }

@@ -221,8 +221,7 @@ public final class SnapshotScheduler {
     return new Problem(
         Problem.Kind.SNAPSHOTS_FAILING,
         directory.toString(),
-        "the scheduled snapshot of directory %s failed with %s; the leader's log has the path"
-            .formatted(directory, code),
+        "the scheduled snapshot of directory %s failed with %s".formatted(directory, code),
         "leasefs snapshot schedules /");
   }
 

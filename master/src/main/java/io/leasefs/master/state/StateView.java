@@ -471,6 +471,10 @@ public abstract sealed class StateView permits MetadataState {
     return files.usageWithOpenChunks(path);
   }
 
+  public long quotaRefusals() {
+    return namespace.quotas().refusals();
+  }
+
   public QuotaUsage quota(FilePath directory) {
     return namespace.quotas().usage(namespace.requireDirectory(directory));
   }

@@ -47,6 +47,9 @@ public final class Quotas {
   private boolean spendingAllowance;
   private boolean waived;
 
+  /** Only for the metrics; it is not part of the replicated state. */
+  private long refusals;
+
   /** Null unless an entry is being applied, so that checks by readers change nothing. */
   private @Nullable List<ChunkHandle> toSeal;
 
@@ -72,6 +75,11 @@ public final class Quotas {
   /** Lets the entry that is being applied exceed every quota. */
   public void waiveForEntry() {
     waived = true;
+  }
+
+  /** How many logged changes a quota has refused since this state was loaded. */
+  public long refusals() {
+    return refusals;
   }
 
   public QuotaUsage usage(Inode.Directory directory) {
@@ -393,7 +401,12 @@ public final class Quotas {
   private void checkLimit(
       Inode directory, String unit, long limit, long used, long added, ErrorReason reason) {
     if (exceeds(limit, used, added)) {
-      String use = used + " of " + limit + " " + unit + " used, " + added + " more needed";
+      if (toSeal != null) {
+        refusals++;
+      }
+      // The master sees only the next part of an upload, and the earlier parts count as used.
+      String between = unit.equals("bytes") ? ", counting unfinished writes, and at least " : ", ";
+      String use = used + " of " + limit + " " + unit + " used" + between + added + " more needed";
       String note = unit.equals(RETAINED) ? TO_FREE_RETAINED : reason.text();
       throw LeaseFsException.at(
           namespace.pathOf(directory).text(),
