@@ -84,7 +84,7 @@ record BadUsage(String message, String hint, boolean similar) {
     return meant.isEmpty()
         ? new BadUsage(
             message,
-            "see '" + (spec.parent() == null ? "leasefs help" : command + " --help") + "'",
+            "see '" + (spec.parent() == null ? "leasefs help --all" : command + " --help") + "'",
             false)
         : new BadUsage(
             message,

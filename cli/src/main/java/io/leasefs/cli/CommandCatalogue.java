@@ -1,16 +1,16 @@
 package io.leasefs.cli;
 
-import io.leasefs.cli.command.ExitCode;
+import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
-import picocli.CommandLine.Help;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.UsageMessageSpec;
 
 /** All commands by name and group. A command's class is loaded only when it is used. */
 public final class CommandCatalogue {
@@ -20,8 +20,27 @@ public final class CommandCatalogue {
     LEASES,
     CLUSTER,
     SERVICES,
-    TOOLS
+    TOOLS,
+    TESTING
   }
+
+  private static final String USAGE = "Usage: leasefs COMMAND [OPTION]... [ARGUMENT]...\n";
+
+  /** The commands that people start with. */
+  private static final List<String> FIRST =
+      List.of(
+          "mini",
+          "context",
+          "status",
+          "ls",
+          "put",
+          "get",
+          "cat",
+          "rm",
+          "restore",
+          "snapshot",
+          "mount",
+          "s3");
 
   private record Entry(Group group, String className) {}
 
@@ -92,8 +111,8 @@ public final class CommandCatalogue {
             "namespace.Trash",
             "admin.Wait"));
     catalogue.addBuiltIn(
-        Group.TOOLS,
-        List.of("config.Context", "config.Config", "admin.Fault", "Completion", "Version"));
+        Group.TOOLS, List.of("config.Context", "config.Config", "Completion", "Version"));
+    catalogue.addBuiltIn(Group.TESTING, List.of("admin.Fault"));
     return catalogue;
   }
 
@@ -130,13 +149,14 @@ public final class CommandCatalogue {
       }
     }
     if (only == null) {
-      CommandLine help = new CommandLine(new HelpCommand());
+      CommandLine help = new CommandLine(new HelpCommand(this));
       configureHelp(help.getCommandSpec(), "help");
       tree.addSubcommand("help", help);
-      sections(tree);
+      tree.getHelpSectionMap().put(SECTION_KEY_COMMAND_LIST, _ -> overview(tree));
+      tree.getCommandSpec().usageMessage().sectionKeys(List.of(SECTION_KEY_COMMAND_LIST));
+      tree.getCommandSpec().usageMessage().exitCodeList(ExitCodeHelp.all());
     }
     HelpOption.addTo(tree.getCommandSpec());
-    exitCodes(tree.getCommandSpec().usageMessage());
     return tree;
   }
 
@@ -144,22 +164,11 @@ public final class CommandCatalogue {
   private static void configureHelp(CommandSpec spec, String name) {
     spec.name(name);
     HelpOption.addTo(spec);
-    UsageMessageSpec usage = spec.usageMessage();
-    usage.sortOptions(false);
-    exitCodes(usage);
+    spec.usageMessage().sortOptions(false);
     HelpPage.configureHelp(spec);
     for (Map.Entry<String, CommandLine> sub : spec.subcommands().entrySet()) {
       configureHelp(sub.getValue().getCommandSpec(), sub.getKey());
     }
-  }
-
-  private static void exitCodes(UsageMessageSpec usage) {
-    usage.exitCodeListHeading("%nExit codes:%n");
-    Map<String, String> codes = new LinkedHashMap<>();
-    for (String line : ExitCode.LIST) {
-      codes.put(line.substring(0, line.indexOf(':')), line.substring(line.indexOf(':') + 1));
-    }
-    usage.exitCodeList(codes);
   }
 
   private static Object load(String className) {
@@ -170,34 +179,47 @@ public final class CommandCatalogue {
     }
   }
 
-  private void sections(CommandLine tree) {
-    tree.getHelpSectionMap()
-        .put(
-            UsageMessageSpec.SECTION_KEY_COMMAND_LIST,
-            help -> {
-              StringBuilder text = new StringBuilder();
-              for (Group group : Group.values()) {
-                appendGroup(text, help, group);
-              }
-              return text.append('\n').toString();
-            });
-  }
-
-  private void appendGroup(StringBuilder text, Help help, Group group) {
-    StringBuilder rows = new StringBuilder();
-    for (Map.Entry<String, Entry> entry : entries.entrySet()) {
-      if (entry.getValue().group() == group) {
-        Help sub = help.subcommands().get(entry.getKey());
-        if (sub != null) {
-          String[] description = sub.commandSpec().usageMessage().description();
-          rows.append(
-              String.format(
-                  "  %-12s %s%n", entry.getKey(), description.length == 0 ? "" : description[0]));
-        }
+  /** The page of {@code help --all}. */
+  String allCommands(CommandLine tree) {
+    StringBuilder page = new StringBuilder(USAGE);
+    for (Group group : Group.values()) {
+      List<String> names =
+          entries.entrySet().stream()
+              .filter(entry -> entry.getValue().group() == group)
+              .map(Map.Entry::getKey)
+              .toList();
+      if (!names.isEmpty()) {
+        page.append('\n').append(group).append('\n').append(rows(tree, names));
       }
     }
-    if (rows.length() > 0) {
-      text.append('\n').append(group).append('\n').append(rows);
+    return page + "\nSee 'leasefs help COMMAND' for options, examples and exit codes.\n";
+  }
+
+  /** The page of {@code help}, which must fit on a screen of 24 lines. */
+  private static String overview(CommandLine tree) {
+    List<String> names = FIRST.stream().filter(tree.getSubcommands()::containsKey).toList();
+    return USAGE
+        + "LeaseFS is a distributed file system. These commands get you started:\n\n"
+        + rows(tree, names)
+        + """
+
+        Examples:
+          leasefs mini                     # start a cluster on this machine
+          date | leasefs put - /today      # in another terminal
+          leasefs cat /today
+
+        'leasefs help COMMAND' explains a command, and 'leasefs help --all' lists all.
+        'leasefs help options' shows the options that all commands take.
+        """;
+  }
+
+  private static String rows(CommandLine tree, List<String> names) {
+    StringBuilder rows = new StringBuilder();
+    for (String name : names) {
+      CommandSpec command =
+          Objects.requireNonNull(tree.getSubcommands().get(name)).getCommandSpec();
+      rows.append("  %-12s %s\n".formatted(name, command.usageMessage().description()[0]));
     }
+    return rows.toString();
   }
 }

@@ -6,8 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Help;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
@@ -19,28 +19,48 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
         Examples:
           leasefs help put
+          leasefs help --all
           leasefs help options
           leasefs help lease timeline
         """)
 final class HelpCommand implements Runnable {
   @Spec @Nullable CommandSpec spec;
 
+  @Option(
+      names = {"-a", "--all"},
+      description = "List all commands.")
+  private boolean all;
+
   @Parameters(
       paramLabel = "COMMAND",
       arity = "0..*",
-      description = "A command, or 'options' for the global options.")
+      description = "A command, 'options' for the global options, or 'exit-codes'.")
   private List<String> words = new ArrayList<>();
+
+  private final CommandCatalogue catalogue;
+
+  HelpCommand(CommandCatalogue catalogue) {
+    this.catalogue = catalogue;
+  }
 
   @Override
   public void run() {
-    CommandLine page = Objects.requireNonNull(spec).root().commandLine();
-    if (words.equals(List.of("options"))) {
-      Help overview = page.getHelp();
-      page.getOut()
-          .print("Options of all commands:" + System.lineSeparator() + overview.optionList());
-      page.getOut().flush();
-      return;
-    }
+    CommandLine root = Objects.requireNonNull(spec).root().commandLine();
+    root.getOut().print(page(root));
+    root.getOut().flush();
+  }
+
+  private String page(CommandLine root) {
+    return switch (String.join(" ", words)) {
+      case "" -> all ? catalogue.allCommands(root) : root.getUsageMessage();
+      case "options" -> "Options of all commands:\n" + root.getHelp().optionList();
+      case "exit-codes" -> ExitCodeHelp.page();
+      default -> command(root).getUsageMessage();
+    };
+  }
+
+  private CommandLine command(CommandLine root) {
+    CommandLine page = root;
     for (int i = 0; i < words.size(); i++) {
       CommandLine below = page.getSubcommands().get(words.get(i));
       if (below == null) {
@@ -48,6 +68,6 @@ final class HelpCommand implements Runnable {
       }
       page = below;
     }
-    page.usage(spec.root().commandLine().getOut());
+    return page;
   }
 }

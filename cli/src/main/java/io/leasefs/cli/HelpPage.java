@@ -3,6 +3,7 @@ package io.leasefs.cli;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Model.ArgGroupSpec;
@@ -11,7 +12,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/** Renders a command's help: its own options, and a pointer to the global ones. */
+/** Renders a command's help: its own options and exit codes, and pointers to the global ones. */
 final class HelpPage {
   private static final int WIDTH = 80;
   private static final String INDENT = "        ";
@@ -34,6 +35,9 @@ final class HelpPage {
         .put(
             UsageMessageSpec.SECTION_KEY_PARAMETER_LIST,
             help -> help.parameterList(layout(help), help.parameterLabelRenderer()));
+    usage
+        .sectionMap()
+        .put(UsageMessageSpec.SECTION_KEY_EXIT_CODE_LIST, help -> exitCodes(help.commandSpec()));
     usage.commandListHeading("%nCommands:%n");
   }
 
@@ -41,6 +45,15 @@ final class HelpPage {
     return String.format(
         "%nOptions of all commands (-m, -o, --json, -q, -v, --timeout, --yes and others):%n"
             + "see 'leasefs help options'%n");
+  }
+
+  private static String exitCodes(CommandSpec spec) {
+    StringBuilder text =
+        new StringBuilder("\nExit codes: those of all commands (see 'leasefs help exit-codes')");
+    Map<String, String> own = ExitCodeHelp.of(spec.qualifiedName().replaceFirst("^leasefs ", ""));
+    text.append(own.isEmpty() ? "\n" : ", and\n");
+    own.forEach((code, meaning) -> text.append("  %-3s %s\n".formatted(code, meaning)));
+    return text.toString();
   }
 
   private static String ownOptions(Help help) {

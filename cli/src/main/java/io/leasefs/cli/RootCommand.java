@@ -11,19 +11,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** The top-level command, which holds the global options and the streams. */
-@Command(
-    name = "leasefs",
-    sortOptions = false,
-    synopsisSubcommandLabel = "COMMAND",
-    description = "A distributed file system with replicated chunks and lease-based writes.",
-    footer = {
-      "See 'leasefs help COMMAND' for options, examples and exit codes.",
-      "",
-      "Examples:",
-      "  leasefs mini                     # a cluster on this machine",
-      "  date | leasefs put - /today      # in another terminal",
-      "  leasefs demo failover            # kill a primary during writes"
-    })
+@Command(name = "leasefs", sortOptions = false)
 final class RootCommand implements Runnable, Invocation {
   @Option(names = "--version", description = "Show the version of this program.")
   private boolean version;

@@ -49,10 +49,10 @@ public final class LeaseFsMain {
     catalogue.add(Group.SERVICES, "csi", "io.leasefs.csi.CsiCommand");
     catalogue.add(Group.TOOLS, "init", "io.leasefs.cluster.init.InitCommand");
     catalogue.add(Group.TOOLS, "certs", "io.leasefs.cluster.cli.CertsCommand");
-    catalogue.add(Group.TOOLS, "demo", "io.leasefs.tools.cli.DemoCommand");
-    catalogue.add(Group.TOOLS, "simulate", "io.leasefs.tools.cli.SimulateCommand");
-    catalogue.add(Group.TOOLS, "torture", "io.leasefs.tools.cli.TortureCommand");
-    catalogue.add(Group.TOOLS, "bench", "io.leasefs.tools.cli.BenchCommand");
+    catalogue.add(Group.TESTING, "demo", "io.leasefs.tools.cli.DemoCommand");
+    catalogue.add(Group.TESTING, "simulate", "io.leasefs.tools.cli.SimulateCommand");
+    catalogue.add(Group.TESTING, "torture", "io.leasefs.tools.cli.TortureCommand");
+    catalogue.add(Group.TESTING, "bench", "io.leasefs.tools.cli.BenchCommand");
     return new Cli(catalogue, streams);
   }
 

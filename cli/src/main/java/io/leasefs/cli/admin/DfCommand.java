@@ -22,7 +22,9 @@ import picocli.CommandLine.Option;
           leasefs df --json
         """)
 final class DfCommand extends BaseCommand {
-  @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
+  @Option(
+      names = {"-h", "--human-readable"},
+      description = "Sizes in KiB, MiB, GiB.")
   private boolean human;
 
   @Override

@@ -153,7 +153,7 @@ final class NodeCommand extends CommandGroup {
 
           Each replica is copied before it is removed. A file that is on all other nodes already
           loses one replica, unless that would leave fewer than three or than the cluster's
-          default. The drain then waits until you add a node or lower the goal with 'setrep'.
+          default. The drain then waits until you add a node or lower the replication with 'setrep'.
 
           If open chunks wait for a dead node after a power cut, draining it lets them recover. That
           gives up the writes that only this node has, so the command asks first, or needs --yes.

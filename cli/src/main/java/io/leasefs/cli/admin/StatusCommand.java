@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
         The health is 'healthy', 'starting' (chunkservers are still reporting their replicas),
         'degraded' (such as a server that is down, or too few replicas) or 'damaged' (replicas
         are corrupt or chunks are unavailable). Files in the trash count. A chunk with a replica
-        on every node is not under-replicated, whatever its goal. An unresponsive disk counts as
+        on every node is not under-replicated, whatever its file asks for. An unresponsive disk counts as
         'degraded'; a failed one does only until its replicas are replaced.
 
         Each problem follows at the end, with a command. A warning leaves the cluster healthy.
@@ -48,7 +48,9 @@ import picocli.CommandLine.Option;
 final class StatusCommand extends BaseCommand {
   private static final long PAUSE_MILLIS = 2000;
 
-  @Option(names = "-w", description = "Repeat every two seconds.")
+  @Option(
+      names = {"-w", "--watch"},
+      description = "Repeat every two seconds.")
   private boolean watch;
 
   @Option(names = "--check", description = "Exit 10 unless the cluster is healthy.")
@@ -59,7 +61,7 @@ final class StatusCommand extends BaseCommand {
     while (true) {
       ClusterStatus status = await(client().admin().status());
       List<MasterStatus> masters = masters(this);
-      ClusterHealth health = ClusterHealth.of(status, masters);
+      ClusterHealth health = SchedulePaths.addTo(ClusterHealth.of(status, masters), client());
       Map<String, Object> json = new LinkedHashMap<>(json(status, health.state().text()));
       json.put("problems", health.problems().stream().map(StatusCommand::json).toList());
       json.put("electionsLastHour", health.electionsLastHour());
@@ -347,7 +349,7 @@ final class StatusCommand extends BaseCommand {
 
   static String limited(ClusterStatus status) {
     return Quantities.count(status.limitedByServers(), "chunk has", "chunks have")
-        + " a replication goal above the number of nodes";
+        + " a replication factor above the number of nodes";
   }
 
   /** Why the cluster is not healthy, in parentheses; empty if it is. */

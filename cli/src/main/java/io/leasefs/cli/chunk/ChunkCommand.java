@@ -121,7 +121,9 @@ final class ChunkCommand extends CommandGroup {
             leasefs chunk ls -h /hello.txt
           """)
   static final class Ls extends BaseCommand {
-    @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
+    @Option(
+        names = {"-h", "--human-readable"},
+        description = "Sizes in KiB, MiB, GiB.")
     private boolean human;
 
     @Parameters(paramLabel = "PATH", description = "A file.")

@@ -80,6 +80,11 @@ final class QuarantineCommand extends CommandGroup {
             leasefs quarantine ls --json
           """)
   static final class Ls extends BaseCommand {
+    @Option(
+        names = {"-h", "--human-readable"},
+        description = "Sizes in KiB, MiB, GiB.")
+    private boolean human;
+
     @Override
     protected int run() {
       Listing listing =
@@ -95,7 +100,7 @@ final class QuarantineCommand extends CommandGroup {
             replica.file().toString(),
             replica.state().name().toLowerCase(Locale.ROOT),
             Long.toString(replica.version()),
-            Long.toString(replica.lengthBytes()),
+            Quantities.size(replica.lengthBytes(), human),
             replica.reason().name().toLowerCase(Locale.ROOT),
             replica.leftNanos() < 0 ? "never" : Quantities.duration(replica.leftNanos()));
       }

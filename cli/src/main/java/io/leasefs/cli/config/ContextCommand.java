@@ -80,7 +80,9 @@ final class ContextCommand extends CommandGroup {
     @Option(names = "--use", description = "Also make it the current context.")
     private boolean use;
 
-    @Option(names = "-f", description = "Replace a context of the same name.")
+    @Option(
+        names = {"-f", "--force"},
+        description = "Replace a context of the same name.")
     private boolean force;
 
     @Parameters(index = "0", paramLabel = "NAME", description = "Name of the context.")

@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
         """)
 final class MkdirCommand extends BaseCommand {
   @Option(
-      names = "-p",
+      names = {"-p", "--parents"},
       description = "Create missing parents; an existing directory is not an error.")
   private boolean parents;
 

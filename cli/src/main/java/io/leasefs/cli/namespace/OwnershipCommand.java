@@ -7,7 +7,9 @@ import picocli.CommandLine.Option;
 
 /** What chown and chgrp share. */
 abstract class OwnershipCommand extends WalkingCommand {
-  @Option(names = "-R", description = "Change directories and their contents.")
+  @Option(
+      names = {"-R", "--recursive"},
+      description = "Change directories and their contents.")
   private boolean recursive;
 
   @Mixin private GlobOption glob = new GlobOption();

@@ -54,7 +54,9 @@ final class QuotaCommand extends CommandGroup {
             leasefs quota get --json /
           """)
   static final class Get extends BaseCommand implements ReadOnlyCommand {
-    @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
+    @Option(
+        names = {"-h", "--human-readable"},
+        description = "Sizes in KiB, MiB, GiB.")
     private boolean human;
 
     @Parameters(paramLabel = "PATH", arity = "1..*", description = "Directories.")
@@ -80,7 +82,9 @@ final class QuotaCommand extends CommandGroup {
             leasefs quota ls --json /
           """)
   static final class Ls extends WalkingCommand implements ReadOnlyCommand {
-    @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
+    @Option(
+        names = {"-h", "--human-readable"},
+        description = "Sizes in KiB, MiB, GiB.")
     private boolean human;
 
     @Parameters(paramLabel = "PATH", arity = "0..1", description = "Default: /")

@@ -27,10 +27,14 @@ import picocli.CommandLine.Parameters;
           leasefs setrep -R -w 3 /logs
         """)
 final class SetrepCommand extends WalkingCommand {
-  @Option(names = "-R", description = "Change all files in directories, recursively.")
+  @Option(
+      names = {"-R", "--recursive"},
+      description = "Change all files in directories, recursively.")
   private boolean recursive;
 
-  @Option(names = "-w", description = "Wait until replication is complete.")
+  @Option(
+      names = {"-w", "--wait"},
+      description = "Wait until replication is complete.")
   private boolean wait;
 
   @Mixin private GlobOption glob = new GlobOption();

@@ -119,7 +119,9 @@ final class SnapshotCommand extends CommandGroup {
         description = "Include the snapshots of subdirectories.")
     private boolean recursive;
 
-    @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
+    @Option(
+        names = {"-h", "--human-readable"},
+        description = "Sizes in KiB, MiB, GiB.")
     private boolean human;
 
     @Parameters(paramLabel = "DIR", arity = "0..1", description = "Default: /")

@@ -18,7 +18,9 @@ import picocli.CommandLine.Parameters;
           leasefs touch -p /new/directory/file
         """)
 final class TouchCommand extends BaseCommand {
-  @Option(names = "-p", description = "Create missing parent directories.")
+  @Option(
+      names = {"-p", "--parents"},
+      description = "Create missing parent directories.")
   private boolean parents;
 
   @Parameters(paramLabel = "PATH", arity = "1..*", description = "Files.")

@@ -28,6 +28,10 @@ final class TrashCommand extends CommandGroup {
       description = "List the trash, newest first.",
       footer = {"", "Examples:", "  leasefs trash ls", "  leasefs trash ls --json"})
   static final class Ls extends BaseCommand implements ReadOnlyCommand {
+    @Option(
+        names = {"-h", "--human-readable"},
+        description = "Sizes in KiB, MiB, GiB.")
+    private boolean human;
 
     @Override
     protected int run() {
@@ -43,7 +47,7 @@ final class TrashCommand extends CommandGroup {
                 "deleted", Quantities.instant(entry.deletedMillis()),
                 "lengthBytes", entry.lengthBytes()),
             Quantities.minute(entry.deletedMillis()),
-            entry.folder() ? "-" : Long.toString(entry.lengthBytes()),
+            entry.folder() ? "-" : Quantities.size(entry.lengthBytes(), human),
             entry.folder() ? "directory" : "file",
             entry.path().text());
       }

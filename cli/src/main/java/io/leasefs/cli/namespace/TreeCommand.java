@@ -25,10 +25,15 @@ import picocli.CommandLine.Parameters;
           leasefs tree -L 1 -h /logs
         """)
 final class TreeCommand extends WalkingCommand implements ReadOnlyCommand {
-  @Option(names = "-L", paramLabel = "DEPTH", description = "Descend at most this many levels.")
+  @Option(
+      names = {"-L", "--max-depth"},
+      paramLabel = "DEPTH",
+      description = "Descend at most this many levels.")
   private int depth = Integer.MAX_VALUE;
 
-  @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
+  @Option(
+      names = {"-h", "--human-readable"},
+      description = "Sizes in KiB, MiB, GiB.")
   private boolean human;
 
   @Parameters(paramLabel = "PATH", arity = "0..1", description = "Default: /", defaultValue = "/")

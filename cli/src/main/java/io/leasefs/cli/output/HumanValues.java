@@ -6,6 +6,10 @@ import java.util.stream.Collectors;
 
 /** Formats the values of a JSON object for people, with units instead of raw numbers. */
 public final class HumanValues {
+  /** The manual's terms for keys that JSON must keep. */
+  private static final Map<String, String> TERMS =
+      Map.of("folder", "directory", "goal", "replication");
+
   private HumanValues() {}
 
   /** Formats one entry per line. */
@@ -43,7 +47,9 @@ public final class HumanValues {
 
   /** Removes the key's unit suffix if the value is printed with its own unit. */
   private static String key(String key, Object value) {
-    return isNumber(value) && isQuantity(key) ? key.replaceFirst("(Nanos|Millis|Bytes)$", "") : key;
+    return isNumber(value) && isQuantity(key)
+        ? key.replaceFirst("(Nanos|Millis|Bytes)$", "")
+        : TERMS.getOrDefault(key, key);
   }
 
   private static boolean isQuantity(String key) {

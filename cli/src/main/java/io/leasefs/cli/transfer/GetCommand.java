@@ -45,10 +45,14 @@ import picocli.CommandLine.Parameters;
           leasefs get /docs/hello.txt - | wc -c
         """)
 final class GetCommand extends TransferCommand implements ReadOnlyCommand {
-  @Option(names = "-f", description = "Replace existing local files.")
+  @Option(
+      names = {"-f", "--force"},
+      description = "Replace existing local files.")
   private boolean force;
 
-  @Option(names = "-r", description = "Include directories and their contents.")
+  @Option(
+      names = {"-r", "-R", "--recursive"},
+      description = "Include directories and their contents.")
   private boolean recursive;
 
   @Option(names = "--verify", description = "Read each local file back and verify its checksum.")

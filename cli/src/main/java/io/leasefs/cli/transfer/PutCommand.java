@@ -45,13 +45,19 @@ import picocli.CommandLine.Parameters;
           tar -c site | leasefs put - /site.tar
         """)
 final class PutCommand extends TransferCommand {
-  @Option(names = "-f", description = "Replace existing files; the old ones go to the trash.")
+  @Option(
+      names = {"-f", "--force"},
+      description = "Replace existing files; the old ones go to the trash.")
   private boolean force;
 
-  @Option(names = "-p", description = "Create missing parent directories.")
+  @Option(
+      names = {"-p", "--parents"},
+      description = "Create missing parent directories.")
   private boolean parents;
 
-  @Option(names = "-r", description = "Include directories and their contents.")
+  @Option(
+      names = {"-r", "-R", "--recursive"},
+      description = "Include directories and their contents.")
   private boolean recursive;
 
   @Option(names = "--follow-links", description = "With -r: follow symbolic links.")

@@ -135,7 +135,9 @@ public final class CertsCommand extends CommandGroup {
         description = "Write the files here, with a copy of ca.crt. Default: --dir.")
     private @Nullable String target;
 
-    @Option(names = "-f", description = "Replace an existing certificate and key.")
+    @Option(
+        names = {"-f", "--force"},
+        description = "Replace an existing certificate and key.")
     private boolean force;
 
     @Override

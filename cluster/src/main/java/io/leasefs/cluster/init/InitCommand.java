@@ -73,7 +73,9 @@ public final class InitCommand extends BaseCommand {
   @Option(names = "--remove", description = "Remove these hosts, after 'node rm' and 'masters rm'.")
   private boolean remove;
 
-  @Option(names = "-f", description = "With --remove: do not contact the cluster.")
+  @Option(
+      names = {"-f", "--force"},
+      description = "With --remove: do not contact the cluster.")
   private boolean force;
 
   @Option(names = "--renew", description = "Renew the certificates of all servers and users.")

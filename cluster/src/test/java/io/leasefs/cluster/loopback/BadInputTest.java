@@ -177,8 +177,9 @@ class BadInputTest {
     mustBeTold(shell.run("test", "/file"), "one of these is required: -e, -f, -d, -L, -s, -z");
     mustBeTold(shell.run("test", "-e", "-d", "/file"), "only one of these can be given");
     mustBeTold(shell.run("test", "-e", "/file", "/more"), "'/more' is an unexpected argument");
-    mustBeTold(shell.run("help", "nosuch"), "unknown command: nosuch", "hint: see 'leasefs help'");
-    mustBeTold(shell.run("banana"), "unknown command: banana", "hint: see 'leasefs help'");
+    mustBeTold(
+        shell.run("help", "nosuch"), "unknown command: nosuch", "hint: see 'leasefs help --all'");
+    mustBeTold(shell.run("banana"), "unknown command: banana", "hint: see 'leasefs help --all'");
     mustBeTold(shell.run("lease", "help"), "Did you mean: leasefs lease --help?");
     mustBeTold(shell.run("ls", ""), "'': not a valid path", "paths begin with '/'");
     mustBeTold(shell.run("cat", "-"), "not standard input", "leasefs put - PATH");

@@ -459,7 +459,7 @@ class CommandLineTest {
     assertThat(ok("setrep", "9", "/copies").err())
         .isEqualTo("leasefs: warning: 9 replicas are requested, but only 4 servers are live\n");
     assertThat(ok("status").out())
-        .contains("healthy", "1 chunk has a replication goal above the number of nodes");
+        .contains("healthy", "1 chunk has a replication factor above the number of nodes");
     assertThat(ok("setrep", "-w", "4", "/copies").err()).isEmpty();
     assertThat(ok("chunk", "verify", "/copies").outLines()).hasSize(5);
   }

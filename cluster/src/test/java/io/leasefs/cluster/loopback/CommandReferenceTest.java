@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
@@ -15,25 +17,60 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Keeps docs/reference/cli.md equal to the help of the commands; {@code -Ddocs.update=true}
- * rewrites it.
+ * Keeps the two command references equal to the help of the commands; {@code -Ddocs.update=true}
+ * rewrites them.
  */
 class CommandReferenceTest {
-  private static final Path PAGE = Path.of("../docs/reference/cli.md");
+  private static final Set<String> FOR_TESTING =
+      Set.of("demo", "simulate", "torture", "bench", "fault");
 
   private final StringBuilder page = new StringBuilder();
 
   @Test
   void referenceIsCurrent() throws IOException {
     overview(CommandTreeTest.tree().getCommandSpec());
-    CommandTreeTest.commands().forEach(this::command);
+    CommandTreeTest.commands().filter(name -> !isForTesting(name)).forEach(this::command);
+    assertIsCurrent(Path.of("../docs/reference/cli.md"));
+  }
+
+  @Test
+  void referenceOfTestCommandsIsCurrent() throws IOException {
+    page.append(
+        """
+        # Commands for testing
+
+        <!-- Generated from the help: run CommandReferenceTest with -Ddocs.update=true. -->
+
+        These commands demonstrate, test and measure LeaseFS itself. [Testing](testing.md) says what they
+        check. The [command line reference](../reference/cli.md) has the global options and the exit codes.
+        """);
+    index(CommandReferenceTest::isForTesting);
+    CommandTreeTest.commands().filter(CommandReferenceTest::isForTesting).forEach(this::command);
+    assertIsCurrent(Path.of("../docs/internals/test-commands.md"));
+  }
+
+  private static boolean isForTesting(String command) {
+    return FOR_TESTING.contains(command.replaceFirst(" .*", ""));
+  }
+
+  private void assertIsCurrent(Path file) throws IOException {
     if (Boolean.getBoolean("docs.update")) {
-      Files.writeString(PAGE, page);
+      Files.writeString(file, page);
     }
-    assertThat(PAGE)
+    assertThat(file)
         .as("regenerate it by running this test with -Ddocs.update=true")
         .usingCharset(UTF_8)
         .hasContent(page.toString());
+  }
+
+  private void index(Predicate<String> included) {
+    header("Command", "Purpose");
+    for (String name : CommandTreeTest.tree().getSubcommands().keySet()) {
+      if (included.test(name)) {
+        String purpose = CommandTreeTest.spec(name).usageMessage().description()[0];
+        row("[" + name + "](#" + name + ")", purpose);
+      }
+    }
   }
 
   private void overview(CommandSpec root) {
@@ -48,14 +85,9 @@ class CommandReferenceTest {
         suffixes are powers of 1,024, including `KB` and `MB`. Put `--` before a local
         name that begins with `-`. Results go to standard output; progress and errors go to standard
         error. Each block of examples works on a new `leasefs mini` cluster, in an empty directory.
+        The [commands for testing](../internals/test-commands.md) have a page of their own.
         """);
-    header("Command", "Purpose");
-    root.subcommands()
-        .forEach(
-            (name, command) ->
-                row(
-                    "[" + name + "](#" + name + ")",
-                    command.getCommandSpec().usageMessage().description()[0]));
+    index(name -> !isForTesting(name));
     page.append("\n## Global options\n");
     arguments(root);
     page.append("\n## Exit codes\n");

@@ -25,10 +25,6 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /** Walks the whole tree of commands: what each page of help must have. No cluster is needed. */
 class CommandTreeTest {
-  /** Every page ends with these, and with the codes of signals. */
-  private static final List<String> CODES =
-      List.of("0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "130", "141", "143");
-
   private static final CommandLine TREE = tree();
 
   private final Shell shell = new Shell(Map.of("HOME", "/nonexistent"));
@@ -147,7 +143,7 @@ class CommandTreeTest {
 
   @ParameterizedTest
   @MethodSource("commands")
-  void commandHasDescriptionExamplesJsonAndExitCodes(String command) {
+  void commandHasDescriptionExamplesAndJson(String command) {
     CommandSpec spec = spec(command);
     assertThat(spec.usageMessage().description()).as("description").isNotEmpty();
     assertThat(spec.usageMessage().description()[0]).matches("[A-Z].*[.:]");
@@ -162,7 +158,6 @@ class CommandTreeTest {
     assertThat(examples).anyMatch(line -> line.contains(shown));
     assertThat(spec.findOption("--json")).as("--json").isNotNull();
     assertThat(spec.findOption("--help")).as("--help").isNotNull();
-    assertThat(spec.usageMessage().exitCodeList().keySet()).containsAll(CODES);
   }
 
   @ParameterizedTest
@@ -219,9 +214,55 @@ class CommandTreeTest {
   }
 
   @Test
-  void overviewHasTheGroupsInOrderAndEachCommandOnce() {
+  void overviewFitsOneScreenAboveThePrompt() {
     String page = shell.run("help").mustBe(0).out();
-    assertThat(page).containsSubsequence("FILES", "LEASES", "CLUSTER", "SERVICES", "TOOLS");
+    assertThat(page.lines()).hasSizeLessThan(24).allMatch(line -> line.length() < 80);
+    assertThat(page.lines().filter(line -> line.matches("  [a-z0-9]+  +[A-Z].*"))).hasSize(12);
+    assertThat(page).contains("Examples:", "leasefs help --all");
+    assertThat(shell.run("--help").mustBe(0).out()).isEqualTo(page);
+  }
+
+  @Test
+  void pageListsOnlyTheExitCodesOfItsCommand() {
+    assertThat(exitCodes("df")).isEmpty();
+    assertThat(exitCodes("cat")).containsExactly("3", "4", "7");
+    assertThat(exitCodes("node get")).containsExactly("3");
+    assertThat(exitCodes("node ok-to-stop")).containsExactly("3", "10");
+    assertThat(exitCodes("exit-codes"))
+        .containsExactly(
+            "0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "130", "141", "143");
+  }
+
+  /** The codes that the help of a command lists. */
+  static List<String> exitCodes(String command) {
+    String page = new Shell(Map.of()).run(("help " + command).split(" ", -1)).mustBe(0).out();
+    return page.lines()
+        .dropWhile(line -> !line.startsWith("Exit codes:"))
+        .skip(1)
+        .takeWhile(line -> !line.isEmpty())
+        .map(line -> words(line.strip()).getFirst())
+        .toList();
+  }
+
+  /** The exceptions have no long names in the POSIX tools either. */
+  @Test
+  void everyOptionHasALongName() {
+    assertThat(
+            commands()
+                .filter(command -> !command.matches("test|find"))
+                .flatMap(
+                    command ->
+                        spec(command).options().stream()
+                            .map(option -> command + " " + option.longestName())))
+        .filteredOn(option -> !option.contains(" --"))
+        .containsExactlyInAnyOrder("ls -l", "ls -1", "ls -t", "ls -S");
+  }
+
+  @Test
+  void fullListHasTheGroupsInOrderAndEachCommandOnce() {
+    String page = shell.run("help", "--all").mustBe(0).out();
+    assertThat(page)
+        .containsSubsequence("FILES", "LEASES", "CLUSTER", "SERVICES", "TOOLS", "TESTING");
     for (String verb : tree().getSubcommands().keySet()) {
       if (!verb.equals("help")) {
         assertThat(page.lines().filter(line -> line.startsWith("  " + verb + " ")))
@@ -229,7 +270,6 @@ class CommandTreeTest {
             .hasSize(1);
       }
     }
-    assertThat(shell.run("--help").mustBe(0).out()).isEqualTo(page);
   }
 
   @Test

@@ -54,6 +54,54 @@ class FamiliarCommandsTest {
   }
 
   @Test
+  void longOptionsDoWhatTheShortOnesDo(@TempDir Path local) throws Exception {
+    Files.write(local.resolve("f"), new byte[2048]);
+    run("mkdir --parents /long/a").mustBe(0);
+    run("put --recursive " + local + " /long/tree").mustBe(0);
+    run("put --force " + local.resolve("f") + " /long/tree/f").mustBe(0);
+    run("get --force /long/tree/f " + local.resolve("f")).mustBe(0);
+    assertThat(run("trash ls -h").mustBe(0).out()).containsPattern("2.0 KiB +file +/long/tree/f");
+    assertThat(run("df --human-readable").mustBe(0).out()).contains("iB");
+  }
+
+  @Test
+  void plainOutputHasTheTermsOfTheManualAndJsonKeepsItsKeys() {
+    put("/terms/f", "a");
+    assertThat(run("stat /terms").out())
+        .containsPattern("directory +true")
+        .doesNotContain("folder");
+    assertThat(run("stat --json /terms").out()).contains("\"folder\"");
+    assertThat(run("chunk get /terms/f#0").out())
+        .containsPattern("replication +3")
+        .doesNotContain("goal");
+    assertThat(run("chunk get --json /terms/f#0").out()).contains("\"goal\"");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "cat, /none",
+    "cat, /",
+    "mkdir, /codes",
+    "rmdir, /codes",
+    "mv, /none /b",
+    "restore, /none",
+    "test, -d /codes/f",
+    "node get, cs9",
+    "lock get, none",
+    "quota get, /none",
+    "chunk ls, /none",
+    "snapshot create, /codes/f a",
+    "trash restore, /none",
+    "why, /none",
+    "context use, none"
+  })
+  void helpListsTheCodeWithWhichACommandFails(String command, String arguments) {
+    put("/codes/f", "a");
+    String code = Integer.toString(run(command + " " + arguments).exit());
+    assertThat(CommandTreeTest.exitCodes(command)).contains(code);
+  }
+
+  @Test
   void chgrpChangesOnlyTheGroup() {
     put("/group/a", "a");
     run("chown -R etl:old /group").mustBe(0);
