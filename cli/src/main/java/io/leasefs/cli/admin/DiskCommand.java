@@ -321,11 +321,18 @@ final class DiskCommand extends CommandGroup {
     @Option(names = "--wait", description = "Wait until the disk is empty.")
     private boolean wait;
 
+    @Option(names = "--force", description = "Drain even if too few nodes remain for writing.")
+    private boolean force;
+
     @Override
     protected int run() {
-      List<NodeStatus> nodes = await(client().admin().nodes());
+      RemainingNodes remaining =
+          RemainingNodes.withoutDisk(await(client().admin().nodes()), new ServerId(name), disk());
+      if (!force) {
+        remaining.requireEnough(Printable.of(disk()) + " of " + name);
+      }
       send(DiskChange.DRAIN);
-      RemainingNodes.withoutDisk(nodes, new ServerId(name), disk()).ifPresent(this::warn);
+      remaining.warning().ifPresent(this::warn);
       if (!wait) {
         return done("draining");
       }

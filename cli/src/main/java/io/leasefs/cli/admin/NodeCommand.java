@@ -155,6 +155,9 @@ final class NodeCommand extends CommandGroup {
           loses one replica, unless that would leave fewer than three or than the cluster's
           default. The drain then waits until you add a node or lower the replication with 'setrep'.
 
+          A drain that leaves fewer than two nodes in service needs --force. Draining nodes then
+          keep taking new data, unless they are empty.
+
           If open chunks wait for a dead node after a power cut, draining it lets them recover. That
           gives up the writes that only this node has, so the command asks first, or needs --yes.
 
@@ -169,19 +172,27 @@ final class NodeCommand extends CommandGroup {
     @Option(names = "--wait", description = "Wait until the node is empty.")
     private boolean wait;
 
+    @Option(names = "--force", description = "Drain even if too few nodes remain for writing.")
+    private boolean force;
+
     @Parameters(paramLabel = "NODE", description = "Name of the node.")
     private String name = "";
 
     @Override
     protected int run() {
       find(this, name);
+      RemainingNodes remaining =
+          RemainingNodes.withoutNodes(await(client().admin().nodes()), List.of(new ServerId(name)));
+      if (!force) {
+        remaining.requireEnough(name);
+      }
       Optional<String> awaited = whyAwaited(this, name);
       if (awaited.isPresent()) {
         warn(Printable.of(awaited.get()));
         confirm(giveUpWrites(name));
       }
       await(client().admin().drain(new ServerId(name), false));
-      RemainingNodes.withoutNodes(await(client().admin().nodes()), List.of()).ifPresent(this::warn);
+      remaining.warning().ifPresent(this::warn);
       if (wait) {
         Waiting waiting = waiting("node " + name + " to be drained");
         waiting.until(

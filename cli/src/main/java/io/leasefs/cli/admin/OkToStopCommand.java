@@ -38,7 +38,9 @@ final class OkToStopCommand extends BaseCommand {
     List<ServerId> nodes = selection.resolve(this);
     boolean ok = wait ? waiting("the check to pass").within(() -> check(nodes)) : check(nodes);
     if (ok) {
-      RemainingNodes.withoutNodes(await(client().admin().nodes()), nodes).ifPresent(this::warn);
+      RemainingNodes.withoutNodes(await(client().admin().nodes()), nodes)
+          .warning()
+          .ifPresent(this::warn);
     }
     List<String> names = nodes.stream().map(ServerId::name).toList();
     out()

@@ -10,6 +10,25 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class NodeCommandsTest {
   @Test
+  void drainThatLeavesOneNodeNeedsForceAndWritesContinue() throws Exception {
+    try (InProcessCluster cluster = InProcessCluster.start(3)) {
+      Shell shell = cluster.shell();
+      shell.pipe(new byte[10], "put", "-", "/old").mustBe(0);
+      shell.run("node", "drain", "cs1").mustBe(0);
+      shell.run("node", "drain", "cs2").mustFail(9, "--force");
+      String disk = cluster.folder("cs2").toString();
+      shell.run("disk", "drain", "cs2", disk).mustFail(9, "--force");
+      shell.run("node", "drain", "cs1").mustBe(0);
+
+      assertThat(shell.run("node", "drain", "cs2", "--force").mustBe(0).err())
+          .contains("fewer than two nodes");
+      shell.pipe(new byte[10], "put", "-", "/small").mustBe(0);
+      shell.pipe(new byte[5 << 20], "put", "-", "/large").mustBe(0);
+      shell.pipe(new byte[10], "append", "-", "/old").mustBe(0);
+    }
+  }
+
+  @Test
   void maintenanceAndOkToStopTakeNamesOrRacks() throws Exception {
     try (InProcessCluster cluster = InProcessCluster.start(2);
         LeaseFs client = cluster.client()) {

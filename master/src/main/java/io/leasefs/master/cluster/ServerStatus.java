@@ -209,6 +209,19 @@ public final class ServerStatus {
     return mayTakeReplica() && !isUnreachable();
   }
 
+  /** Whether it can store writes, or is silent and can still answer before its session ends. */
+  public boolean isExpectedToStoreWrites() {
+    return !isDraining() && worksOrIsSilent();
+  }
+
+  /**
+   * Whether it is draining, but otherwise {@linkplain #isExpectedToStoreWrites expected to store
+   * writes}. It gets them if the other servers are too few.
+   */
+  public boolean mayStoreWritesDespiteDrain() {
+    return isDraining() && worksOrIsSilent();
+  }
+
   /** Of the servers that {@linkplain #mayTakeReplica may take a replica}, these come first. */
   public boolean isPreferredForReplicas() {
     return canStoreWrites() && service() == Service.ACTIVE;
@@ -292,6 +305,14 @@ public final class ServerStatus {
       case SILENT -> NodeState.SILENT;
       case EXPIRED, DEAD -> NodeState.DEAD;
     };
+  }
+
+  private boolean worksOrIsSilent() {
+    return server != null
+        && isAlive()
+        && !server.isUnreachable()
+        && !server.disksFailed()
+        && server.stoppedMillis().isEmpty();
   }
 
   private Health health() {

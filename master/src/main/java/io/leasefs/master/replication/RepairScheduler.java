@@ -414,6 +414,9 @@ final class RepairScheduler {
       return idleAndSafe;
     }
     List<Candidate> any = placer.candidatesFor(entry, isFree);
+    if (any.isEmpty() && priority == RepairQueue.WRITES_BLOCKED) {
+      return placer.standInsFor(entry, isFree);
+    }
     List<Candidate> safe = onSafeRacks(entry, priority, any);
     if (!safe.isEmpty()) {
       return safe;

@@ -38,7 +38,7 @@ final class ServerProblems {
   }
 
   void add(Server server, NodeState state, long now) {
-    if (state == NodeState.LIVE) {
+    if (state == NodeState.LIVE || placer.standsIn(server.id())) {
       if (warnings.size() < MAX_NAMED) {
         addWarnings(server, now);
       }

@@ -92,8 +92,13 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
       return true;
     }
     List<ServerId> members = spare.placements().stream().map(Placement::server).toList();
-    return members.stream().allMatch(server -> leader.servers().status(server).mayTakeReplica())
-        && !canAvoidSlowMember(leader, members, spare.chunk().spec().capacityBytes());
+    long capacityBytes = spare.chunk().spec().capacityBytes();
+    return members.stream()
+            .allMatch(
+                server ->
+                    leader.servers().status(server).mayTakeReplica()
+                        || leader.placer().standsIn(server, members.size(), capacityBytes))
+        && !canAvoidSlowMember(leader, members, capacityBytes);
   }
 
   /**

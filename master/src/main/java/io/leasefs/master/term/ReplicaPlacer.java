@@ -6,6 +6,7 @@ import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -59,6 +60,9 @@ public final class ReplicaPlacer {
   /** Includes silent servers, with the room that they last reported. Nothing is placed from it. */
   private final CandidateSampler expected;
 
+  /** Used only where a drain would otherwise stop writes. Includes silent servers. */
+  private final CandidateSampler draining;
+
   public ReplicaPlacer(
       Clock clock,
       StateReads metadata,
@@ -82,6 +86,7 @@ public final class ReplicaPlacer {
     reachable = sampler(ReplicaPlacer::isReachable);
     running = sampler(ReplicaPlacer::isRunning);
     expected = sampler(ReplicaPlacer::isExpected);
+    draining = sampler(ServerStatus::mayStoreWritesDespiteDrain);
   }
 
   /** Places the replicas of a new chunk in chain order; throws if too few servers qualify. */
@@ -109,6 +114,9 @@ public final class ReplicaPlacer {
     List<Candidate> chosen =
         policy.choose(
             candidates, List.of(), servers.rackSizes(), goal, capacityBytes, random.nextLong());
+    if (needsDrainingServers(least, need)) {
+      chosen = withDrainingServers(chosen, goal, capacityBytes);
+    }
     if (chosen.size() < least) {
       LeaseFsException refusal = tooFew(least, chosen.size(), capacityBytes, accepts);
       throw waitOr(refusal, least - chosen.size(), capacityBytes);
@@ -121,6 +129,49 @@ public final class ReplicaPlacer {
     return places(goal, capacityBytes, without, Locality.UNKNOWN);
   }
 
+  /** Whether a drain is running, and fewer than this many other servers can store a write. */
+  private boolean needsDrainingServers(int least, SpaceNeed need) {
+    return servers.drainingCount() > 0
+        && expected.countUpTo(least, need, id -> servers.status(id).isExpectedToStoreWrites())
+            < least
+        && !servers.areReconnecting(pauses.excusedNanos(clock.nanos()) > 0);
+  }
+
+  /** Fills a chain up with draining servers, if that makes it long enough. They come last. */
+  private List<Candidate> withDrainingServers(List<Candidate> chosen, int goal, long bytes) {
+    List<Candidate> chain = new ArrayList<>(chosen);
+    chain.removeIf(one -> servers.status(one.server()).isUnreachable());
+    List<String> racks = chain.stream().map(Candidate::rack).toList();
+    int missing = goal - chain.size();
+    SpaceNeed need = SpaceNeed.outside(SpaceReserve.WRITES, bytes);
+    List<Candidate> sample = draining.sample(need, this::standsIn, new Spread(missing, racks));
+    chain.addAll(policy.choose(sample, racks, RackSizes.EQUAL, missing, bytes, /* salt= */ 0));
+    return chain.size() < ControlSettings.minReplicas(goal) ? chosen : chain;
+  }
+
+  /** Whether the server is draining, and takes writes when the other servers are too few. */
+  public boolean standsIn(ServerId server) {
+    return hasUnfinishedDrain(server) && servers.status(server).isResponsive();
+  }
+
+  /** Whether a new chunk with this replication factor could get this draining server now. */
+  public boolean standsIn(ServerId server, int goal, long capacityBytes) {
+    SpaceNeed need = SpaceNeed.outside(SpaceReserve.WRITES, capacityBytes);
+    return standsIn(server) && needsDrainingServers(ControlSettings.minReplicas(goal), need);
+  }
+
+  /**
+   * A drained server must stay empty, because the operator may stop it at any time. At a lower
+   * feature level, the log refuses small files on any draining server.
+   */
+  private boolean hasUnfinishedDrain(ServerId server) {
+    return servers.status(server).mayStoreWritesDespiteDrain()
+        && metadata.read(
+            view ->
+                view.chunkCountAt(server) > 0
+                    && view.featureLevel().has(Feature.COMMITS_DURING_DRAINS));
+  }
+
   /**
    * Returns the answer to a placement that lacks this many servers. If silent ones would make up
    * for them, that is STARTING, which clients of every release retry until their timeout. Otherwise
@@ -129,6 +180,9 @@ public final class ReplicaPlacer {
   public LeaseFsException waitOr(LeaseFsException refusal, int missing, long capacityBytes) {
     SpaceNeed need = SpaceNeed.outside(SpaceReserve.WRITES, capacityBytes);
     int awaited = expected.countUpTo(missing, need, id -> !servers.status(id).isResponsive());
+    if (servers.drainingCount() > 0) {
+      awaited += draining.countUpTo(missing, need, id -> hasUnfinishedDrain(id) && !standsIn(id));
+    }
     // Servers whose room is unknown must not delay the news that the others are full.
     if (refusal.code() == ErrorCode.TOO_FEW_SERVERS) {
       awaited += servers.countOwingDiskReport(missing);
@@ -293,6 +347,14 @@ public final class ReplicaPlacer {
     return forRepair(entry, stripe).sample(need, except(stripe).and(accepts), oneMore(entry));
   }
 
+  /** Samples the draining servers for an open chunk; empty if the other servers are enough. */
+  public List<Candidate> standInsFor(ChunkEntry entry, Predicate<ServerId> accepts) {
+    SpaceNeed need = SpaceNeed.free(entry.spec().capacityBytes());
+    return needsDrainingServers(ENOUGH_SERVERS, need)
+        ? draining.sample(need, accepts.and(this::standsIn), oneMore(entry))
+        : List.of();
+  }
+
   /** Samples the targets for a move in the background. */
   public List<Candidate> candidatesForMove(ChunkEntry entry, Predicate<ServerId> accepts) {
     SpaceNeed need = SpaceNeed.leaving(SpaceReserve.BACKGROUND, entry.spec().capacityBytes());
@@ -333,6 +395,16 @@ public final class ReplicaPlacer {
     return servers.all().stream()
         .map(Server::id)
         .filter(id -> Optional.ofNullable(reachable.find(id)).filter(need::isMetBy).isPresent())
+        .toList();
+  }
+
+  /** The draining servers that store new chunks with this replication factor at the moment. */
+  public List<ServerId> standIns(int goal, long capacityBytes) {
+    SpaceNeed need = SpaceNeed.outside(SpaceReserve.WRITES, capacityBytes);
+    return servers.all().stream()
+        .map(Server::id)
+        .filter(id -> Optional.ofNullable(draining.find(id)).filter(need::isMetBy).isPresent())
+        .filter(id -> standsIn(id, goal, capacityBytes))
         .toList();
   }
 

@@ -4,6 +4,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -21,9 +22,11 @@ final class WriteCheck {
 
   WriteCheck(
       ControlSettings settings, ServerView servers, ReplicaPlacer placer, Set<ServerId> stopping) {
-    List<ServerId> writable = placer.writable(settings.chunkBytes());
     defaultReplication = settings.replication();
-    clusterSize = servers.where(status -> !status.isDraining()).size();
+    List<ServerId> standIns = placer.standIns(defaultReplication, settings.chunkBytes());
+    List<ServerId> writable = new ArrayList<>(placer.writable(settings.chunkBytes()));
+    writable.addAll(standIns);
+    clusterSize = servers.where(status -> !status.isDraining()).size() + standIns.size();
     writableNow = writable.size();
     remaining = writable.stream().filter(server -> !stopping.contains(server)).toList();
   }
