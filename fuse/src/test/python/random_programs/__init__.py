@@ -1,4 +1,4 @@
 """Runs random programs on two mounts and on a local directory, and compares the results.
 
-docs/internals/testing.md describes the test. Start reading at execution.py.
+docs/internals/system-tests.md describes the test. Start reading at execution.py.
 """
