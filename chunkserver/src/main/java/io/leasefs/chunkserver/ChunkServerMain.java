@@ -20,6 +20,7 @@ import io.leasefs.chunkserver.store.directory.DiskProgress;
 import io.leasefs.chunkserver.store.directory.DiskState;
 import io.leasefs.chunkserver.store.directory.WholeFile;
 import io.leasefs.chunkserver.volume.DataDirectories;
+import io.leasefs.chunkserver.volume.DeletionReason;
 import io.leasefs.chunkserver.volume.DetachedCaller;
 import io.leasefs.chunkserver.volume.KnownDisks;
 import io.leasefs.chunkserver.volume.VolumeHost;
@@ -59,6 +60,7 @@ import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLines;
 import io.leasefs.server.events.EventLog;
 import io.leasefs.server.events.EventQueue;
+import io.leasefs.server.metrics.RemovalMetrics;
 import io.leasefs.server.rpc.ChunkServerEndpoint;
 import io.leasefs.server.rpc.DataServer;
 import io.leasefs.server.rpc.RpcService;
@@ -258,7 +260,11 @@ public final class ChunkServerMain {
 
   /** The opened data directories. The first one also holds the events and the audit log. */
   private record Storage(
-      ServerRecord record, VolumeSet volumes, List<Directory> directories, LocalVolumes machine) {}
+      ServerRecord record,
+      VolumeSet volumes,
+      List<Directory> directories,
+      LocalVolumes machine,
+      EventLog events) {}
 
   private static void start(ServerProcess process) throws IOException {
     Config config = process.config();
@@ -305,12 +311,13 @@ public final class ChunkServerMain {
     replaceBlockedThreads(host.threads());
     Storage storage =
         openStorage(
+            process,
             new LocalVolumes(process, host, locker, watchdog, directories.size()),
             host,
             directories,
             known);
     clusterFile.create();
-    EventLog events = openEvents(process, host, storage.directories().getFirst());
+
     process.startAudit(storage.directories().getFirst().lock().path());
 
     Optional<TokenVerifier> tokens = process.tls().map(_ -> new TokenVerifier(host.clock()::nanos));
@@ -323,7 +330,7 @@ public final class ChunkServerMain {
             edges(process, host, storage.record(), tokens),
             storage.volumes(),
             storage.record(),
-            events,
+            storage.events(),
             faults);
     ChunkServerMetrics.register(process.metrics(), server, storage.volumes());
     serve(process, host, server, storage, admin, listen(process, host, server, storage, tokens));
@@ -381,16 +388,22 @@ public final class ChunkServerMain {
   }
 
   private static Storage openStorage(
-      LocalVolumes machine, Host host, Collection<Directory> directories, KnownDisks before) {
+      ServerProcess process,
+      LocalVolumes machine,
+      Host host,
+      Collection<Directory> directories,
+      KnownDisks before) {
     ServerRecord record = DataDirectories.open(names(directories), _ -> serverRecord(directories));
     Map<Directory, ChunkStore> stores = DataDirectories.openEach(directories, machine::openWatched);
     KnownDisks known = withOpened(before, stores);
+    EventLog events = openEvents(process, host, stores.keySet().iterator().next());
     VolumeSet volumes =
         DataDirectories.open(
             names(stores.keySet()),
-            _ -> new VolumeSet(List.copyOf(stores.values()), known, machine, host.random()));
+            _ ->
+                new VolumeSet(List.copyOf(stores.values()), known, machine, host.random(), events));
     writeKnownDisks(known, stores);
-    return new Storage(record, volumes, List.copyOf(stores.keySet()), machine);
+    return new Storage(record, volumes, List.copyOf(stores.keySet()), machine, events);
   }
 
   /** Opens and closes data directories. */
@@ -583,12 +596,15 @@ public final class ChunkServerMain {
   private static EventLog openEvents(ServerProcess process, Host host, Directory directory) {
     EventLines lines = untilStop(process, "events", new EventLines(directory.local()));
     ThreadPool writer = untilStop(process, "event writer", new ThreadPool("events", 1));
-    return new EventLog(
-        host.name(),
-        System::nanoTime,
-        host.clock()::wallMillis,
-        EventLog.DEFAULT_CAPACITY,
-        new EventQueue(lines, writer, EventLog.DEFAULT_CAPACITY));
+    EventLog events =
+        new EventLog(
+            host.name(),
+            System::nanoTime,
+            host.clock()::wallMillis,
+            EventLog.DEFAULT_CAPACITY,
+            new EventQueue(lines, writer, EventLog.DEFAULT_CAPACITY));
+    events.onRemoval(new RemovalMetrics(process.metrics(), DeletionReason.labels()));
+    return events;
   }
 
   /** Opens the channels to the masters and to other chunkservers. */

@@ -8,6 +8,8 @@ import io.leasefs.chunkserver.store.ChunkInstall;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
+import io.leasefs.chunkserver.volume.DeletionGate;
+import io.leasefs.chunkserver.volume.DeletionReason;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
@@ -71,7 +73,8 @@ final class CopyReceiver implements CopyTarget.Factory {
             ? report
             : null;
     if (kept == null) {
-      table.delete(chunk, report == null ? ReplicaReport.UNKNOWN : report.replica());
+      ReplicaId old = report == null ? ReplicaReport.UNKNOWN : report.replica();
+      table.delete(DeletionReason.OUTDATED, chunk, old, new DeletionGate.CopyOrdered(command));
       volumes.requireAbsent(chunk);
     }
     return CopyTarget.isPacked(command) && !command.partial()
@@ -80,15 +83,29 @@ final class CopyReceiver implements CopyTarget.Factory {
   }
 
   /** Deletes the replica that a verified copy replaces, unless it has changed during the copy. */
-  private void deleteReplaced(ReplicaReport old) {
+  private void deleteReplaced(CopyCommand command, ReplicaReport old) {
     ChunkHandle chunk = old.spec().handle();
     ReplicaReport now = table.report(chunk);
     if (now != null && !now.equals(old)) {
       throw new LeaseFsException(
           ErrorCode.ALREADY_EXISTS, "the replica of chunk " + chunk + " changed during the copy");
     }
-    table.delete(chunk, old.replica());
+    table.delete(
+        DeletionReason.REPLACED_BY_COPY,
+        chunk,
+        old.replica(),
+        new DeletionGate.CopyStored(command));
     volumes.requireAbsent(chunk);
+  }
+
+  /** Deletes a finished copy whose delete command has overtaken it. */
+  private void deleteCancelled(CopyCommand command) {
+    ReplicaId replica = command.learner().replica();
+    table.delete(
+        DeletionReason.ORDERED_DURING_COPY,
+        command.chunk(),
+        replica,
+        new DeletionGate.Ordered(replica, Long.MAX_VALUE));
   }
 
   private final class IntoFiles implements CopyTarget {
@@ -163,7 +180,7 @@ final class CopyReceiver implements CopyTarget.Factory {
     }
 
     private void replace(ReplicaReport old) {
-      deleteReplaced(old);
+      deleteReplaced(command, old);
       try {
         install.claim();
       } catch (IOException e) {
@@ -183,7 +200,7 @@ final class CopyReceiver implements CopyTarget.Factory {
 
     private void adoptUnlessDeleted(StoredChunk stored) {
       if (table.hasDeleted(command.chunk(), stored.replica())) {
-        table.delete(command.chunk(), stored.replica());
+        deleteCancelled(command);
       } else if (volume.chunk(command.chunk()).isPresent()) {
         table.adopt(volume, stored);
       }
@@ -263,7 +280,7 @@ final class CopyReceiver implements CopyTarget.Factory {
 
     private void replace(ReplicaReport old, PackEntry durable) {
       try {
-        deleteReplaced(old);
+        deleteReplaced(command, old);
       } catch (LeaseFsException e) {
         volume.discard(durable);
         throw e;
@@ -275,7 +292,7 @@ final class CopyReceiver implements CopyTarget.Factory {
     private void reportUnlessDeleted() {
       ReplicaId replica = command.learner().replica();
       if (table.hasDeleted(command.chunk(), replica)) {
-        table.delete(command.chunk(), replica);
+        deleteCancelled(command);
         // A full report may have listed it meanwhile.
         updates.accept(new HeartbeatUpdate.Gone(command.chunk(), replica));
       } else {

@@ -8,6 +8,8 @@ import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
+import io.leasefs.chunkserver.volume.DeletionGate;
+import io.leasefs.chunkserver.volume.DeletionReason;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat;
@@ -31,6 +33,7 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -55,6 +58,7 @@ final class ReplicaTable {
   private final ServerId self;
   private final VolumeSet volumes;
   private final ChunkExecutors executors;
+  private final DeletionGate gate;
   private final Tombstones tombstones = new Tombstones();
 
   /**
@@ -76,6 +80,7 @@ final class ReplicaTable {
     this.context = context;
     this.self = context.self();
     this.volumes = volumes;
+    this.gate = new DeletionGate(context.events());
     this.executors = new ChunkExecutors(pool);
   }
 
@@ -404,6 +409,14 @@ final class ReplicaTable {
     if (current == null || original.isMovedOrDeleted() || target.health().failure().isPresent()) {
       return false;
     }
+    ReplicaReport moved = copy.summary().report(target.diskId());
+    if (!gate.admits(
+        DeletionReason.MOVED_TO_OTHER_DISK,
+        chunk,
+        current.report(),
+        new DeletionGate.OnOtherDisks(List.of(moved)))) {
+      return false;
+    }
     ChunkStore source = volumes.get(original.report().disk());
     // If the target fails, a late message must not create the replica again on its first disk.
     tombstones.add(chunk, ReplicaReport.UNKNOWN);
@@ -411,7 +424,7 @@ final class ReplicaTable {
       target.publish(copy);
     }
     deleteFrom(source, chunk);
-    context.news().accept(new HeartbeatUpdate.Changed(copy.summary().report(target.diskId())));
+    context.news().accept(new HeartbeatUpdate.Changed(moved));
     return true;
   }
 
@@ -441,8 +454,9 @@ final class ReplicaTable {
   void delete(Heartbeat.DeleteCommand command) {
     ChunkHandle chunk = command.chunk();
     ReplicaReport report = report(chunk);
-    if (report == null || applies(command, report)) {
-      delete(chunk, command.replica());
+    var order = new DeletionGate.Ordered(command.replica(), command.highestVersion());
+    if ((report == null || applies(command, report))
+        && delete(DeletionReason.ORDERED, chunk, command.replica(), order)) {
       context.news().accept(new HeartbeatUpdate.Gone(chunk, command.replica()));
     } else {
       logger.info(
@@ -450,15 +464,19 @@ final class ReplicaTable {
           chunk,
           command.replica(),
           command.highestVersion());
-      context.news().accept(new HeartbeatUpdate.Changed(report));
+      context.news().accept(new HeartbeatUpdate.Changed(Objects.requireNonNull(report)));
     }
   }
 
   /**
-   * Deletes the local replica of the chunk, whatever its id. Afterwards only a replica with a
-   * higher id than the given one can be copied here.
+   * Deletes the local replica of the chunk, and returns false if the gate refuses. Afterwards only
+   * a replica with a higher id than the given one can be copied here.
    */
-  void delete(ChunkHandle chunk, ReplicaId replica) {
+  boolean delete(
+      DeletionReason reason, ChunkHandle chunk, ReplicaId replica, DeletionGate.Proof proof) {
+    if (volumes.holding(chunk) != null && !gate.admits(reason, chunk, report(chunk), proof)) {
+      return false;
+    }
     tombstones.add(chunk, replica);
     ReplicaLoop loop = loops.get(chunk);
     if (loop != null) {
@@ -468,6 +486,7 @@ final class ReplicaTable {
     if (volume != null) {
       deleteFrom(volume, chunk);
     }
+    return true;
   }
 
   private static void deleteFrom(ChunkStore volume, ChunkHandle chunk) {

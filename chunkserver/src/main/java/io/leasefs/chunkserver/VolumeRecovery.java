@@ -4,6 +4,7 @@ import io.leasefs.chunkserver.copy.ChunkCopier;
 import io.leasefs.chunkserver.session.SessionEvent;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.directory.DiskCall;
+import io.leasefs.chunkserver.volume.DeletionReason;
 import io.leasefs.chunkserver.volume.DiskAdministration;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
@@ -85,6 +86,7 @@ final class VolumeRecovery {
     ChunkStore other = volumes.otherHolder(volume, chunk);
     if (other != null) {
       ChunkStore worse = VolumeSet.hasBetter(volume, other, chunk, this::loaded) ? other : volume;
+      volumes.requireReplaced(DeletionReason.DUPLICATE_IN_USE, worse, chunk, this::loaded);
       ReplicaLoop loop = table.loaded(chunk);
       if (loop != null && loop.volume() == worse) {
         table.unload(loop);

@@ -1,7 +1,9 @@
 package io.leasefs.cluster;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.codeUnits;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMembers;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -19,6 +21,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
+import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.RandomSource;
@@ -27,9 +30,12 @@ import io.leasefs.master.Master;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.ServerStatus;
+import io.leasefs.master.gc.RemovalGate;
+import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.lease.LeaseTable;
+import io.leasefs.master.log.Operation;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.FeatureGate;
@@ -275,6 +281,47 @@ class ArchitectureTest {
                   describe(
                       "give out a shared part of a leader",
                       ArchitectureTest::givesOutASharedPart)));
+
+  /** Rule 13: the master gives up a replica only in code that asks the removal gate. */
+  @ArchTest
+  static final ArchRule everyRemovalPassesTheGate =
+      classes()
+          .that(describe("create a removal", ArchitectureTest::createsARemoval))
+          .and()
+          .haveNameNotMatching(".*Codec(\\$.*)?")
+          .should()
+          .dependOnClassesThat()
+          .belongToAnyOf(RemovalGate.class)
+          .orShould()
+          .be(ReplicaDeleter.class);
+
+  /** Rule 14: only the gate sends delete commands. */
+  @ArchTest
+  static final ArchRule onlyTheGateUsesTheDeleter =
+      methods()
+          .that()
+          .areDeclaredIn(ReplicaDeleter.class)
+          .and()
+          .haveNameMatching("delete|send")
+          .should()
+          .onlyBeCalled()
+          .byClassesThat()
+          .belongToAnyOf(RemovalGate.class, ReplicaDeleter.class);
+
+  private static boolean createsARemoval(JavaClass type) {
+    var removals =
+        JavaClass.Predicates.belongToAnyOf(
+            Heartbeat.DeleteCommand.class,
+            Operation.RemoveReplica.class,
+            Operation.OrderReplica.class,
+            Operation.RemoveStripe.class);
+    return type.getConstructorCallsFromSelf().stream()
+        .map(call -> call.getTargetOwner())
+        .anyMatch(
+            made ->
+                !made.equals(type)
+                    && (removals.test(made) || made.isEquivalentTo(Operation.AddStripe.class)));
+  }
 
   private static boolean givesOutASharedPart(JavaMember member) {
     JavaClass type =

@@ -14,6 +14,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.data.DataLoops;
 import io.leasefs.common.security.Caller;
 import io.leasefs.master.cache.CacheMetrics;
+import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.leader.HeapLimit;
 import io.leasefs.master.lock.LockMetrics;
 import io.leasefs.master.log.OperationLog.Role;
@@ -47,6 +48,7 @@ import io.leasefs.server.events.ReassignmentLog;
 import io.leasefs.server.metrics.ClientCertificateMetrics;
 import io.leasefs.server.metrics.ClusterMetrics;
 import io.leasefs.server.metrics.EventMetrics;
+import io.leasefs.server.metrics.RemovalMetrics;
 import io.leasefs.server.rpc.DataServer;
 import io.leasefs.server.rpc.MasterGroupServer;
 import io.leasefs.server.rpc.MasterServer;
@@ -177,6 +179,7 @@ public final class MasterMain {
     admin.beforeScrape(
         new ClientCertificateMetrics(process.metrics(), process.access().clientCertificates())
             ::refresh);
+    events.onRemoval(new RemovalMetrics(process.metrics(), RemovalReason.labels()));
     process.monitor(new EventMetrics(process.metrics(), events)::update);
     installPlugins(process, mine, master, state, group, admin, clock);
     group.advertise(endpoints, config.find(MasterConfig.ADVERTISE_ADMIN).orElse(admin.address()));

@@ -13,6 +13,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Lineage;
+import io.leasefs.server.events.EventSink;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -50,6 +51,7 @@ public final class VolumeSet implements IncarnationStore {
 
   private final VolumeHost host;
   private final RandomSource random;
+  private final DeletionGate gate;
   private volatile Incarnation incarnation;
   private volatile List<ChunkStore> volumes;
   private volatile KnownDisks known;
@@ -65,7 +67,12 @@ public final class VolumeSet implements IncarnationStore {
 
   /** Combines volumes that operators cannot change. */
   public VolumeSet(List<ChunkStore> volumes, RandomSource random) throws IOException {
-    this(volumes, new KnownDisks(List.of(), List.of()), VolumeHost.FIXED, random);
+    this(
+        volumes,
+        new KnownDisks(List.of(), List.of()),
+        VolumeHost.FIXED,
+        random,
+        (_, _, _, _, _) -> {});
   }
 
   /**
@@ -73,12 +80,18 @@ public final class VolumeSet implements IncarnationStore {
    * master was either absent or restored from an older image, so its open replicas are marked as
    * failed.
    */
-  public VolumeSet(List<ChunkStore> volumes, KnownDisks known, VolumeHost host, RandomSource random)
+  public VolumeSet(
+      List<ChunkStore> volumes,
+      KnownDisks known,
+      VolumeHost host,
+      RandomSource random,
+      EventSink events)
       throws IOException {
     this.known = known;
     this.host = host;
     this.volumes = List.copyOf(volumes);
     this.random = random;
+    this.gate = new DeletionGate(events);
     if (Set.copyOf(diskIds()).size() < volumes.size()) {
       throw invalid(
           "one data directory is a copy of another: their disk ids are " + diskIds(),
@@ -147,7 +160,7 @@ public final class VolumeSet implements IncarnationStore {
       if (other != volume && other.contains(chunk)) {
         if (worse.contains(new Location(volume, chunk))
             || !hasBetter(volume, other, chunk, _ -> null)) {
-          volume.delete(chunk);
+          deleteReplaced(DeletionReason.DUPLICATE_AT_START, volume, chunk, _ -> null);
           return;
         }
         worse.add(new Location(other, chunk));
@@ -177,7 +190,7 @@ public final class VolumeSet implements IncarnationStore {
       throws IOException {
     for (ChunkStore.Unreadable lost : volume.unreadable()) {
       if (otherHolder(volume, lost.handle()) != null) {
-        volume.delete(lost.handle());
+        deleteReplaced(DeletionReason.DUPLICATE_ON_RETURN, volume, lost.handle(), loaded);
       }
     }
     List<ChunkHandle> remaining = new ArrayList<>();
@@ -190,10 +203,40 @@ public final class VolumeSet implements IncarnationStore {
       if (other != null && (loadedHere || hasBetter(volume, other, next.get(), loaded))) {
         remaining.add(next.get());
       } else if (other != null) {
-        volume.delete(next.get());
+        deleteReplaced(DeletionReason.DUPLICATE_ON_RETURN, volume, next.get(), loaded);
       }
     }
     return remaining;
+  }
+
+  private void deleteReplaced(
+      DeletionReason reason, ChunkStore volume, ChunkHandle chunk, LoadedReplicas loaded)
+      throws IOException {
+    requireReplaced(reason, volume, chunk, loaded);
+    volume.delete(chunk);
+  }
+
+  /**
+   * Passes the deletion of a duplicate through the gate.
+   *
+   * @throws IOException if the gate refuses, so that one of the two volumes stays out of service
+   */
+  public void requireReplaced(
+      DeletionReason reason, ChunkStore volume, ChunkHandle chunk, LoadedReplicas loaded)
+      throws IOException {
+    ReplicaReport live = loaded.report(chunk);
+    Duplicate own = Duplicate.on(volume, chunk, live);
+    List<ReplicaReport> others =
+        volumes.stream()
+            .filter(other -> other != volume)
+            .flatMap(other -> Stream.ofNullable(Duplicate.on(other, chunk, live)))
+            .map(Duplicate::report)
+            .toList();
+    if (!gate.admits(
+        reason, chunk, own == null ? null : own.report(), new DeletionGate.OnOtherDisks(others))) {
+      throw new IOException(
+          "no other disk has a replica that can replace the one of chunk " + chunk);
+    }
   }
 
   /** A volume other than this one that has, or is creating, a replica of the chunk. */

@@ -260,7 +260,8 @@ class SeveralVolumesTest {
     second.disk.killProcess();
     KnownDisks known = new KnownDisks(List.of(), List.of("/slow")).opened("/slow", slow.diskId());
     LateHost host = new LateHost();
-    VolumeSet volumes = new VolumeSet(List.of(first.open()), known, host, random::nextLong);
+    VolumeSet volumes =
+        new VolumeSet(List.of(first.open()), known, host, random::nextLong, (_, _, _, _, _) -> {});
     if (restored) {
       volumes.markOpenReplicasFailed();
     }

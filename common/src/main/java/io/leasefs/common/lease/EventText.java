@@ -34,6 +34,12 @@ public final class EventText {
               + event.fields().getOrDefault("waitsFor", "a usable replica");
       case REPLICA_ADDED -> "replica added on " + node;
       case REPLICA_REMOVED -> "replica removed from " + node;
+      case REMOVAL_REFUSED ->
+          "kept the replica on "
+              + event.subject().orElse(event.recorder()).name()
+              + ", because its removal ("
+              + event.fields().get("reason")
+              + ") would be unsafe";
       case REPLICA_DAMAGED -> "the replica on " + node + " is corrupt";
       case REPLICA_MENDED -> "the replica on " + node + " was repaired";
       case SERVER_DRAINING -> node + " is being drained";

@@ -48,10 +48,12 @@ public enum EventKind {
   LOCK_EXPIRED,
   CACHE_SESSION_OPENED,
   CACHE_SESSION_CLOSED,
-  CACHE_SESSION_EXPIRED;
+  CACHE_SESSION_EXPIRED,
+  // Recorded by the master or a chunkserver. Likewise, with a request of its own.
+  REMOVAL_REFUSED;
 
   /** Whether it is about a delegation, a lock or a cache session. */
   public boolean concernsClientLease() {
-    return compareTo(DELEGATION_GRANTED) >= 0;
+    return compareTo(DELEGATION_GRANTED) >= 0 && compareTo(CACHE_SESSION_EXPIRED) <= 0;
   }
 }

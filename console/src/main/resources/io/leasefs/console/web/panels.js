@@ -27,6 +27,7 @@ const EVENT_TONES = {
   LEASE_EXPIRED: "bad",
   CHUNK_UNAVAILABLE: "warn",
   REPLICA_DAMAGED: "bad",
+  REMOVAL_REFUSED: "warn",
   LEASE_GRANTED: "good",
   SERVER_REGISTERED: "good",
   MASTER_READY: "info",

@@ -9,6 +9,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.CopyPolicy;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.gc.OrphanCollector;
+import io.leasefs.master.gc.RemovalGate;
 import io.leasefs.master.log.Operation.AddStripe;
 import io.leasefs.master.placement.StripePlanner;
 import io.leasefs.master.reconfig.Reconfigurator;
@@ -111,6 +112,7 @@ public final class StripeConverter {
       Term term,
       StateReads metadata,
       Proposer log,
+      RemovalGate gate,
       TermTasks tasks,
       ServerView servers,
       ReplicaMap replicas,
@@ -138,6 +140,7 @@ public final class StripeConverter {
             term,
             metadata,
             log,
+            gate,
             servers,
             replicas,
             outbox,
@@ -147,7 +150,8 @@ public final class StripeConverter {
             placer,
             this::encoded);
     dissolver =
-        new StripeDissolver(clock, metadata, log, servers, reconfigurator, placer, health, orphans);
+        new StripeDissolver(
+            clock, metadata, log, gate, servers, reconfigurator, placer, health, orphans);
   }
 
   public Erasure.Totals totals(long degradedStripes) {

@@ -7,6 +7,9 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.gc.OrphanCollector;
+import io.leasefs.master.gc.Removal;
+import io.leasefs.master.gc.RemovalGate;
+import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.placement.SpaceNeed;
@@ -75,6 +78,7 @@ final class StripeDissolver {
   private final Clock clock;
   private final StateReads metadata;
   private final Proposer log;
+  private final RemovalGate gate;
   private final ServerView servers;
   private final Reconfigurator reconfigurator;
   private final ReplicaHealth health;
@@ -88,6 +92,7 @@ final class StripeDissolver {
       Clock clock,
       StateReads metadata,
       Proposer log,
+      RemovalGate gate,
       ServerView servers,
       Reconfigurator reconfigurator,
       ReplicaPlacer placer,
@@ -96,6 +101,7 @@ final class StripeDissolver {
     this.clock = clock;
     this.metadata = metadata;
     this.log = log;
+    this.gate = gate;
     this.servers = servers;
     this.reconfigurator = reconfigurator;
     this.placer = placer;
@@ -168,7 +174,8 @@ final class StripeDissolver {
             .toList();
     if (live.isEmpty() || stripe.dissolving()) {
       if (live.stream().allMatch(this::isReplicated)) {
-        propose(stripe, new Operation.RemoveStripe(stripe.id()));
+        remove(
+            stripe, live.isEmpty() ? RemovalReason.STRIPE_UNUSED : RemovalReason.STRIPE_DISSOLVED);
       } else if (isSalvaged(stripe, live)) {
         end(stripe.id());
       }
@@ -177,6 +184,12 @@ final class StripeDissolver {
     } else if (isMostlyDeleted(stripe, live) || !isWanted(stripe) || sharesServers(members)) {
       boolean needed = sharesServers(members) || freesSpace(stripe, live);
       start(stripe, live, needed ? Purpose.NEEDED : Purpose.OPTIONAL);
+    }
+  }
+
+  private void remove(Stripe stripe, RemovalReason reason) {
+    if (!proposed.contains(stripe.id()) && gate.admits(new Removal.OfStripe(reason, stripe))) {
+      propose(stripe, new Operation.RemoveStripe(stripe.id()));
     }
   }
 

@@ -16,6 +16,8 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.CopyPolicy;
 import io.leasefs.master.cluster.ReplicaMap;
+import io.leasefs.master.gc.Removal;
+import io.leasefs.master.gc.RemovalGate;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.AddStripe;
 import io.leasefs.master.log.Operation.Placement;
@@ -89,6 +91,7 @@ final class StripeEncoder {
   private final Term term;
   private final StateReads metadata;
   private final Proposer log;
+  private final RemovalGate gate;
   private final ServerView servers;
   private final ReplicaMap replicas;
   private final Outbox outbox;
@@ -106,6 +109,7 @@ final class StripeEncoder {
       Term term,
       StateReads metadata,
       Proposer log,
+      RemovalGate gate,
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
@@ -118,6 +122,7 @@ final class StripeEncoder {
     this.term = term;
     this.metadata = metadata;
     this.log = log;
+    this.gate = gate;
     this.servers = servers;
     this.replicas = replicas;
     this.outbox = outbox;
@@ -282,6 +287,10 @@ final class StripeEncoder {
   }
 
   private void commit(Encoding encoding, List<AddStripe.Replica> replicas) {
+    if (!gate.admits(new Removal.ForStripe(replicas))) {
+      abandon(encoding);
+      return;
+    }
     encoding.proposals++;
     log.propose(
         new AddStripe(term.number(), encoding.scheme, replicas),

@@ -10,7 +10,6 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
-import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ChunkSet;
@@ -39,7 +38,8 @@ public final class OrphanCollector {
 
   /** What to do with a replica of a chunk that is not in the log. */
   private enum Disposal {
-    DELETE,
+    PURGED,
+    ABANDONED,
     WAIT,
     QUARANTINE
   }
@@ -52,9 +52,9 @@ public final class OrphanCollector {
   private final StateReads metadata;
   private final ServerView servers;
   private final ReplicaMap replicas;
-  private final Reconfigurator reconfigurator;
+
   private final ReplicaFacts facts;
-  private final ReplicaDeleter deleter;
+  private final RemovalGate gate;
 
   public OrphanCollector(
       ControlSettings settings,
@@ -62,17 +62,16 @@ public final class OrphanCollector {
       StateReads metadata,
       ServerView servers,
       ReplicaMap replicas,
-      Reconfigurator reconfigurator,
       ReplicaFacts facts,
-      ReplicaDeleter deleter) {
+      RemovalGate gate) {
     this.settings = settings;
     this.clock = clock;
     this.metadata = metadata;
     this.servers = servers;
     this.replicas = replicas;
-    this.reconfigurator = reconfigurator;
+
     this.facts = facts;
-    this.deleter = deleter;
+    this.gate = gate;
   }
 
   /**
@@ -90,17 +89,13 @@ public final class OrphanCollector {
     quarantine.set(chunk, servers, clock.nanos());
   }
 
-  /** Deletes those of a chunk's replicas that are certainly not needed. */
+  /** Asks for the deletion of each replica of the chunk that the log does not list. */
   public void collect(@Nullable ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
     reports.forEach(
         (server, report) -> {
-          if (!servers.status(server).isResponsive()) {
-            return;
-          }
-          if (entry == null && isGarbage(server, report)) {
-            deleter.deleteSoon(server, report);
-          } else if (entry != null && isObsolete(entry, server, report)) {
-            deleter.delete(server, report);
+          if (servers.status(server).isResponsive()) {
+            reasonToDelete(entry, server, report)
+                .ifPresent(reason -> gate.delete(reason, entry, server, report));
           }
         });
   }
@@ -147,44 +142,30 @@ public final class OrphanCollector {
             .find(name.chunk(), name.server())
             .filter(one -> one.replica().equals(replica))
             .filter(one -> describe(name, one).isPresent());
-    report.ifPresent(one -> deleter.send(name.server(), one));
-    return report.isPresent();
+    return report.isPresent()
+        && gate.delete(
+            RemovalReason.OPERATOR, metadata.chunk(name.chunk()), name.server(), report.get());
   }
 
-  private boolean isObsolete(ChunkEntry entry, ServerId server, ReplicaReport report) {
-    if (!facts.isOutside(entry, server, report) || entry.pending().isPresent()) {
-      return false;
+  private Optional<RemovalReason> reasonToDelete(
+      @Nullable ChunkEntry entry, ServerId server, ReplicaReport report) {
+    if (entry != null) {
+      return Optional.of(
+              ReplicaFacts.hasBlocks(entry, report)
+                  ? RemovalReason.FORMER_REPLICA
+                  : RemovalReason.OBSOLETE_REPLICA)
+          .filter(_ -> facts.isOutside(entry, server, report));
     }
-    if (facts.isIntactMember(entry, server, report)) {
-      return false; // the chunk relies on it again if its learner is removed
-    }
-    if (ReplicaFacts.isWhole(entry, report) && facts.reliesOnDegradedStripe(entry.handle())) {
-      return false;
-    }
-    // A later version of a sealed chunk is an abandoned reopening, in which nothing was written.
-    if (facts.accepted(server, report) > entry.active().version() && !facts.isHeldWhole(entry)) {
-      return false;
-    }
-    return facts.good(entry) >= leastGoodToDelete(entry, report)
-        || (!ReplicaFacts.isWhole(entry, report) && facts.isHeldWhole(entry));
-  }
-
-  /** An irreparable replica may be deleted as soon as a replacement can be copied. */
-  private int leastGoodToDelete(ChunkEntry entry, ReplicaReport report) {
-    return report.state() == ReplicaState.DAMAGED && !report.mendable()
-        ? 1
-        : reconfigurator.driver().settings(entry).minReplicas();
-  }
-
-  private boolean isGarbage(ServerId server, ReplicaReport report) {
     ChunkHandle chunk = report.spec().handle();
     return switch (disposal(server, chunk)) {
-      case DELETE -> true;
-      case WAIT -> false;
+      case PURGED -> Optional.of(RemovalReason.PURGED);
+      case ABANDONED -> Optional.of(RemovalReason.ABANDONED);
+      case WAIT -> Optional.empty();
       case QUARANTINE ->
-          reasonOfUnknown(chunk) == QuarantineReason.UNKNOWN
-              && chunk.value() <= metadata.read(StateView::lastApplied)
-              && (quarantineLeftNanos(server, chunk) == 0 || blocksDrain(server, report));
+          quarantineLeftNanos(server, chunk) == 0
+              ? Optional.of(RemovalReason.QUARANTINE_EXPIRED)
+              : Optional.of(RemovalReason.UNKNOWN_BLOCKS_DRAIN)
+                  .filter(_ -> blocksDrain(server, report));
     };
   }
 
@@ -195,7 +176,7 @@ public final class OrphanCollector {
 
   private Disposal disposal(ServerId server, ChunkHandle chunk) {
     if (purged.contains(chunk)) {
-      return Disposal.DELETE;
+      return Disposal.PURGED;
     }
     // One read: a small chunk is stored before it is logged, and may be logged at any moment.
     return metadata.read(
@@ -204,7 +185,7 @@ public final class OrphanCollector {
                 ? Disposal.WAIT
                 : switch (view.reservation(chunk, server)) {
                   case ACTIVE -> Disposal.WAIT;
-                  case ENDED -> Disposal.DELETE;
+                  case ENDED -> Disposal.ABANDONED;
                   case NONE -> Disposal.QUARANTINE;
                 });
   }

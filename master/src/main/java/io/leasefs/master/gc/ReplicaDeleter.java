@@ -73,20 +73,13 @@ public final class ReplicaDeleter {
     this.facts = facts;
   }
 
-  /** Deletes the reported replica. Its server refuses if the replica has changed since. */
-  public void delete(ServerId server, ReplicaReport report) {
-    delete(server, report, true);
-  }
-
   /**
-   * Like {@link #delete}, when nothing waits for the result. A program that replaces small files
-   * would otherwise cause an exchange with every server for each of them.
+   * Only {@link RemovalGate} calls this.
+   *
+   * @param urgent false if nothing waits for the result. A program that replaces small files would
+   *     otherwise cause an exchange with every server for each of them.
    */
-  void deleteSoon(ServerId server, ReplicaReport report) {
-    delete(server, report, false);
-  }
-
-  private void delete(ServerId server, ReplicaReport report, boolean urgent) {
+  void delete(ServerId server, ReplicaReport report, boolean urgent) {
     ChunkHandle chunk = report.spec().handle();
     if (suspended.contains(chunk)) {
       return;

@@ -3,6 +3,7 @@ package io.leasefs.master.gc;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ReplicaId;
@@ -12,9 +13,10 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
-/** Compares reported replicas with a chunk's log record. Every deletion depends on these checks. */
+/** Compares reported replicas with a chunk's log record. */
 public final class ReplicaFacts {
   private final StateReads metadata;
   private final ServerView servers;
@@ -51,6 +53,13 @@ public final class ReplicaFacts {
   public static boolean isWhole(ChunkEntry entry, ReplicaReport report) {
     return entry.seal().isPresent()
         && report.state() != ReplicaState.DAMAGED
+        && report.seal().equals(entry.seal());
+  }
+
+  /** Whether the replica holds the logged seal, and at most some of its blocks are corrupt. */
+  static boolean hasBlocks(ChunkEntry entry, ReplicaReport report) {
+    return entry.seal().isPresent()
+        && (report.state() != ReplicaState.DAMAGED || report.mendable())
         && report.seal().equals(entry.seal());
   }
 
@@ -124,22 +133,37 @@ public final class ReplicaFacts {
   }
 
   /**
-   * The number of reachable, undamaged members at the active version or with its seal. A member
-   * that is being replaced does not count, because it would justify its own deletion.
+   * Whether a responsive server has confirmed that the member is undamaged, and has the active
+   * version and the seal, if there is one.
    */
-  int good(ChunkEntry entry) {
-    int good = 0;
-    for (Member member : entry.active().members()) {
-      long accepted = replicas.accepted(entry.handle(), member);
-      long active = entry.active().version();
-      if (!isReportedBad(entry, member)
-          && !entry.isReplaced(member)
-          && (accepted == active || (accepted > active && holdsSeal(entry, member)))
-          && servers.status(member.server()).isResponsive()) {
-        good++;
-      }
-    }
-    return good;
+  boolean isConfirmed(ChunkEntry entry, Member member) {
+    long accepted = replicas.accepted(entry.handle(), member);
+    long active = entry.active().version();
+    return entry.isSealed()
+        ? accepted >= active && holdsSeal(entry, member)
+        : accepted == active
+            && !isReportedBad(entry, member)
+            && servers.status(member.server()).isResponsive();
+  }
+
+  /** The responsive servers that have an intact orphan of the sealed chunk. */
+  public List<ServerId> intactOrphans(ChunkEntry entry) {
+    return replicas.of(entry.handle()).entrySet().stream()
+        .filter(one -> isIntactOrphan(entry, one.getKey(), one.getValue()))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  private boolean isIntactOrphan(ChunkEntry entry, ServerId server, ReplicaReport report) {
+    return servers.status(server).isResponsive()
+        && isOutside(entry, server, report)
+        && (entry.pending().isEmpty() || accepted(server, report) <= entry.active().version())
+        && isWhole(entry, report);
+  }
+
+  public boolean hasFailedDisk(ServerId id, DiskId disk) {
+    var server = servers.find(id);
+    return server != null && !server.diskUsable(disk);
   }
 
   /** The replica's version, including those started since its report. */

@@ -12,6 +12,8 @@ import io.leasefs.master.cluster.WriteStreams;
 import io.leasefs.master.erasure.StripeConverter;
 import io.leasefs.master.gc.ClientCollector;
 import io.leasefs.master.gc.OrphanCollector;
+import io.leasefs.master.gc.RemovalGate;
+import io.leasefs.master.gc.RemovalProofs;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.gc.RetentionPolicy;
@@ -294,9 +296,14 @@ public final class LeaderState {
 
     ReplicaDeleter deleter =
         new ReplicaDeleter(clock, replicas, outbox, chunkUpdates, replicaFacts);
+    RemovalGate removals =
+        new RemovalGate(
+            events,
+            new RemovalProofs(
+                metadata, servers, replicas, replicaFacts, verifier, deleter, reconfigurator),
+            deleter);
     orphans =
-        new OrphanCollector(
-            settings, clock, metadata, servers, replicas, reconfigurator, replicaFacts, deleter);
+        new OrphanCollector(settings, clock, metadata, servers, replicas, replicaFacts, removals);
     mutations =
         new ClientMutations(
             settings,
@@ -354,6 +361,7 @@ public final class LeaderState {
             reconfigurator,
             placer,
             orphans,
+            removals,
             deleter);
     tolerance =
         new ToleranceMonitor(
@@ -365,6 +373,7 @@ public final class LeaderState {
             term,
             metadata,
             log,
+            removals,
             tasks,
             servers,
             replicas,

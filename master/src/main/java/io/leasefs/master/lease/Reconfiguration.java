@@ -1068,6 +1068,10 @@ public final class Reconfiguration {
     return lacksReplicas && hasNothing(member, servers);
   }
 
+  public boolean lacksReplicas() {
+    return lacksReplicas;
+  }
+
   /** The promise of the best seed, certain or not, while too few replicas can join it. */
   public Optional<SealAnswer> waitingSeed(Predicate<ServerId> usable) {
     return lacksReplicas && currentSeed != null && usable.test(currentSeed)

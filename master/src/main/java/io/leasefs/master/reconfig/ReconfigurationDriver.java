@@ -508,10 +508,9 @@ public final class ReconfigurationDriver {
         && (on == null || on.untilNanos() != Long.MAX_VALUE || reconfiguration.expectsPromises());
   }
 
-  /** Whether the reconfiguration cannot continue until more replicas are available. */
-  public boolean waitsForReplicas(ChunkEntry entry) {
-    Waiting on = waiting.get(entry.handle());
-    return on != null && on.untilNanos() == Long.MAX_VALUE;
+  /** Whether the reconfiguration has a recovery source, but too few replicas can join it. */
+  public boolean lacksReplicas(ChunkEntry entry) {
+    return moving(entry.handle()).filter(Reconfiguration::lacksReplicas).isPresent();
   }
 
   /** Whether an open chunk has waited in vain for a replica with all its committed data. */

@@ -1,12 +1,12 @@
 package io.leasefs.master.replication;
 
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
-import io.leasefs.common.api.Heartbeat.SealAnswer;
-import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
-import io.leasefs.master.gc.ReplicaDeleter;
+import io.leasefs.master.gc.Removal;
+import io.leasefs.master.gc.RemovalGate;
+import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.chunk.ChunkEntry;
@@ -18,8 +18,7 @@ import java.util.Set;
 
 /**
  * Frees a server for a new replica when writes are blocked and every server already has an old one.
- * Only this class and {@link OccupiedTargets} discard replicas of a chunk with too few good
- * members.
+ * It chooses the replica, and the {@link RemovalGate} decides whether that may go.
  */
 final class BlockedWrites {
   private final ServerView servers;
@@ -27,7 +26,7 @@ final class BlockedWrites {
   private final Reconfigurator reconfigurator;
   private final ReplicaHealth health;
   private final ReplicaFacts facts;
-  private final ReplicaDeleter deleter;
+  private final RemovalGate gate;
 
   BlockedWrites(
       ServerView servers,
@@ -35,13 +34,13 @@ final class BlockedWrites {
       Reconfigurator reconfigurator,
       ReplicaHealth health,
       ReplicaFacts facts,
-      ReplicaDeleter deleter) {
+      RemovalGate gate) {
     this.servers = servers;
     this.replicas = replicas;
     this.reconfigurator = reconfigurator;
     this.health = health;
     this.facts = facts;
-    this.deleter = deleter;
+    this.gate = gate;
   }
 
   /**
@@ -49,10 +48,9 @@ final class BlockedWrites {
    * that only waits for disk space or block repair.
    */
   Optional<Member> toReplace(ChunkEntry entry, Set<ServerId> withRoom) {
-    if (entry.pending().isEmpty()) {
+    if (entry.pending().isEmpty() || !needsRoom(entry)) {
       return Optional.empty();
     }
-    boolean mayDelete = needsRoom(entry);
     return entry.active().members().stream()
         .filter(member -> withRoom.contains(member.server()))
         .filter(
@@ -63,11 +61,13 @@ final class BlockedWrites {
                 !entry.isSealed() || reconfigurator.driver().needsCopy(entry.handle(), member))
         .filter(
             member ->
-                mayDelete
-                    ? reconfigurator.driver().isLost(entry.handle(), member)
-                        || isUnrecoverable(entry, member)
-                        || isOutdated(entry, member)
-                    : canRefill(entry, member) || isDispensable(entry, member.server()))
+                reconfigurator.driver().isLost(entry.handle(), member)
+                    || isUnrecoverable(entry, member)
+                    || isOutdated(entry, member))
+        .filter(
+            member ->
+                gate.isProven(
+                    new Removal.OfReplica(RemovalReason.MEMBER_BLOCKS_WRITES, entry, member)))
         .findFirst();
   }
 
@@ -86,61 +86,9 @@ final class BlockedWrites {
     return members.stream()
         .filter(
             member ->
-                hasFailedDisk(member.server(), member.disk()) && !health.isUsable(entry, member))
+                facts.hasFailedDisk(member.server(), member.disk())
+                    && !health.isUsable(entry, member))
         .findFirst();
-  }
-
-  boolean hasFailedDisk(ServerId id, DiskId disk) {
-    var server = servers.find(id);
-    return server != null && !server.diskUsable(disk);
-  }
-
-  /**
-   * Whether the member on this server is unrecoverable or on a failed disk, and has no record that
-   * the waiting seed lacks. An uncertain seed is then enough to replace it.
-   */
-  private boolean isDispensable(ChunkEntry entry, ServerId server) {
-    ReplicaReport report = replicas.find(entry.handle(), server).orElse(null);
-    return report != null
-        && ReplicaFacts.isMember(entry, server, report.replica())
-        && (report.condemned() || hasFailedDisk(server, report.disk()))
-        && waitingSeed(entry, server)
-            .filter(seed -> seed.accepted() == report.accepted())
-            .filter(seed -> seed.lastSerial() >= report.lastSerial())
-            .isPresent();
-  }
-
-  /**
-   * Whether a waiting seed, even an uncertain one, makes this orphan useless. An orphan is never a
-   * seed, and would be collected as soon as the chunk had recovered. After a restore, however, one
-   * that has the active version may have become a member since the backup.
-   */
-  private boolean isSuperseded(ChunkEntry entry, ServerId server, ReplicaReport orphan) {
-    boolean stale = facts.accepted(server, orphan) < entry.active().version();
-    return (stale || !reconfigurator.restored().isRestored(entry))
-        && waitingSeed(entry, server)
-            .filter(seed -> !entry.isSealed() || seed.lastSerial() >= entry.committedSerial())
-            .isPresent();
-  }
-
-  /** The promise of a seed that lacks only replicas, and can be copied to the target. */
-  private Optional<SealAnswer> waitingSeed(ChunkEntry entry, ServerId target) {
-    return reconfigurator
-        .driver()
-        .moving(entry.handle())
-        .flatMap(one -> one.waitingSeed(seed -> !seed.equals(target) && isUsable(entry, seed)));
-  }
-
-  private boolean isUsable(ChunkEntry entry, ServerId server) {
-    return entry.active().memberAt(server).filter(one -> health.isUsable(entry, one)).isPresent();
-  }
-
-  private boolean canRefill(ChunkEntry entry, Member member) {
-    return reconfigurator
-        .driver()
-        .moving(entry.handle())
-        .filter(reconfiguration -> reconfiguration.canRefill(member, servers))
-        .isPresent();
   }
 
   /**
@@ -162,23 +110,22 @@ final class BlockedWrites {
         .find(entry.handle(), member.server())
         .filter(
             report ->
-                report.condemned()
+                (report.condemned() || facts.hasFailedDisk(member.server(), report.disk()))
                     && ReplicaFacts.isMember(entry, member.server(), report.replica()))
         .isPresent();
   }
 
   /** Deletes one orphan replica so that its server can take a new one. */
   void makeRoom(ChunkEntry entry, Set<ServerId> without) {
-    boolean mayDelete = needsRoom(entry);
+    if (!needsRoom(entry)) {
+      return;
+    }
     for (Map.Entry<ServerId, ReplicaReport> one : replicas.of(entry.handle()).entrySet()) {
       ServerId server = one.getKey();
-      ReplicaReport report = one.getValue();
       if (!without.contains(server)
-          && (mayDelete || isSuperseded(entry, server, report))
           && servers.status(server).mayTakeReplica()
-          && facts.isOutside(entry, server, report)
-          && !ReplicaFacts.isWhole(entry, report)) {
-        deleter.delete(server, report);
+          && facts.isOutside(entry, server, one.getValue())
+          && gate.delete(RemovalReason.ORPHAN_BLOCKS_WRITES, entry, server, one.getValue())) {
         return;
       }
     }
@@ -186,31 +133,22 @@ final class BlockedWrites {
 
   /**
    * Frees a server when intact orphans of a sealed chunk occupy every possible target. The
-   * collector keeps them until the chunk is repaired, so repair would never start. A member and
-   * another intact orphan always remain.
+   * collector keeps them until the chunk is repaired, so repair would never start.
    */
   void deleteSpareOrphan(ChunkEntry entry, Set<ServerId> withRoom) {
-    if (!entry.learners().isEmpty() || !facts.isHeldWhole(entry)) {
+    if (!entry.learners().isEmpty()) {
       return;
     }
-    List<Map.Entry<ServerId, ReplicaReport>> intact =
-        replicas.of(entry.handle()).entrySet().stream()
-            .filter(one -> isIntactOrphan(entry, one.getKey(), one.getValue()))
-            .toList();
-    if (intact.size() >= 2
-        && intact.stream().noneMatch(one -> deleter.isDeleting(one.getKey(), entry.handle()))) {
-      intact.stream()
-          .filter(one -> withRoom.contains(one.getKey()))
-          .findFirst()
-          .ifPresent(one -> deleter.delete(one.getKey(), one.getValue()));
-    }
-  }
-
-  private boolean isIntactOrphan(ChunkEntry entry, ServerId server, ReplicaReport report) {
-    return servers.status(server).isResponsive()
-        && facts.isOutside(entry, server, report)
-        && (entry.pending().isEmpty() || facts.accepted(server, report) <= entry.active().version())
-        && ReplicaFacts.isWhole(entry, report);
+    facts.intactOrphans(entry).stream()
+        .filter(withRoom::contains)
+        .findFirst()
+        .ifPresent(
+            server ->
+                gate.delete(
+                    RemovalReason.SPARE_ORPHAN,
+                    entry,
+                    server,
+                    replicas.find(entry.handle(), server).orElseThrow()));
   }
 
   /**
@@ -221,22 +159,19 @@ final class BlockedWrites {
     boolean obstacle =
         facts.isOutside(entry, server, report)
             && facts.accepted(server, report) >= entry.active().version();
-    if (obstacle
-        && (needsRoom(entry) || isDispensable(entry, server))
-        && !ReplicaFacts.isWhole(entry, report)) {
-      deleter.delete(server, report);
+    if (obstacle && needsRoom(entry)) {
+      gate.delete(RemovalReason.ORPHAN_BLOCKS_COPY, entry, server, report);
     }
     return obstacle;
   }
 
-  /** Whether writes are blocked for lack of a replica, and discarding an old one is safe. */
+  /** Whether writes are blocked for lack of a replica, and there is a member to copy from. */
   private boolean needsRoom(ChunkEntry entry) {
     boolean blocked =
         entry.pending().isPresent()
-            ? reconfigurator.driver().waitsForReplicas(entry)
+            ? reconfigurator.driver().lacksReplicas(entry)
             : writableMembers(entry) < reconfigurator.driver().settings(entry).minReplicas();
     return blocked
-        && hasAuthoritativeReplica(entry)
         && entry.active().members().stream().anyMatch(member -> health.isUsable(entry, member));
   }
 
@@ -252,28 +187,5 @@ final class BlockedWrites {
       }
     }
     return writableMembers;
-  }
-
-  /**
-   * Whether a reachable, undamaged member certainly has all acknowledged data.
-   *
-   * <p>Without a pending reconfiguration that is the primary, since nothing is acknowledged without
-   * its append. With one, it is the lone recovery source: it belongs to the active version and has
-   * promised the pending one, so nothing more can be acknowledged without it.
-   *
-   * <p>An orphan then holds nothing of value. It is not readmitted once its deletion is ordered,
-   * and a late delete cannot hit a newer replica, because replica ids are not reused.
-   */
-  private boolean hasAuthoritativeReplica(ChunkEntry entry) {
-    Optional<Member> authority =
-        entry.pending().isPresent()
-            ? reconfigurator.driver().loneSeed(entry)
-            : entry
-                .lease()
-                .filter(lease -> !lease.revoked() && lease.version() == entry.active().version())
-                .flatMap(lease -> entry.active().memberAt(lease.server()));
-    return authority.isPresent()
-        && servers.status(authority.get().server()).isResponsive()
-        && !facts.isReportedBad(entry, authority.get());
   }
 }

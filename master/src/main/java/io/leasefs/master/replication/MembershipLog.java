@@ -6,6 +6,9 @@ import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.gc.Removal;
+import io.leasefs.master.gc.RemovalGate;
+import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.JoinReplica;
 import io.leasefs.master.log.Operation.OrderReplica;
@@ -45,6 +48,7 @@ final class MembershipLog {
   private final EventSink events;
   private final ChunkUpdates chunkUpdates;
   private final Reconfigurator reconfigurator;
+  private final RemovalGate gate;
 
   MembershipLog(
       Term term,
@@ -53,7 +57,8 @@ final class MembershipLog {
       TermTasks tasks,
       EventSink events,
       ChunkUpdates chunkUpdates,
-      Reconfigurator reconfigurator) {
+      Reconfigurator reconfigurator,
+      RemovalGate gate) {
     this.term = term;
     this.metadata = metadata;
     this.log = log;
@@ -61,6 +66,7 @@ final class MembershipLog {
     this.events = events;
     this.chunkUpdates = chunkUpdates;
     this.reconfigurator = reconfigurator;
+    this.gate = gate;
   }
 
   boolean isBusy(ChunkHandle chunk) {
@@ -77,7 +83,25 @@ final class MembershipLog {
     return leavingBytes.getOrDefault(server, 0L);
   }
 
-  void addLearner(ChunkEntry entry, Placement place, Optional<ReplicaId> replaced) {
+  void addLearner(ChunkEntry entry, Placement place) {
+    order(entry, place, Optional.empty());
+  }
+
+  /** Adds a learner whose copy overwrites the member on that server. Returns whether it may. */
+  boolean replace(ChunkEntry entry, Placement place, RemovalReason reason) {
+    Member member = entry.active().memberAt(place.server()).orElseThrow();
+    boolean admitted = admits(entry, member, reason);
+    if (admitted) {
+      order(entry, place, Optional.of(member.replica()));
+    }
+    return admitted;
+  }
+
+  private boolean admits(ChunkEntry entry, Member member, RemovalReason reason) {
+    return !isBusy(entry.handle()) && gate.admits(new Removal.OfReplica(reason, entry, member));
+  }
+
+  private void order(ChunkEntry entry, Placement place, Optional<ReplicaId> replaced) {
     ChunkHandle chunk = entry.handle();
     propose(
         chunk,
@@ -133,7 +157,11 @@ final class MembershipLog {
         });
   }
 
-  void remove(ChunkEntry entry, Member member, String why) {
+  /** Removes a member or learner from the log, if that is proven to be safe. */
+  void remove(ChunkEntry entry, Member member, RemovalReason reason) {
+    if (!admits(entry, member, reason)) {
+      return;
+    }
     ChunkHandle chunk = entry.handle();
     boolean failedCopy = entry.learner(member.server(), member.replica()).isPresent();
     propose(
@@ -146,7 +174,7 @@ final class MembershipLog {
                 Optional.of(member.server()),
                 Optional.of(chunk),
                 0,
-                Map.of("why", why)));
+                Map.of("why", reason.text())));
   }
 
   private void propose(

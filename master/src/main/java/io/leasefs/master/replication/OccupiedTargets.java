@@ -1,37 +1,36 @@
 package io.leasefs.master.replication;
 
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
+import io.leasefs.master.gc.RemovalGate;
+import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.replication.ReplicationPlanner.Health;
-import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.term.ReplicaVerifier;
 import io.leasefs.master.term.StateReads;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
  * Finds a second replica for a sealed chunk when every possible target already stores one that the
  * cluster cannot use. Such replicas are otherwise kept until the chunk has two good ones.
  *
- * <p>A former replica is readmitted if possible. Otherwise one replica is discarded, but only after
- * the remaining member has verified all its blocks, so that no block loses its last intact copy.
+ * <p>A former replica is readmitted if possible. Otherwise one replica is discarded, which the
+ * {@link RemovalGate} admits once the remaining member has verified all its blocks.
  */
 final class OccupiedTargets {
   private final StateReads metadata;
   private final ReplicaMap replicas;
   private final ReplicaFacts facts;
   private final ReplicaHealth health;
-  private final ReplicaVerifier verifier;
+
   private final Readmission readmission;
   private final MembershipLog membership;
+  private final RemovalGate gate;
   private final ReplicaDeleter deleter;
 
   OccupiedTargets(
@@ -39,42 +38,39 @@ final class OccupiedTargets {
       ReplicaMap replicas,
       ReplicaFacts facts,
       ReplicaHealth health,
-      ReplicaVerifier verifier,
       Readmission readmission,
       MembershipLog membership,
+      RemovalGate gate,
       ReplicaDeleter deleter) {
     this.metadata = metadata;
     this.replicas = replicas;
     this.facts = facts;
     this.health = health;
-    this.verifier = verifier;
+
     this.readmission = readmission;
     this.membership = membership;
+    this.gate = gate;
     this.deleter = deleter;
   }
 
   /** Takes the next step for a chunk whose repair has found no target. */
   void resolve(ChunkEntry entry, Predicate<ServerId> hasRoom, long now) {
-    Member last = lastMember(entry, now).orElse(null);
+
     Map<ServerId, ReplicaReport> reports = replicas.of(entry.handle());
-    if (last == null
+    if (!hasOneMemberLeft(entry, now)
         || reports.keySet().stream().anyMatch(id -> deleter.isDeleting(id, entry.handle()))
         || readmission.reconsider(entry, reports)) {
       return;
     }
     for (Map.Entry<ServerId, ReplicaReport> one : reports.entrySet()) {
       if (facts.isOutside(entry, one.getKey(), one.getValue()) && hasRoom.test(one.getKey())) {
-        if (isVerified(entry, last)) {
-          deleter.delete(one.getKey(), one.getValue());
-        }
+        gate.delete(RemovalReason.ORPHAN_BLOCKS_REPAIR, entry, one.getKey(), one.getValue());
         return;
       }
     }
     for (Member member : entry.active().members()) {
       if (health.of(entry, member, now) == Health.BEHIND && hasRoom.test(member.server())) {
-        if (isVerified(entry, last)) {
-          membership.remove(entry, member, "it lacks what was stored");
-        }
+        membership.remove(entry, member, RemovalReason.INCOMPLETE_BLOCKS_REPAIR);
         return;
       }
     }
@@ -87,8 +83,7 @@ final class OccupiedTargets {
    */
   void freeServerInStripe(ChunkEntry lost, Predicate<ServerId> isNeeded) {
     List<ChunkEntry> stripe = metadata.read(view -> view.stripes().members(lost.handle()));
-    if (stripe.stream().anyMatch(one -> membership.isBusy(one.handle()))
-        || !metadata.read(StateView::featureLevel).has(Feature.READMISSION)) {
+    if (stripe.stream().anyMatch(one -> membership.isBusy(one.handle()))) {
       return;
     }
     for (ChunkEntry other : stripe) {
@@ -99,31 +94,23 @@ final class OccupiedTargets {
       }
       for (Member excess : usable.reversed()) {
         if (isNeeded.test(excess.server())) {
-          Member staying = usable.get(excess.equals(usable.getFirst()) ? 1 : 0);
-          if (isVerified(other, staying)) {
-            membership.remove(other, excess, "its stripe needs the server");
-          }
+          membership.remove(other, excess, RemovalReason.EXCESS_BLOCKS_REBUILD);
           return;
         }
       }
     }
   }
 
-  /** The only usable member of a chunk at rest, once no other can be expected to recover. */
-  private Optional<Member> lastMember(ChunkEntry entry, long now) {
-    // Chunkservers from before readmission do not verify replicas on command.
-    if (ReplicaHealth.isActive(entry)
-        || health.goal(entry) < 2
-        || !metadata.read(StateView::featureLevel).has(Feature.READMISSION)) {
-      return Optional.empty();
+  /** Whether a chunk at rest has one usable member, and no other can be expected to recover. */
+  private boolean hasOneMemberLeft(ChunkEntry entry, long now) {
+    if (ReplicaHealth.isActive(entry) || health.goal(entry) < 2) {
+      return false;
     }
     List<Member> left =
         entry.active().members().stream()
             .filter(member -> !needsReplacement(health.of(entry, member, now)))
             .toList();
-    return left.size() == 1 && health.isUsable(entry, left.getFirst())
-        ? Optional.of(left.getFirst())
-        : Optional.empty();
+    return left.size() == 1 && health.isUsable(entry, left.getFirst());
   }
 
   private static boolean needsReplacement(Health health) {
@@ -131,12 +118,5 @@ final class OccupiedTargets {
       case GOOD, DRAINING, AWAY, REPAIRING -> false;
       case LOST, CORRUPT, DAMAGED, BEHIND -> true;
     };
-  }
-
-  /** Starts the verification if there is no recent result. The chunk is checked again after it. */
-  private boolean isVerified(ChunkEntry entry, Member member) {
-    long bytes = entry.seal().orElseThrow().lengthBytes();
-    return verifier.verify(member.server(), entry.handle(), member.replica(), bytes, true)
-        == ReplicaVerifier.Result.INTACT;
   }
 }

@@ -4,9 +4,9 @@ import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
-import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
+import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
@@ -156,10 +156,8 @@ final class RepairScheduler {
     for (Step step : planner.plan(facts)) {
       switch (step) {
         case AddCopy add -> ready.add(chunk, priority(entry, facts, add));
-        case DropCopy drop
-            when facts.members().contains(new Copy(drop.member(), Health.GOOD))
-                && replicaFacts.reliesOnDegradedStripe(chunk) -> {}
-        case DropCopy drop -> membership.remove(entry, drop.member(), drop.why());
+
+        case DropCopy drop -> membership.remove(entry, drop.member(), drop.reason());
         case LeaveOut out -> exclude(entry, out.member(), now);
       }
     }
@@ -238,7 +236,8 @@ final class RepairScheduler {
       }
     }
     if (members.size() == held) {
-      members.forEach((entry, member) -> membership.remove(entry, member, "replaced in part"));
+      members.forEach(
+          (entry, member) -> membership.remove(entry, member, RemovalReason.REPLACED_IN_PART));
     }
   }
 
@@ -387,7 +386,7 @@ final class RepairScheduler {
     Predicate<ServerId> hasBudget = server -> mayReceive(server, urgent);
     Optional<Candidate> target = placer.choose(entry, bestTargets(entry, priority, hasBudget));
     if (target.isPresent() && hasBudget.test(target.get().server())) {
-      addLearner(entry, target.get(), Optional.empty());
+      addLearner(entry, target.get());
       return;
     }
     whenWithoutTarget.accept(chunk);
@@ -444,11 +443,11 @@ final class RepairScheduler {
         .onFailedDisk(entry)
         .filter(member -> chooseOnly(member.server(), entry, candidates).isPresent())
         .ifPresent(member -> reconfigureWithout(entry, member, clock.nanos()));
-    Optional<Member> replaced = blockedWrites.toReplace(entry, servers(candidates));
-    replaced
+    blockedWrites
+        .toReplace(entry, servers(candidates))
         .flatMap(member -> chooseOnly(member.server(), entry, candidates))
         .ifPresentOrElse(
-            same -> addLearner(entry, same, replaced.map(Member::replica)),
+            same -> replace(entry, same, RemovalReason.MEMBER_BLOCKS_WRITES),
             () -> blockedWrites.makeRoom(entry, add.without()));
   }
 
@@ -484,9 +483,7 @@ final class RepairScheduler {
             entry,
             candidates.stream().filter(one -> entry.learnerAt(one.server()).isEmpty()).toList())
         .ifPresentOrElse(
-            target ->
-                addLearner(
-                    entry, target, entry.active().memberAt(target.server()).map(Member::replica)),
+            target -> rebuildOn(entry, target),
             () -> occupiedTargets.freeServerInStripe(entry, server -> needsServer(entry, server)));
   }
 
@@ -496,9 +493,23 @@ final class RepairScheduler {
         && placer.choose(entry, placer.candidatesFor(entry, _ -> true)).isEmpty();
   }
 
-  private void addLearner(ChunkEntry entry, Candidate target, Optional<ReplicaId> replaced) {
-    membership.addLearner(entry, placer.place(target), replaced);
+  private void rebuildOn(ChunkEntry entry, Candidate target) {
+    if (entry.active().memberAt(target.server()).isPresent()) {
+      replace(entry, target, RemovalReason.REBUILT_IN_PLACE);
+    } else {
+      addLearner(entry, target);
+    }
+  }
+
+  private void addLearner(ChunkEntry entry, Candidate target) {
+    membership.addLearner(entry, placer.place(target));
     charge(entry, Optional.of(target.server()));
+  }
+
+  private void replace(ChunkEntry entry, Candidate target, RemovalReason reason) {
+    if (membership.replace(entry, placer.place(target), reason)) {
+      charge(entry, Optional.of(target.server()));
+    }
   }
 
   /** Drops a bad member of an open chunk; its primary would notice only at the next write. */
@@ -544,7 +555,7 @@ final class RepairScheduler {
                   report.state() == Heartbeat.ReplicaState.DAMAGED
                       && !report.condemned()
                       && !report.mendable()
-                      && !blockedWrites.hasFailedDisk(server, report.disk());
+                      && !replicaFacts.hasFailedDisk(server, report.disk());
               if (resumes || entry.active().memberAt(server).isEmpty()) {
                 takers.remove(server);
               }

@@ -59,7 +59,7 @@ final class ReplicaMoves {
 
   void start(ChunkEntry entry, Move move, Operation.Placement target) {
     moves.put(entry.handle(), move);
-    membership.addLearner(entry, target, Optional.empty());
+    membership.addLearner(entry, target);
     budget.charge(entry, Optional.of(move.target()));
   }
 

@@ -11,6 +11,7 @@ import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.gc.OrphanCollector;
+import io.leasefs.master.gc.RemovalGate;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.reconfig.Reconfigurator;
@@ -111,6 +112,7 @@ public final class ReplicationMonitor {
       Reconfigurator reconfigurator,
       ReplicaPlacer placer,
       OrphanCollector orphans,
+      RemovalGate gate,
       ReplicaDeleter deleter) {
     this.clock = clock;
     this.metadata = metadata;
@@ -137,7 +139,7 @@ public final class ReplicationMonitor {
             watcher,
             blockRepair);
     membership =
-        new MembershipLog(term, metadata, log, tasks, events, chunkUpdates, reconfigurator);
+        new MembershipLog(term, metadata, log, tasks, events, chunkUpdates, reconfigurator, gate);
     misplacement =
         new Misplacement(settings, metadata, servers, registry, replicas, placer, health, watcher);
     readmission =
@@ -152,7 +154,7 @@ public final class ReplicationMonitor {
             membership,
             deleter);
     BlockedWrites blockedWrites =
-        new BlockedWrites(servers, replicas, reconfigurator, health, replicaFacts, deleter);
+        new BlockedWrites(servers, replicas, reconfigurator, health, replicaFacts, gate);
     learners =
         new LearnerTracker(
             metadata,
@@ -180,14 +182,7 @@ public final class ReplicationMonitor {
             membership,
             blockedWrites,
             new OccupiedTargets(
-                metadata,
-                replicas,
-                replicaFacts,
-                health,
-                verifier,
-                readmission,
-                membership,
-                deleter),
+                metadata, replicas, replicaFacts, health, readmission, membership, gate, deleter),
             misplacement,
             watcher,
             queue::dependOnAll);

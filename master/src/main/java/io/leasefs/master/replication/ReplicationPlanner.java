@@ -3,6 +3,7 @@ package io.leasefs.master.replication;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.gc.RemovalReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -10,8 +11,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Decides which replicas of a chunk to add or remove. Pure. It never removes a good replica that
- * the replication factor needs.
+ * Decides which replicas of a chunk to add or remove. Pure. Each removal must also pass the {@link
+ * io.leasefs.master.gc.RemovalGate}.
  */
 public final class ReplicationPlanner {
   /** Longer than a chunkserver's back-off after a failed copy, so that every source is tried. */
@@ -89,7 +90,7 @@ public final class ReplicationPlanner {
   public record AddCopy(ChunkHandle chunk, int good, Set<ServerId> without) implements Step {}
 
   /** Remove a replica from the log; it is then deleted as an orphan. */
-  public record DropCopy(ChunkHandle chunk, Member member, String why) implements Step {}
+  public record DropCopy(ChunkHandle chunk, Member member, RemovalReason reason) implements Step {}
 
   /** Start a new version of an open chunk without this member. */
   public record LeaveOut(ChunkHandle chunk, Member member) implements Step {}
@@ -118,12 +119,11 @@ public final class ReplicationPlanner {
     }
     for (Copy learner : facts.learners()) {
       if (learner.health() != Health.GOOD && learner.health() != Health.AWAY) {
-        steps.add(
-            new DropCopy(facts.chunk(), learner.member(), "a copy that will not be finished"));
+        steps.add(new DropCopy(facts.chunk(), learner.member(), RemovalReason.FAILED_COPY));
         return steps;
       }
       if (!facts.moving() && staying >= facts.goal()) {
-        steps.add(new DropCopy(facts.chunk(), learner.member(), "not needed any more"));
+        steps.add(new DropCopy(facts.chunk(), learner.member(), RemovalReason.UNNEEDED_COPY));
         return steps;
       }
     }
@@ -165,7 +165,9 @@ public final class ReplicationPlanner {
           .filter(Copy::drained)
           .findFirst()
           .ifPresent(
-              copy -> steps.add(new DropCopy(facts.chunk(), copy.member(), "replaced in part")));
+              copy ->
+                  steps.add(
+                      new DropCopy(facts.chunk(), copy.member(), RemovalReason.REPLACED_IN_PART)));
     } else if (sources > 0 && count(facts.members(), Health.REPAIRING) == 0) {
       steps.add(new AddCopy(facts.chunk(), sources, servers(facts)));
     }
@@ -204,11 +206,11 @@ public final class ReplicationPlanner {
           && good >= 1
           && copying == 0
           && (replaced || makesRoom)) {
-        steps.add(new DropCopy(facts.chunk(), member.member(), "damaged"));
+        steps.add(new DropCopy(facts.chunk(), member.member(), RemovalReason.DAMAGED));
         return;
       }
       if (member.health() == Health.BEHIND && good >= facts.least() && copying == 0) {
-        steps.add(new DropCopy(facts.chunk(), member.member(), "it lacks what was stored"));
+        steps.add(new DropCopy(facts.chunk(), member.member(), RemovalReason.INCOMPLETE));
         return;
       }
     }
@@ -220,8 +222,9 @@ public final class ReplicationPlanner {
           || member.health() == Health.BEHIND
           || member.health() == Health.CORRUPT
           || member.health() == Health.DRAINING) {
-        String why = member.health() == Health.DRAINING ? "moved away" : "replaced";
-        steps.add(new DropCopy(facts.chunk(), member.member(), why));
+        RemovalReason reason =
+            member.health() == Health.DRAINING ? RemovalReason.MOVED : RemovalReason.REPLACED;
+        steps.add(new DropCopy(facts.chunk(), member.member(), reason));
         return;
       }
     }
@@ -233,8 +236,7 @@ public final class ReplicationPlanner {
         }
       }
       if (last != null) {
-        steps.add(
-            new DropCopy(facts.chunk(), last.member(), "one more than the replication factor"));
+        steps.add(new DropCopy(facts.chunk(), last.member(), RemovalReason.EXCESS));
       }
     }
   }

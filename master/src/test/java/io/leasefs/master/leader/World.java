@@ -176,6 +176,12 @@ final class World {
         };
     EventLog eventLog =
         new EventLog(new ServerId("m1"), () -> now, () -> now / MILLIS, 10_000, events::add);
+    eventLog.onRemoval(
+        (reason, admitted) -> {
+          if (!admitted) {
+            throw new AssertionError("the gate has refused a removal: " + reason);
+          }
+        });
     loop =
         new ControlLoop(
             new Environment(

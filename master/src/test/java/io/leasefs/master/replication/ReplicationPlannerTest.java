@@ -7,6 +7,7 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.replication.ReplicationPlanner.AddCopy;
 import io.leasefs.master.replication.ReplicationPlanner.Copy;
 import io.leasefs.master.replication.ReplicationPlanner.DropCopy;
@@ -52,7 +53,7 @@ class ReplicationPlannerTest {
                 2,
                 Set.of(new ServerId("s0"), new ServerId("s1"), new ServerId("s2"))));
     assertThat(plan(Health.GOOD, Health.GOOD, Health.LOST, Health.GOOD))
-        .containsExactly(new DropCopy(new ChunkHandle(1), member(2), "replaced"));
+        .containsExactly(new DropCopy(new ChunkHandle(1), member(2), RemovalReason.REPLACED));
   }
 
   @Test
@@ -70,7 +71,7 @@ class ReplicationPlannerTest {
   @Tag("F52")
   void damagedCopyGoesAtOnceAndTheLastOneNever() {
     assertThat(plan(Health.GOOD, Health.GOOD, Health.DAMAGED))
-        .contains(new DropCopy(new ChunkHandle(1), member(2), "damaged"));
+        .contains(new DropCopy(new ChunkHandle(1), member(2), RemovalReason.DAMAGED));
     assertThat(plan(Health.DAMAGED)).isEmpty();
     assertThat(plan(Health.DAMAGED, Health.LOST)).isEmpty();
   }
@@ -82,7 +83,7 @@ class ReplicationPlannerTest {
         .hasOnlyElementsOfType(AddCopy.class)
         .hasSize(1);
     assertThat(plan(Health.GOOD, Health.GOOD, Health.CORRUPT, Health.GOOD))
-        .containsExactly(new DropCopy(new ChunkHandle(1), member(2), "replaced"));
+        .containsExactly(new DropCopy(new ChunkHandle(1), member(2), RemovalReason.REPLACED));
   }
 
   @Test
@@ -93,17 +94,17 @@ class ReplicationPlannerTest {
     assertThat(planner.plan(facts(true, false, members, coming)))
         .noneMatch(DropCopy.class::isInstance);
     assertThat(planner.plan(facts(true, false, members, List.of())))
-        .contains(new DropCopy(new ChunkHandle(1), member(1), "damaged"));
+        .contains(new DropCopy(new ChunkHandle(1), member(1), RemovalReason.DAMAGED));
   }
 
   /** What it has may be sound: it goes before its replacement comes only where enough are left. */
   @Test
   void copyThatIsBehindGoesWhereEnoughOthersAreGood() {
     assertThat(plan(Health.GOOD, Health.GOOD, Health.BEHIND))
-        .contains(new DropCopy(new ChunkHandle(1), member(2), "it lacks what was stored"));
+        .contains(new DropCopy(new ChunkHandle(1), member(2), RemovalReason.INCOMPLETE));
     assertThat(plan(Health.GOOD, Health.BEHIND)).hasOnlyElementsOfType(AddCopy.class);
     assertThat(plan(Health.GOOD, Health.GOOD, Health.GOOD, Health.BEHIND))
-        .containsExactly(new DropCopy(new ChunkHandle(1), member(3), "it lacks what was stored"));
+        .containsExactly(new DropCopy(new ChunkHandle(1), member(3), RemovalReason.INCOMPLETE));
   }
 
   @Test
@@ -120,7 +121,7 @@ class ReplicationPlannerTest {
     assertThat(
             planner.plan(
                 new Facts(CHUNK, 2, 2, true, false, replaced, List.of(), another, -1, true)))
-        .containsExactly(new DropCopy(CHUNK, member(1), "damaged"));
+        .containsExactly(new DropCopy(CHUNK, member(1), RemovalReason.DAMAGED));
   }
 
   @Test
@@ -139,7 +140,7 @@ class ReplicationPlannerTest {
     assertThat(plan(Health.GOOD, Health.GOOD, Health.DRAINING))
         .hasOnlyElementsOfType(AddCopy.class);
     assertThat(plan(Health.GOOD, Health.GOOD, Health.DRAINING, Health.GOOD))
-        .containsExactly(new DropCopy(new ChunkHandle(1), member(2), "moved away"));
+        .containsExactly(new DropCopy(new ChunkHandle(1), member(2), RemovalReason.MOVED));
   }
 
   @Test
@@ -188,7 +189,7 @@ class ReplicationPlannerTest {
     List<Copy> members = copies(Health.GOOD, Health.GOOD, Health.GOOD);
 
     assertThat(planner.plan(facts(false, false, members, learner)))
-        .containsExactly(new DropCopy(new ChunkHandle(1), member(7), "not needed any more"));
+        .containsExactly(new DropCopy(new ChunkHandle(1), member(7), RemovalReason.UNNEEDED_COPY));
     assertThat(planner.plan(facts(false, true, members, learner))).isEmpty();
   }
 

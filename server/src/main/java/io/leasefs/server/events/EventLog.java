@@ -21,6 +21,11 @@ public final class EventLog implements EventSink {
   /** The default number of events kept in memory. */
   public static final int DEFAULT_CAPACITY = 20_000;
 
+  /** Learns of each decision about the removal of a replica, on the thread that made it. */
+  public interface RemovalListener {
+    void decided(String reason, boolean admitted);
+  }
+
   private final ServerId recorder;
   private final LongSupplier monotonicNanos;
   private final LongSupplier wallMillis;
@@ -32,6 +37,8 @@ public final class EventLog implements EventSink {
 
   /** Guarded by this. */
   private long lastNumber;
+
+  private volatile RemovalListener removals = (_, _) -> {};
 
   /**
    * Creates an empty log.
@@ -104,6 +111,22 @@ public final class EventLog implements EventSink {
     }
     newest.addLast(event);
     listener.accept(event);
+  }
+
+  public void onRemoval(RemovalListener listener) {
+    removals = listener;
+  }
+
+  @Override
+  public void removed(String reason) {
+    removals.decided(reason, true);
+  }
+
+  @Override
+  public void refusedRemoval(
+      String reason, Optional<ServerId> holder, ChunkHandle chunk, boolean withEvent) {
+    EventSink.super.refusedRemoval(reason, holder, chunk, withEvent);
+    removals.decided(reason, false);
   }
 
   /** Events with a number above {@code after}, oldest first, at most {@code limit}. */

@@ -23,4 +23,19 @@ public interface EventSink {
       Optional<ChunkHandle> chunk,
       long version,
       Map<String, String> fields);
+
+  /** Counts a removal of a replica that was proven to be safe. Most are too frequent for events. */
+  default void removed(String reason) {}
+
+  /**
+   * Counts a removal that was refused as unsafe.
+   *
+   * @param withEvent false if the refusal only repeats an earlier one
+   */
+  default void refusedRemoval(
+      String reason, Optional<ServerId> holder, ChunkHandle chunk, boolean withEvent) {
+    if (withEvent) {
+      record(EventKind.REMOVAL_REFUSED, holder, Optional.of(chunk), 0, Map.of("reason", reason));
+    }
+  }
 }

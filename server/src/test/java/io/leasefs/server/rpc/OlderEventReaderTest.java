@@ -30,6 +30,7 @@ class OlderEventReaderTest {
   void pagesOfUnknownKindsAreSkipped() {
     for (EventKind kind :
         List.of(
+            EventKind.REMOVAL_REFUSED,
             EventKind.LOCK_GRANTED,
             EventKind.DELEGATION_GRANTED,
             EventKind.SNAPSHOT_BEGUN,
@@ -52,6 +53,8 @@ class OlderEventReaderTest {
           .containsExactly(EventKind.SNAPSHOT_BEGUN);
       assertThat(kinds(master, request.setClientLeaseEvents(true)))
           .containsExactly(EventKind.LOCK_GRANTED);
+      assertThat(kinds(master, request.setRemovalEvents(true)))
+          .containsExactly(EventKind.REMOVAL_REFUSED);
     }
   }
 

@@ -218,6 +218,11 @@ public final class EventLoop {
     }
   }
 
+  /** Counts a removal of a replica by its reason. */
+  public void removed(String reason) {
+    coverage.removed().merge(reason, 1L, Long::sum);
+  }
+
   /** Counts an evaluation if the invariant applies, and returns whether it does. */
   public boolean evaluates(String invariant, boolean applies) {
     if (applies) {

@@ -13,6 +13,7 @@ import io.leasefs.simulator.runtime.SimulatedProcess;
 
 /** Feeds the events that servers record into the run's digest, trace and checks. */
 final class EventRecorder {
+  private static final String GATE = "I29.gate";
   private static final int EVENTS_KEPT = 1_000;
 
   private final EventLoop loop;
@@ -25,8 +26,20 @@ final class EventRecorder {
 
   /** Creates the event log of a server's process. */
   EventLog newLog(ServerId server, SimulatedProcess process) {
-    return new EventLog(
-        server, process.host()::monotonicNanos, process::wallMillis, EVENTS_KEPT, this::noted);
+    EventLog log =
+        new EventLog(
+            server, process.host()::monotonicNanos, process::wallMillis, EVENTS_KEPT, this::noted);
+    log.onRemoval((reason, admitted) -> decided(server, reason, admitted));
+    return log;
+  }
+
+  /** A gate keeps the replica, but the component that asked for its removal is at fault. */
+  private void decided(ServerId server, String reason, boolean admitted) {
+    loop.removed(reason);
+    loop.evaluated(GATE);
+    if (!admitted) {
+      loop.violated(GATE, server + " has refused a removal for the reason " + reason);
+    }
   }
 
   /** Adds an event to the digest and the trace. Renewals are too frequent to trace. */

@@ -15,6 +15,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.server.events.EventLog;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.rules.CrashCheck;
@@ -196,7 +197,8 @@ public final class SimulatedChunkServers {
     loop.note("START " + node.id + " " + boot);
     try {
       SimulatedVolumes directories = new SimulatedVolumes(node, process, diskPool);
-      VolumeSet volumes = directories.openAll();
+      EventLog eventLog = events.newLog(node.id, process);
+      VolumeSet volumes = directories.openAll(eventLog);
       ChunkServer server =
           new ChunkServer(
               config(node, boot),
@@ -216,7 +218,7 @@ public final class SimulatedChunkServers {
               volumes,
               ServerRecord.open(
                   volumes.known().paths().values().stream().map(directories::disk).toList()),
-              events.newLog(node.id, process),
+              eventLog,
               Optional.empty());
       node.volumes = volumes;
       process.offer(server);

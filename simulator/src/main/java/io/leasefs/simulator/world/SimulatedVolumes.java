@@ -5,6 +5,7 @@ import io.leasefs.chunkserver.volume.KnownDisks;
 import io.leasefs.chunkserver.volume.VolumeHost;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.edge.Disk;
+import io.leasefs.server.events.EventSink;
 import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import java.io.IOException;
@@ -17,7 +18,7 @@ import java.util.concurrent.Executor;
 record SimulatedVolumes(ChunkNode node, SimulatedProcess process, Executor diskPool)
     implements VolumeHost {
   /** Opens the first directory and, if it has been added, the second. */
-  VolumeSet openAll() throws IOException {
+  VolumeSet openAll(EventSink events) throws IOException {
     List<ChunkStore> stores = new ArrayList<>(List.of(open(ChunkNode.FIRST_DISK)));
     List<String> copies =
         node.disk.exists(KnownDisks.FILE)
@@ -36,7 +37,7 @@ record SimulatedVolumes(ChunkNode node, SimulatedProcess process, Executor diskP
         process.host().loop().note(node.id + " starts without " + path);
       }
     }
-    return new VolumeSet(stores, known, this, process);
+    return new VolumeSet(stores, known, this, process, events);
   }
 
   @Override

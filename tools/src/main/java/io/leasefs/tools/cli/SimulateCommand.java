@@ -17,6 +17,7 @@ import io.leasefs.simulator.Simulation;
 import io.leasefs.simulator.liveness.LivenessRun;
 import io.leasefs.simulator.runtime.Coverage;
 import io.leasefs.simulator.runtime.ExemptionTally;
+import io.leasefs.simulator.runtime.RemovalTally;
 import io.leasefs.simulator.runtime.Violation;
 import io.leasefs.simulator.storm.StormRun;
 import java.util.ArrayDeque;
@@ -34,6 +35,7 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
@@ -51,7 +53,8 @@ import picocli.CommandLine.Option;
         Exit 0: every acknowledged record is stored exactly once and no invariant was
         violated. Otherwise the exit code is 10, and the output has the seed, the invariant,
         the last events and a command that replays the shortest failing prefix.
-        A range also fails if too many of its seeds were exempted from a check.
+        A range also fails if too many of its seeds were exempted from a check, and
+        10,000 or more storm seeds fail if they never reach some reason for a removal.
 
         Examples:
           leasefs simulate --seeds 1..100
@@ -177,7 +180,10 @@ public final class SimulateCommand extends BaseCommand {
     if (last > first) {
       out().event(sum.json(), sum.text());
     }
-    return sum.failed == 0 && sum.isDecided() && sum.exemptions.excesses().isEmpty()
+    return sum.failed == 0
+            && sum.isDecided()
+            && sum.exemptions.excesses().isEmpty()
+            && sum.missedRemovals().isEmpty()
         ? ExitCode.DONE
         : ExitCode.CHECK_FAILED;
   }
@@ -320,37 +326,56 @@ public final class SimulateCommand extends BaseCommand {
     out()
         .event(
             Json.object(
-                "seed", outcome.seed(),
-                "passed", outcome.passed(),
-                "digest", String.format("%016x", outcome.digest()),
-                "events", outcome.events(),
-                "simulatedMillis", outcome.simulatedNanos() / 1_000_000,
-                "acknowledged", outcome.acknowledged(),
-                "unknown", outcome.unknown(),
-                "grants", outcome.grants(),
-                "tenures", outcome.tenures(),
-                "failovers", outcome.failovers(),
+                "seed",
+                outcome.seed(),
+                "passed",
+                outcome.passed(),
+                "digest",
+                String.format("%016x", outcome.digest()),
+                "events",
+                outcome.events(),
+                "simulatedMillis",
+                outcome.simulatedNanos() / 1_000_000,
+                "acknowledged",
+                outcome.acknowledged(),
+                "unknown",
+                outcome.unknown(),
+                "grants",
+                outcome.grants(),
+                "tenures",
+                outcome.tenures(),
+                "failovers",
+                outcome.failovers(),
                 "handOverNanos",
-                    outcome.handOverNanos() == Outcome.NONE ? null : outcome.handOverNanos(),
+                outcome.handOverNanos() == Outcome.NONE ? null : outcome.handOverNanos(),
                 "earlyHandOverNanos",
-                    outcome.earlyHandOverNanos() == Outcome.NONE
-                        ? null
-                        : outcome.earlyHandOverNanos(),
-                "histories", outcome.histories(),
-                "unavailable", outcome.unavailable(),
-                "workloads", outcome.workloads(),
-                "faults", outcome.faultsByKind(),
-                "stoppedInside", outcome.stops(),
-                "evaluated", outcome.coverage().evaluated(),
-                "exempted", outcome.coverage().exempted(),
-                "invariant", outcome.violation().map(Violation::invariant).orElse(null),
-                "message", outcome.violation().map(Violation::message).orElse(null)),
+                outcome.earlyHandOverNanos() == Outcome.NONE ? null : outcome.earlyHandOverNanos(),
+                "histories",
+                outcome.histories(),
+                "unavailable",
+                outcome.unavailable(),
+                "workloads",
+                outcome.workloads(),
+                "faults",
+                outcome.faultsByKind(),
+                "stoppedInside",
+                outcome.stops(),
+                "evaluated",
+                outcome.coverage().evaluated(),
+                "exempted",
+                outcome.coverage().exempted(),
+                "removed",
+                outcome.coverage().removed(),
+                "invariant",
+                outcome.violation().map(Violation::invariant).orElse(null),
+                "message",
+                outcome.violation().map(Violation::message).orElse(null)),
             text.toString());
     out().flush();
   }
 
   /** The totals of all runs. */
-  private static final class Sum {
+  private final class Sum {
     private long runs;
     private long failed;
     private long events;
@@ -371,6 +396,7 @@ public final class SimulateCommand extends BaseCommand {
     private final Map<String, Integer> stops = new TreeMap<>();
     private final Coverage coverage = new Coverage();
     private final ExemptionTally exemptions;
+    private final RemovalTally removals = new RemovalTally();
     private long digest;
 
     Sum(ExemptionTally exemptions) {
@@ -399,7 +425,17 @@ public final class SimulateCommand extends BaseCommand {
       outcome.stops().forEach((point, count) -> stops.merge(point, count, Integer::sum));
       coverage.add(outcome.coverage());
       exemptions.add(outcome.coverage());
+      removals.add(outcome.coverage());
       digest = 31 * digest + outcome.digest();
+    }
+
+    /** Only whole storm runs aim at every reason. */
+    List<String> missedRemovals() {
+      return storm
+              && SimulateCommand.this.faults == Integer.MAX_VALUE
+              && SimulateCommand.this.events == Long.MAX_VALUE
+          ? removals.missed()
+          : List.of();
     }
 
     /** Returns whether at most 1% of the histories are undecided. */
@@ -409,25 +445,48 @@ public final class SimulateCommand extends BaseCommand {
 
     Map<String, Object> json() {
       return Json.object(
-          "runs", runs,
-          "failed", failed,
-          "events", events,
-          "acknowledged", acknowledged,
-          "grants", grants,
-          "failovers", failovers,
-          "handOverNanos", handOverNanos == Outcome.NONE ? null : handOverNanos,
-          "earlyHandOverNanos", earlyHandOverNanos == Outcome.NONE ? null : earlyHandOverNanos,
-          "histories", histories,
-          "historiesUndecided", undecided,
-          "unavailable", unavailable,
-          "workloads", workloads,
-          "faults", faults,
-          "stoppedInside", stops,
-          "evaluated", coverage.evaluated(),
-          "exempted", coverage.exempted(),
-          "exemptedRuns", exemptions.runsUsing(),
-          "exemptionsBeyondLimit", exemptions.excesses(),
-          "digest", String.format("%016x", digest));
+          "runs",
+          runs,
+          "failed",
+          failed,
+          "events",
+          events,
+          "acknowledged",
+          acknowledged,
+          "grants",
+          grants,
+          "failovers",
+          failovers,
+          "handOverNanos",
+          handOverNanos == Outcome.NONE ? null : handOverNanos,
+          "earlyHandOverNanos",
+          earlyHandOverNanos == Outcome.NONE ? null : earlyHandOverNanos,
+          "histories",
+          histories,
+          "historiesUndecided",
+          undecided,
+          "unavailable",
+          unavailable,
+          "workloads",
+          workloads,
+          "faults",
+          faults,
+          "stoppedInside",
+          stops,
+          "evaluated",
+          coverage.evaluated(),
+          "exempted",
+          coverage.exempted(),
+          "exemptedRuns",
+          exemptions.runsUsing(),
+          "exemptionsBeyondLimit",
+          exemptions.excesses(),
+          "removalRuns",
+          removals.runsReaching(),
+          "removalsNeverReached",
+          missedRemovals(),
+          "digest",
+          String.format("%016x", digest));
     }
 
     private static String gap(long nanos) {
@@ -449,7 +508,7 @@ public final class SimulateCommand extends BaseCommand {
               + " checked for safety only: %d"
               + "%nschedules by workload:%s%nfaults:%s%ntasks paused:%s"
               + "%ninvariants evaluated:%s%nexemptions used:%s"
-              + "%nschedules by exemption:%s%s",
+              + "%nschedules by exemption:%s%nschedules by reason for a removal:%s%s",
           runs,
           failed,
           events,
@@ -468,8 +527,12 @@ public final class SimulateCommand extends BaseCommand {
           counts(coverage.evaluated()),
           counts(coverage.exempted()),
           counts(exemptions.runsUsing()),
-          exemptions.excesses().stream()
-              .map(excess -> String.format("%nFAIL: %s", excess))
+          counts(removals.runsReaching()),
+          Stream.concat(
+                  exemptions.excesses().stream(),
+                  missedRemovals().stream()
+                      .map(reason -> "no schedule removed a replica for the reason " + reason))
+              .map(failure -> String.format("%nFAIL: %s", failure))
               .collect(Collectors.joining()));
     }
   }

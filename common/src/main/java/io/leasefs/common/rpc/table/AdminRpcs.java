@@ -290,6 +290,7 @@ public interface AdminRpcs extends AdminApi {
             .setWaitNanos(waitNanos)
             .setSnapshotEvents(true)
             .setClientLeaseEvents(true)
+            .setRemovalEvents(true)
             .build(),
         waitNanos);
   }
@@ -320,7 +321,11 @@ public interface AdminRpcs extends AdminApi {
         .thenApply(known -> known.stream().limit(Math.max(1, request.getLimit())).toList());
   }
 
-  private static boolean knows(EventsRequest request, EventKind kind) {
+  /** Whether the caller can decode this kind of event. */
+  static boolean knows(EventsRequest request, EventKind kind) {
+    if (kind == EventKind.REMOVAL_REFUSED) {
+      return request.getRemovalEvents();
+    }
     if (kind.concernsClientLease()) {
       return request.getClientLeaseEvents();
     }

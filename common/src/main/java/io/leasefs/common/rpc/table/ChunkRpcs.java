@@ -114,7 +114,15 @@ public interface ChunkRpcs extends ChunkApi {
       TABLE.add(
           ChunkServiceGrpc.getServerEventsMethod(),
           Access.ADMINS,
-          (chunks, request) -> chunks.events(request.getAfter(), request.getLimit()),
+          (chunks, request) ->
+              chunks
+                  .events(request.getAfter(), Integer.MAX_VALUE)
+                  .thenApply(
+                      events ->
+                          events.stream()
+                              .filter(event -> AdminRpcs.knows(request, event.kind()))
+                              .limit(Math.max(0, request.getLimit()))
+                              .toList()),
           events ->
               EventsResponse.newBuilder().addAllEvents(each(events, ProtoCodec::toProto)).build(),
           response -> each(response.getEventsList(), ProtoCodec::toModel));
@@ -122,7 +130,8 @@ public interface ChunkRpcs extends ChunkApi {
   @Override
   default CompletableFuture<List<ClusterEvent>> events(long after, int limit) {
     return SERVER_EVENTS.call(
-        calls(), EventsRequest.newBuilder().setAfter(after).setLimit(limit).build());
+        calls(),
+        EventsRequest.newBuilder().setAfter(after).setLimit(limit).setRemovalEvents(true).build());
   }
 
   Rpc<FaultRequest, List<String>> FAULT =
