@@ -180,8 +180,8 @@ class Clients(unittest.TestCase):
         run("mc", "ilm", "rule", "add", "--expire-days", "30", "minio/data")
         run("mc", "anonymous", "set", "download", "minio/data/public")
 
-        page = (SOURCE / "docs/using/s3-from-minio.md").read_text()
-        commands = page.split("```")[1].removeprefix("sh")
+        page = (SOURCE / "docs/using/s3.md").read_text()
+        commands = page.split("s3-check runs this block")[1].split("```")[1].removeprefix("sh")
         # mc reports some failures only on standard error.
         moved = subprocess.run(["bash", "-eo", "pipefail", "-c", commands], cwd=scratch, capture_output=True)
         self.assertEqual((moved.returncode, moved.stderr.decode()), (0, ""))

@@ -1,6 +1,6 @@
 """Every way in which a mount may differ from the local directory, apart from what state.py says about two mounts.
 
-Each function quotes docs/using/mount-differences.md or mount-sharing.md. Do not add one for behaviour that the manual
+Each function restates a rule of docs/reference/mount.md. Do not add one for behaviour that the manual
 does not describe.
 
 Programs never meet the other documented differences: they use few links, short UTF-8 names and small "user."

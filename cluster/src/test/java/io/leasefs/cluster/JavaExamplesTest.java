@@ -35,8 +35,8 @@ class JavaExamplesTest {
   @Test
   @Tag("slow")
   void examplesCompileForJava17() throws IOException {
-    String clientPage = page("client-api.md");
-    String imports = blocks(clientPage.substring(clientPage.indexOf("\n## Imports\n"))).getFirst();
+    String reference = reference();
+    String imports = blocks(reference.substring(reference.indexOf("\n## Imports\n"))).getFirst();
     List<Path> sources = new ArrayList<>(files("../examples", ".java"));
     for (Path page : files("../docs", ".md")) {
       for (String block : blocks(Files.readString(page))) {
@@ -69,7 +69,7 @@ class JavaExamplesTest {
 
   @Test
   void clientPagesNameEveryOperationAndSetting() throws IOException {
-    String page = page("client-reference.md") + page("client-settings.md");
+    String page = reference();
     Stream<String> names =
         Stream.concat(
             methods(LeaseFs.class, AdminApi.class),
@@ -79,7 +79,7 @@ class JavaExamplesTest {
 
   @Test
   void clientPageNamesEveryErrorCodeThatClientsReceive() throws IOException {
-    String page = page("client-errors.md");
+    String page = reference();
     EnumSet<ErrorCode> forChunkservers = EnumSet.of(ErrorCode.OLD_IMAGE, ErrorCode.NAME_IN_USE);
     assertThat(EnumSet.complementOf(forChunkservers))
         .filteredOn(code -> !mentions(page, code.name()))
@@ -87,8 +87,8 @@ class JavaExamplesTest {
         .isEmpty();
   }
 
-  private static String page(String name) throws IOException {
-    return Files.readString(Path.of("../docs/using", name));
+  private static String reference() throws IOException {
+    return Files.readString(Path.of("../docs/reference/java.md"));
   }
 
   private static boolean mentions(String page, String name) {

@@ -24,10 +24,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the commands of the README and the tutorial, in order, in one bash, in the unpacked tarball.
- * Each must end with 0; some must say what the page says they do.
+ * Each must end with 0, and print what the page shows.
  */
 @Timeout(400)
 class ReadmeIT {
+  /** The bars and events that this command prints depend on timing. */
+  private static final String TIMELINE = "leasefs lease timeline";
+
   /** By the beginning of a command: what it prints. A command that has gone fails the test. */
   private static final Map<String, Consumer<String>> EXPECTED = expected();
 
@@ -36,32 +39,21 @@ class ReadmeIT {
     map.put(
         "bin/leasefs demo failover",
         out -> assertThat(out).contains("PASS").containsPattern("lost +0"));
-    map.put("bin/leasefs simulate", out -> assertThat(out).isNotBlank());
-    map.put("bin/leasefs version", out -> assertThat(out).startsWith("leasefs "));
+    map.put("bin/leasefs simulate", out -> assertThat(out).contains("PASS"));
+    map.put("leasefs version", out -> assertThat(out).startsWith("leasefs "));
     map.put(
-        "cat \"$tour/mini.out\"",
-        out ->
-            assertThat(out).contains("cluster ready: 1 master", "4 chunkservers", "console: http"));
-    map.put("bin/leasefs ls -h /tour", out -> assertThat(out).contains("/tour/numbers.txt"));
+        "head -3 \"$tour/mini.out\"",
+        out -> assertThat(out).contains("cluster ready: 1 master", "4 chunkservers"));
     map.put(
-        "bin/leasefs tail -n 3 /tour/numbers.txt",
-        out -> assertThat(out).isEqualTo("99998\n99999\n100000\n"));
+        "leasefs checksum --replicas /tour/numbers.txt",
+        out -> assertThat(out.lines()).hasSize(4).allMatch(line -> line.contains("588895")));
+    map.put("leasefs mount", out -> assertThat(out).startsWith("mounted"));
+    map.put("s3 \"$AWS_ENDPOINT_URL", out -> assertThat(out).isEqualTo("hello from the mount\n"));
+    map.put("leasefs cat /tour/log | cmp", out -> assertThat(out).contains("nothing is lost"));
     map.put(
-        "bin/leasefs chunk ls /tour/numbers.txt",
-        out -> assertThat(out.lines()).as(out).hasSize(2).last().asString().contains("588895"));
-    map.put(
-        "bin/leasefs checksum --replicas /tour/numbers.txt",
-        out -> assertThat(out).contains("/tour/numbers.txt"));
-    map.put("bin/leasefs find", out -> assertThat(out).contains("/tour/conf/master.conf"));
-    map.put("cmp ", out -> assertThat(out).isEmpty());
-    map.put("bin/leasefs why /tour/log", out -> assertThat(out).isNotBlank());
-    map.put("bin/leasefs node ls", out -> assertThat(out).contains("cs1", "cs2", "cs3", "cs4"));
-    map.put("grep -c /tour/log", out -> assertThat(out).isEqualTo("150\n"));
-    map.put("bin/leasefs cat /tour/log | wc -l", out -> assertThat(out).isEqualTo("152\n"));
-    map.put("bin/leasefs cat /tour/log | sort | uniq -d", out -> assertThat(out).isEmpty());
-    map.put("bin/leasefs lease timeline", out -> assertThat(out).contains("chunk 0x"));
-    map.put("bin/leasefs status", out -> assertThat(out).contains("nodes", "chunks"));
-    map.put("bin/leasefs trash ls", out -> assertThat(out).contains("/tour/numbers.txt"));
+        TIMELINE,
+        out -> assertThat(out).contains("sealed").containsPattern("(?s)(lease granted to.*){2}"));
+    map.put("leasefs status", out -> assertThat(out).contains("degraded", "3 live"));
     return map;
   }
 
@@ -93,6 +85,7 @@ class ReadmeIT {
     Map<String, String> environment = builder.environment();
     environment.keySet().removeIf(name -> name.startsWith("LEASEFS_") || name.startsWith("XDG_"));
     environment.put("HOME", temporary.toString());
+    environment.put("no_proxy", "127.0.0.1");
     environment.put("TMPDIR", temporary.toString());
     environment.put("JAVA_HOME", System.getProperty("java.home"));
     bash = builder.start();
@@ -107,6 +100,11 @@ class ReadmeIT {
     for (int i = 0; i < steps.size(); i++) {
       Step step = steps.get(i);
       String answer = marked.output(all, i);
+      if (!step.command().startsWith(TIMELINE)) {
+        assertThat(ShownOutput.firstMissing(step.shown(), answer))
+            .as("%s%nprinted:%n%s", step.where(), answer)
+            .isEmpty();
+      }
       EXPECTED.forEach(
           (beginning, check) -> {
             if (step.command().startsWith(beginning)) {
@@ -129,10 +127,11 @@ class ReadmeIT {
   private static String script(StepScript marked) {
     List<Step> steps = marked.steps();
     StringBuilder script = new StringBuilder("set -o pipefail\nmini=\n");
-    script.append("trap 'code=$?; kill $(jobs -p) 2>/dev/null; wait; exit $code' EXIT\n");
+    script.append("stop() { fusermount3 -uz \"$tour/mnt\"; kill $(jobs -p); wait; } 2>/dev/null\n");
+    script.append("trap 'code=$?; stop; exit $code' EXIT\n");
     for (int i = 0; i < steps.size(); i++) {
       script.append(marked.lines(i));
-      if (steps.get(i).command().startsWith("bin/leasefs mini --name")) {
+      if (steps.get(i).command().startsWith("leasefs mini --name")) {
         script.append("mini=$!\n");
       }
     }
