@@ -267,6 +267,16 @@ groups:
           description: "See 'leasefs status'."
           runbook: "docs/operating/runbooks.md#a-schedule-fails"
 
+      # A restarted master counts the refusals in its log again. That is over before the 15 minutes are.
+      - alert: LeaseFsQuotaReached
+        expr: max by (job) (increase(leasefs_master_quota_refusals_total[10m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "A directory's quota keeps refusing changes."
+          description: "See 'leasefs quota ls -h'."
+          runbook: "docs/operating/runbooks.md#a-quota-is-reached"
+
       - alert: LeaseFsMirrorReadOnly
         expr: max by (job) (leasefs_cluster_problems{kind="mirror_read_only"}) > 0
         for: 1m

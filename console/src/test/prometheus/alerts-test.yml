@@ -440,3 +440,19 @@ tests:
               summary: "A standby is far behind its source."
               description: "See 'leasefs mirror status'."
               runbook: "docs/operating/runbooks.md#a-mirror-is-behind"
+
+  # The refusals of the second minute do not go on.
+  - interval: 1m
+    input_series:
+      - series: leasefs_master_quota_refusals_total{job="leasefs"}
+        values: 0 0 9+0x18 10+1x30
+    alert_rule_test:
+      - { alertname: LeaseFsQuotaReached, eval_time: 18m, exp_alerts: [] }
+      - alertname: LeaseFsQuotaReached
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning }
+            exp_annotations:
+              summary: "A directory's quota keeps refusing changes."
+              description: "See 'leasefs quota ls -h'."
+              runbook: "docs/operating/runbooks.md#a-quota-is-reached"
