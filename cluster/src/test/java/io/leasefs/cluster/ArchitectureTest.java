@@ -45,6 +45,7 @@ import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.io.File;
 import java.io.FileInputStream;
@@ -275,7 +276,7 @@ class ArchitectureTest {
           .areNotPrivate()
           .and()
           .areDeclaredInClassesThat()
-          .doNotBelongToAnyOf(LeaderState.class, Environment.class)
+          .doNotBelongToAnyOf(LeaderState.class, Environment.class, TermContext.class)
           .should(
               ArchCondition.from(
                   describe(
@@ -329,6 +330,7 @@ class ArchitectureTest {
             ? field.getRawType()
             : ((JavaCodeUnit) member).getRawReturnType();
     return Stream.of(
+            TermContext.class,
             Term.class,
             StateReads.class,
             Proposer.class,

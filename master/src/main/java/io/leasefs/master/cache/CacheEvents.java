@@ -1,14 +1,12 @@
 package io.leasefs.master.cache;
 
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.lease.CacheHolder;
 import io.leasefs.master.lease.DelegationTable;
 import io.leasefs.master.term.ClientLeaseEvents;
 import io.leasefs.master.term.ClientLeaseEvents.Subject;
-import io.leasefs.master.term.Term;
-import io.leasefs.server.events.EventSink;
+import io.leasefs.master.term.TermContext;
 
 /**
  * Records and counts what happens to delegations and to sessions of shared leases. A single shared
@@ -22,9 +20,9 @@ final class CacheEvents implements DelegationTable.Listener {
   private long recalls;
   private long expiries;
 
-  CacheEvents(Clock clock, Term term, EventSink events) {
-    this.delegations = new ClientLeaseEvents(clock, term, events);
-    this.sessions = new ClientLeaseEvents(clock, term, events);
+  CacheEvents(TermContext context) {
+    this.delegations = new ClientLeaseEvents(context);
+    this.sessions = new ClientLeaseEvents(context);
   }
 
   @Override

@@ -22,6 +22,7 @@ import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.ProposalGate;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.util.List;
 import java.util.Optional;
@@ -58,19 +59,16 @@ public final class CacheGate implements ProposalGate {
    * @param hasSessions also counts those that are being logged
    */
   CacheGate(
-      ControlSettings settings,
-      Clock clock,
-      StateReads metadata,
+      TermContext context,
       LeaderCheck leaderCheck,
-      TermTasks tasks,
       CacheLeaseTable table,
       BooleanSupplier hasSessions,
       Waiters waiters) {
-    this.settings = settings;
-    this.clock = clock;
-    this.metadata = metadata;
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.metadata = context.metadata();
     this.leaderCheck = leaderCheck;
-    this.tasks = tasks;
+    this.tasks = context.tasks();
     this.table = table;
     this.hasSessions = hasSessions;
     this.waiters = waiters;

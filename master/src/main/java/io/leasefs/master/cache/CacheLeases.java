@@ -21,6 +21,7 @@ import io.leasefs.master.lease.CacheLeaseTable;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.lease.HolderSearch;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.mirror.lease.SiteLeases;
 import io.leasefs.master.state.CacheSessionEntry;
 import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.StateView;
@@ -31,12 +32,11 @@ import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.PauseDetector;
 import io.leasefs.master.term.Proposer;
-import io.leasefs.master.term.SiteLeases;
 import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
-import io.leasefs.server.events.EventSink;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -93,29 +93,24 @@ public final class CacheLeases {
   private volatile CacheStats stats = CacheStats.NONE;
 
   public CacheLeases(
-      ControlSettings settings,
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
       LeaderCheck leaderCheck,
-      TermTasks tasks,
-      EventSink events,
       FeatureGate features,
       HeapGuard heap,
       PauseDetector pauses,
       SiteLeases sites) {
-    this.settings = settings;
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.log = log;
     this.leaderCheck = leaderCheck;
-    this.tasks = tasks;
+    this.tasks = context.tasks();
     this.features = features;
     this.pauses = pauses;
     this.sites = sites;
-    this.cacheEvents = new CacheEvents(clock, term, events);
+    this.cacheEvents = new CacheEvents(context);
     this.heap = heap;
     this.renewals = new PendingRenewals(clock, tasks, this::slice);
     this.waiters = new Waiters(tasks, this::slice, this::publish);
@@ -132,24 +127,10 @@ public final class CacheLeases {
     this.purging = new SlicedJob(tasks, () -> table.purge(slice()::take));
     this.gate =
         new CacheGate(
-            settings,
-            clock,
-            metadata,
-            leaderCheck,
-            tasks,
-            table,
-            () -> table.holders().count() + opening > 0,
-            waiters);
+            context, leaderCheck, table, () -> table.holders().count() + opening > 0, waiters);
     this.grants =
         new DelegationGrants(
-            clock,
-            metadata,
-            tasks,
-            heap,
-            sites,
-            this,
-            table.delegations(),
-            List.of(gate.pending, gate.recalling));
+            context, heap, sites, this, table.delegations(), List.of(gate.pending, gate.recalling));
     this.allowances = new Allowances(term, metadata, log, features, this, table.delegations());
   }
 

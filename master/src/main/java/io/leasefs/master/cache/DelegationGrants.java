@@ -9,10 +9,11 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.lease.CacheHolder;
 import io.leasefs.master.lease.DelegationTable;
+import io.leasefs.master.mirror.lease.SiteLeases;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.HeapGuard;
-import io.leasefs.master.term.SiteLeases;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.util.List;
 import java.util.Optional;
@@ -30,17 +31,15 @@ public final class DelegationGrants {
   private final List<PendingWrites> pending;
 
   DelegationGrants(
-      Clock clock,
-      StateReads metadata,
-      TermTasks tasks,
+      TermContext context,
       HeapGuard heap,
       SiteLeases sites,
       CacheLeases caches,
       DelegationTable table,
       List<PendingWrites> pending) {
-    this.clock = clock;
-    this.metadata = metadata;
-    this.tasks = tasks;
+    this.clock = context.clock();
+    this.metadata = context.metadata();
+    this.tasks = context.tasks();
     this.heap = heap;
     this.sites = sites;
     this.caches = caches;

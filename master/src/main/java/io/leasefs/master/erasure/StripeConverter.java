@@ -12,6 +12,7 @@ import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.gc.RemovalGate;
 import io.leasefs.master.log.Operation.AddStripe;
 import io.leasefs.master.placement.StripePlanner;
+import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.replication.ReplicaHealth;
 import io.leasefs.master.restore.Origins;
@@ -22,11 +23,10 @@ import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
-import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
-import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -107,13 +107,9 @@ public final class StripeConverter {
   private long waitingInPass;
 
   public StripeConverter(
-      ControlSettings settings,
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
       RemovalGate gate,
-      TermTasks tasks,
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
@@ -125,10 +121,10 @@ public final class StripeConverter {
       ReplicaHealth health,
       OrphanCollector orphans,
       BooleanSupplier mustWait) {
-    this.settings = settings;
-    this.clock = clock;
-    this.metadata = metadata;
-    this.tasks = tasks;
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.metadata = context.metadata();
+    this.tasks = context.tasks();
     this.replicas = replicas;
     this.reconfigurator = reconfigurator;
     this.placer = placer;
@@ -136,9 +132,7 @@ public final class StripeConverter {
     this.mustWait = mustWait;
     encoder =
         new StripeEncoder(
-            clock,
-            term,
-            metadata,
+            context,
             log,
             gate,
             servers,

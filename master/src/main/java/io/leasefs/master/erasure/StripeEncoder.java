@@ -23,16 +23,17 @@ import io.leasefs.master.log.Operation.AddStripe;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.restore.Origins;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
-import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -105,9 +106,7 @@ final class StripeEncoder {
    * @param onEncoded gets the length of each new stripe's data
    */
   StripeEncoder(
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
       RemovalGate gate,
       ServerView servers,
@@ -118,9 +117,9 @@ final class StripeEncoder {
       Origins origins,
       ReplicaPlacer placer,
       LongConsumer onEncoded) {
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.log = log;
     this.gate = gate;
     this.servers = servers;

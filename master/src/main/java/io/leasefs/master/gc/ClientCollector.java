@@ -10,6 +10,7 @@ import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import java.util.ArrayDeque;
 
 /**
@@ -37,11 +38,10 @@ public final class ClientCollector {
   private final Proposer log;
   private final HeapGuard heap;
 
-  public ClientCollector(
-      Clock clock, Term term, StateReads metadata, Proposer log, HeapGuard heap) {
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
+  public ClientCollector(TermContext context, Proposer log, HeapGuard heap) {
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.log = log;
     this.heap = heap;
   }

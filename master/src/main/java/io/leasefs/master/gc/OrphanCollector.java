@@ -9,13 +9,14 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.term.ChunkSet;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -57,16 +58,14 @@ public final class OrphanCollector {
   private final RemovalGate gate;
 
   public OrphanCollector(
-      ControlSettings settings,
-      Clock clock,
-      StateReads metadata,
+      TermContext context,
       ServerView servers,
       ReplicaMap replicas,
       ReplicaFacts facts,
       RemovalGate gate) {
-    this.settings = settings;
-    this.clock = clock;
-    this.metadata = metadata;
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.metadata = context.metadata();
     this.servers = servers;
     this.replicas = replicas;
 

@@ -3,7 +3,7 @@ package io.leasefs.master.gc;
 import io.leasefs.common.api.AdminApi.CopyName;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.term.ChunkSet;
+import io.leasefs.master.cluster.ChunkSet;
 import it.unimi.dsi.fastutil.longs.Long2LongAVLTreeMap;
 import it.unimi.dsi.fastutil.longs.Long2LongSortedMap;
 import it.unimi.dsi.fastutil.longs.Long2LongSortedMaps;

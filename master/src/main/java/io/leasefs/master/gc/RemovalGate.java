@@ -2,8 +2,8 @@ package io.leasefs.master.gc;
 
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.term.ChunkSet;
 import io.leasefs.server.events.EventSink;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

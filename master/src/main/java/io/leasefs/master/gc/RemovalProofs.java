@@ -21,7 +21,6 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.ControlSettings;
-import io.leasefs.master.term.ReplicaVerifier;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import java.util.List;

@@ -7,6 +7,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.ChunkReferences;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -29,10 +30,10 @@ public final class RetentionPolicy {
   private final Clock clock;
   private final StateReads metadata;
 
-  RetentionPolicy(ControlSettings settings, Clock clock, StateReads metadata) {
-    this.settings = settings;
-    this.clock = clock;
-    this.metadata = metadata;
+  RetentionPolicy(TermContext context) {
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.metadata = context.metadata();
   }
 
   /** A client has asked for the chunk by its handle. */

@@ -1,6 +1,5 @@
 package io.leasefs.master.gc;
 
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.log.Operation.EmptyTrash;
@@ -20,6 +19,7 @@ import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -53,29 +53,25 @@ public final class TrashCollector {
   private final VersionEvictor evictor;
 
   public TrashCollector(
-      ControlSettings settings,
-      Clock clock,
+      TermContext context,
       ExpiryClock expiry,
-      StateReads metadata,
       Proposer log,
-      TermTasks tasks,
       ServerView servers,
       Reconfigurator reconfigurator,
       ChunkCloser closer,
       OrphanCollector orphans,
       ReplicaDeleter deleter) {
-    this.settings = settings;
+    this.settings = context.settings();
     this.expiry = expiry;
-    this.metadata = metadata;
+    this.metadata = context.metadata();
     this.log = log;
-    this.tasks = tasks;
+    this.tasks = context.tasks();
     this.reconfigurator = reconfigurator;
     this.closer = closer;
     this.orphans = orphans;
     this.deleter = deleter;
-    this.retention = new RetentionPolicy(settings, clock, metadata);
-    this.evictor =
-        new VersionEvictor(settings, clock, metadata, log, tasks, servers, this::purgeBatch);
+    this.retention = new RetentionPolicy(context);
+    this.evictor = new VersionEvictor(context, log, servers, this::purgeBatch);
   }
 
   public RetentionPolicy retention() {

@@ -12,6 +12,7 @@ import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.util.List;
 import org.slf4j.Logger;
@@ -49,19 +50,12 @@ final class VersionEvictor {
   private long nextMeasureNanos;
 
   /** Runs {@code purge} after each eviction. */
-  VersionEvictor(
-      ControlSettings settings,
-      Clock clock,
-      StateReads metadata,
-      Proposer log,
-      TermTasks tasks,
-      ServerView servers,
-      Runnable purge) {
-    this.settings = settings;
-    this.clock = clock;
-    this.metadata = metadata;
+  VersionEvictor(TermContext context, Proposer log, ServerView servers, Runnable purge) {
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.metadata = context.metadata();
     this.log = log;
-    this.tasks = tasks;
+    this.tasks = context.tasks();
     this.servers = servers;
     this.purge = purge;
     this.nextMeasureNanos = clock.nanos();

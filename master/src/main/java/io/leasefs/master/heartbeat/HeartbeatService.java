@@ -22,6 +22,7 @@ import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.SlowServers;
+import io.leasefs.master.gc.ReplicaVerifier;
 import io.leasefs.master.heartbeat.HeartbeatStreams.Accepted;
 import io.leasefs.master.heartbeat.HeartbeatStreams.Stream;
 import io.leasefs.master.lease.LeaseTable;
@@ -36,16 +37,13 @@ import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.ControlSettings;
-import io.leasefs.master.term.EndedSessions;
 import io.leasefs.master.term.Leadership;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
-import io.leasefs.master.term.ReplicaVerifier;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
-import io.leasefs.master.term.TermTasks;
-import io.leasefs.server.events.EventSink;
+import io.leasefs.master.term.TermContext;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -104,14 +102,9 @@ public final class HeartbeatService {
    * @param onRollback runs when a server has certainly seen entries that this log lacks
    */
   public HeartbeatService(
-      ControlSettings settings,
-      Clock clock,
-      Term term,
+      TermContext context,
       Leadership leadership,
-      StateReads metadata,
       Proposer log,
-      TermTasks tasks,
-      EventSink events,
       ServerView servers,
       ServerRegistry registry,
       SlowServers slowServers,
@@ -124,11 +117,11 @@ public final class HeartbeatService {
       Reconfigurator reconfigurator,
       ChunkLeaseFence fence,
       Runnable onRollback) {
-    this.settings = settings;
-    this.clock = clock;
-    this.term = term;
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.term = context.term();
     this.leadership = leadership;
-    this.metadata = metadata;
+    this.metadata = context.metadata();
     this.log = log;
     this.servers = servers;
     this.registry = registry;
@@ -145,12 +138,10 @@ public final class HeartbeatService {
     this.fence = fence;
     this.onRollback = onRollback;
     this.probes = new ProbeRing(settings.terms().ttlNanos());
-    this.replies = new Backlog<>(clock, tasks::urgent, this::answer);
-    this.updates = new Backlog<>(clock, tasks::urgent, this::sendUpdates);
-    this.repeats = new Backlog<>(clock, tasks::urgent, this::sendAgain);
-    this.reports =
-        new ReportProcessor(
-            settings, clock, term, tasks, events, registry, replicas, this::answerServer);
+    this.replies = new Backlog<>(clock, context.tasks()::urgent, this::answer);
+    this.updates = new Backlog<>(clock, context.tasks()::urgent, this::sendUpdates);
+    this.repeats = new Backlog<>(clock, context.tasks()::urgent, this::sendAgain);
+    this.reports = new ReportProcessor(context, registry, replicas, this::answerServer);
   }
 
   /** Adopts the open streams. Requests received in earlier terms renew nothing. */

@@ -5,15 +5,13 @@ import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Heartbeat.ReportPage;
 import io.leasefs.common.api.Heartbeat.Request;
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.FullReports;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
-import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Term;
-import io.leasefs.master.term.TermTasks;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.server.events.EventSink;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,21 +29,21 @@ final class ReportProcessor {
 
   /** {@code respond} sends a response to a server for which there is a new page request. */
   ReportProcessor(
-      ControlSettings settings,
-      Clock clock,
-      Term term,
-      TermTasks tasks,
-      EventSink events,
+      TermContext context,
       ServerRegistry registry,
       ReplicaMap replicas,
       Consumer<ServerId> respond) {
-    this.term = term;
-    this.events = events;
+    this.term = context.term();
+    this.events = context.events();
     this.registry = registry;
     this.replicas = replicas;
     this.fullReports =
         new FullReports(
-            replicas, clock, settings.terms().heartbeatNanos(), tasks::background, respond);
+            replicas,
+            context.clock(),
+            context.settings().terms().heartbeatNanos(),
+            context.tasks()::background,
+            respond);
   }
 
   /** Returns the reports that were applied. */

@@ -23,6 +23,7 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Added;
 import io.leasefs.master.log.OperationResult.FilesWritten;
 import io.leasefs.master.log.OperationResult.Opened;
+import io.leasefs.master.mirror.lease.LateReplies;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.IdentityTable;
@@ -39,6 +40,7 @@ import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.WritePauses;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,10 +74,7 @@ final class ClientMutations {
   private final OrphanCollector orphans;
 
   ClientMutations(
-      ControlSettings settings,
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
       LeaderCheck leaderCheck,
       FeatureGate features,
@@ -89,10 +88,10 @@ final class ClientMutations {
       FileEdits edits,
       SessionMonitor sessions,
       OrphanCollector orphans) {
-    this.settings = settings;
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.log = log;
     this.leaderCheck = leaderCheck;
     this.features = features;

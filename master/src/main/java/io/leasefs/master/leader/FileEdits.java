@@ -7,6 +7,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
+import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.restore.Origins;
@@ -16,14 +17,13 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
-import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import io.leasefs.master.term.WritePauses;
-import io.leasefs.server.events.EventSink;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -64,12 +64,8 @@ public final class FileEdits {
   private final CopyOnWrite copies;
 
   public FileEdits(
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
-      TermTasks tasks,
-      EventSink events,
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
@@ -79,28 +75,16 @@ public final class FileEdits {
       Reconfigurator reconfigurator,
       ChunkCloser closer,
       ReplicaPlacer placer) {
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
-    this.tasks = tasks;
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
+    this.tasks = context.tasks();
     this.writePauses = writePauses;
     this.reconfigurator = reconfigurator;
     this.closer = closer;
     this.copies =
         new CopyOnWrite(
-            clock,
-            term,
-            metadata,
-            log,
-            tasks,
-            events,
-            servers,
-            replicas,
-            outbox,
-            chunkUpdates,
-            origins,
-            reconfigurator,
-            placer);
+            context, log, servers, replicas, outbox, chunkUpdates, origins, reconfigurator, placer);
   }
 
   /** Calls back when the chunk at the offset is writable or cannot be, or at the deadline. */

@@ -5,6 +5,7 @@ import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cache.CacheLeases;
 import io.leasefs.master.cluster.CopyPolicy;
+import io.leasefs.master.cluster.CorruptionReports;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.SlowServers;
@@ -16,6 +17,7 @@ import io.leasefs.master.gc.RemovalGate;
 import io.leasefs.master.gc.RemovalProofs;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.gc.ReplicaFacts;
+import io.leasefs.master.gc.ReplicaVerifier;
 import io.leasefs.master.gc.RetentionPolicy;
 import io.leasefs.master.gc.TrashCollector;
 import io.leasefs.master.heartbeat.HeartbeatService;
@@ -27,6 +29,10 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.mirror.ChunkLeaseFence;
 import io.leasefs.master.mirror.MirrorMonitor;
 import io.leasefs.master.mirror.MirrorStatuses;
+import io.leasefs.master.mirror.lease.LateReplies;
+import io.leasefs.master.mirror.lease.MirrorTimers;
+import io.leasefs.master.mirror.lease.SiteLeases;
+import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.ChunkOpener;
 import io.leasefs.master.reconfig.Reconfigurator;
@@ -42,23 +48,19 @@ import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
-import io.leasefs.master.term.CorruptionReports;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.Leadership;
-import io.leasefs.master.term.MirrorTimers;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.PauseDetector;
 import io.leasefs.master.term.Proposer;
-import io.leasefs.master.term.ReplicaPlacer;
-import io.leasefs.master.term.ReplicaVerifier;
 import io.leasefs.master.term.ServerView;
-import io.leasefs.master.term.SiteLeases;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import io.leasefs.master.term.WritePauses;
 import io.leasefs.master.tolerance.ToleranceMonitor;
@@ -144,6 +146,7 @@ public final class LeaderState {
     log = new Proposer(term, leadership, environment.log(), queue, onLateCommit);
     leaderCheck = new LeaderCheck(term, log);
     tasks = new TermTasks(term, queue, environment.scheduler());
+    TermContext context = new TermContext(settings, clock, term, metadata, tasks, events);
     features = new FeatureGate(metadata, environment.log());
     heap = new HeapGuard(environment.heapNearlyFull());
     ServerRegistry registry = new ServerRegistry();
@@ -160,8 +163,8 @@ public final class LeaderState {
     Outbox outbox = new Outbox(settings.terms().heartbeatNanos() / 2);
     ChunkUpdates chunkUpdates = new ChunkUpdates();
     WriteStreams writeStreams = new WriteStreams();
-    writePauses = new WritePauses(clock, metadata, tasks);
-    sites = new SiteLeases(settings.terms(), clock, term, metadata, mirrorTimers);
+    writePauses = new WritePauses(context);
+    sites = new SiteLeases(context, settings.terms(), mirrorTimers);
     copyPolicy = new CopyPolicy(registry, settings.copyRate());
     ReplicaVerifier verifier = new ReplicaVerifier(clock, outbox, chunkUpdates);
     corruptionReports = new CorruptionReports();
@@ -169,29 +172,11 @@ public final class LeaderState {
     Origins origins = new Origins(metadata, replicas);
 
     // The components.
-    caches =
-        new CacheLeases(
-            settings,
-            clock,
-            term,
-            metadata,
-            log,
-            leaderCheck,
-            tasks,
-            events,
-            features,
-            heap,
-            pauses,
-            sites);
+    caches = new CacheLeases(context, log, leaderCheck, features, heap, pauses, sites);
     reconfigurator =
         new Reconfigurator(
-            settings,
-            clock,
-            term,
-            metadata,
+            context,
             log,
-            tasks,
-            events,
             servers,
             pauses,
             leaseTable,
@@ -199,9 +184,7 @@ public final class LeaderState {
             outbox,
             chunkUpdates,
             writeStreams);
-    locks =
-        new LockManager(
-            settings, clock, term, metadata, log, leaderCheck, tasks, events, heap, pauses);
+    locks = new LockManager(context, log, leaderCheck, heap, pauses);
     placer =
         new ReplicaPlacer(
             clock,
@@ -213,18 +196,14 @@ public final class LeaderState {
             writeStreams,
             environment.placement(),
             environment.random());
-    closer = new ChunkCloser(clock, metadata, tasks, servers, outbox, reconfigurator);
+    closer = new ChunkCloser(context, servers, outbox, reconfigurator);
     slowServerMonitor =
         new SlowServerMonitor(clock, metadata, servers, slowServers, writeStreams, placer, closer);
-    opener = new ChunkOpener(clock, term, metadata, writePauses, reconfigurator, closer);
+    opener = new ChunkOpener(context, writePauses, reconfigurator, closer);
     edits =
         new FileEdits(
-            clock,
-            term,
-            metadata,
+            context,
             log,
-            tasks,
-            events,
             servers,
             replicas,
             outbox,
@@ -236,32 +215,13 @@ public final class LeaderState {
             placer);
     sessions =
         new SessionMonitor(
-            settings,
-            clock,
-            term,
-            metadata,
-            log,
-            tasks,
-            events,
-            servers,
-            registry,
-            pauses,
-            leaseTable,
-            replicas,
-            reconfigurator,
-            closer);
-    rollbackGuard =
-        new RollbackGuard(
-            settings, clock, term, leadership, metadata, log, leaderCheck, onServingChanged);
+            context, log, servers, registry, pauses, leaseTable, replicas, reconfigurator, closer);
+    rollbackGuard = new RollbackGuard(context, leadership, log, leaderCheck, onServingChanged);
     registrar =
         new ServerRegistrar(
-            settings,
-            clock,
-            term,
+            context,
             leadership,
-            metadata,
             log,
-            events,
             features,
             servers,
             registry,
@@ -273,14 +233,9 @@ public final class LeaderState {
             rollbackGuard::detect);
     heartbeats =
         new HeartbeatService(
-            settings,
-            clock,
-            term,
+            context,
             leadership,
-            metadata,
             log,
-            tasks,
-            events,
             servers,
             registry,
             slowServers,
@@ -291,7 +246,7 @@ public final class LeaderState {
             verifier,
             streams,
             reconfigurator,
-            new ChunkLeaseFence(clock, metadata, tasks, leaseTable, sites, reconfigurator),
+            new ChunkLeaseFence(context, leaseTable, sites, reconfigurator),
             rollbackGuard::detect);
 
     ReplicaDeleter deleter =
@@ -302,14 +257,10 @@ public final class LeaderState {
             new RemovalProofs(
                 metadata, servers, replicas, replicaFacts, verifier, deleter, reconfigurator),
             deleter);
-    orphans =
-        new OrphanCollector(settings, clock, metadata, servers, replicas, replicaFacts, removals);
+    orphans = new OrphanCollector(context, servers, replicas, replicaFacts, removals);
     mutations =
         new ClientMutations(
-            settings,
-            clock,
-            term,
-            metadata,
+            context,
             log,
             leaderCheck,
             features,
@@ -324,31 +275,15 @@ public final class LeaderState {
             sessions,
             orphans);
     trash =
-        new TrashCollector(
-            settings,
-            clock,
-            expiry,
-            metadata,
-            log,
-            tasks,
-            servers,
-            reconfigurator,
-            closer,
-            orphans,
-            deleter);
-    mirrorMonitor = new MirrorMonitor(clock, term, metadata, log, tasks, sites, caches, closer);
+        new TrashCollector(context, expiry, log, servers, reconfigurator, closer, orphans, deleter);
+    mirrorMonitor = new MirrorMonitor(context, log, sites, caches, closer);
     mirrors = new MirrorStatuses(clock, term, sites);
-    endedClients = new ClientCollector(clock, term, metadata, log, heap);
+    endedClients = new ClientCollector(context, log, heap);
     decommissioner = new Decommissioner(metadata, servers, reconfigurator);
     replication =
         new ReplicationMonitor(
-            settings,
-            clock,
-            term,
-            metadata,
+            context,
             log,
-            tasks,
-            events,
             servers,
             registry,
             replicas,
@@ -363,18 +298,12 @@ public final class LeaderState {
             orphans,
             removals,
             deleter);
-    tolerance =
-        new ToleranceMonitor(
-            settings, clock, metadata, tasks, servers, replicas, placer, replication);
+    tolerance = new ToleranceMonitor(context, servers, replicas, placer, replication);
     stripes =
         new StripeConverter(
-            settings,
-            clock,
-            term,
-            metadata,
+            context,
             log,
             removals,
-            tasks,
             servers,
             replicas,
             outbox,
@@ -388,14 +317,9 @@ public final class LeaderState {
             replication::repairComesFirst);
     copies =
         new TreeCopies(
-            settings,
-            clock,
-            term,
-            metadata,
+            context,
             log,
             leaderCheck,
-            tasks,
-            events,
             features,
             heap,
             writePauses,
@@ -403,10 +327,9 @@ public final class LeaderState {
             closer,
             mutations::mutate,
             replication);
-    snapshotLocks = new SnapshotLockTimer(settings, clock, term, metadata, log);
+    snapshotLocks = new SnapshotLockTimer(context, log);
     schedules =
-        new SnapshotScheduler(
-            clock, expiry, metadata, log, tasks, caches.gate(), copies, environment.random());
+        new SnapshotScheduler(context, expiry, log, caches.gate(), copies, environment.random());
   }
 
   /** Begins to serve; the first entry of the term has been applied. */

@@ -19,6 +19,7 @@ import io.leasefs.master.log.Operation.FoundCluster;
 import io.leasefs.master.log.Operation.RegisterServer;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Registered;
+import io.leasefs.master.mirror.lease.SiteLeases;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.ServerEntry;
@@ -27,9 +28,9 @@ import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.Leadership;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
-import io.leasefs.master.term.SiteLeases;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.server.events.EventSink;
 import java.util.List;
 import java.util.Map;
@@ -62,13 +63,9 @@ final class ServerRegistrar {
   private final Runnable detectRollback;
 
   ServerRegistrar(
-      ControlSettings settings,
-      Clock clock,
-      Term term,
+      TermContext context,
       Leadership leadership,
-      StateReads metadata,
       Proposer log,
-      EventSink events,
       FeatureGate features,
       ServerView servers,
       ServerRegistry registry,
@@ -78,13 +75,13 @@ final class ServerRegistrar {
       SessionMonitor sessions,
       SiteLeases sites,
       Runnable detectRollback) {
-    this.settings = settings;
-    this.clock = clock;
-    this.term = term;
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.term = context.term();
     this.leadership = leadership;
-    this.metadata = metadata;
+    this.metadata = context.metadata();
     this.log = log;
-    this.events = events;
+    this.events = context.events();
     this.features = features;
     this.servers = servers;
     this.registry = registry;

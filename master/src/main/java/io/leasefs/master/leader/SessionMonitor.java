@@ -26,6 +26,7 @@ import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import io.leasefs.server.events.EventSink;
 import java.util.ArrayList;
@@ -60,13 +61,8 @@ final class SessionMonitor {
   private final ChunkCloser closer;
 
   SessionMonitor(
-      ControlSettings settings,
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
-      TermTasks tasks,
-      EventSink events,
       ServerView servers,
       ServerRegistry registry,
       PauseDetector pauses,
@@ -74,13 +70,13 @@ final class SessionMonitor {
       ReplicaMap replicas,
       Reconfigurator reconfigurator,
       ChunkCloser closer) {
-    this.settings = settings;
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.log = log;
-    this.tasks = tasks;
-    this.events = events;
+    this.tasks = context.tasks();
+    this.events = context.events();
     this.servers = servers;
     this.registry = registry;
     this.pauses = pauses;

@@ -1,14 +1,12 @@
 package io.leasefs.master.lock;
 
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.master.log.LockUpdate;
 import io.leasefs.master.state.LockTable;
 import io.leasefs.master.term.ClientLeaseEvents;
 import io.leasefs.master.term.ClientLeaseEvents.Subject;
 import io.leasefs.master.term.StateReads;
-import io.leasefs.master.term.Term;
-import io.leasefs.server.events.EventSink;
+import io.leasefs.master.term.TermContext;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,9 +21,9 @@ final class LockEvents {
   /** The holders whose grants were recorded. */
   private final Map<String, LockTable.Claim> followed = new LinkedHashMap<>();
 
-  LockEvents(Clock clock, Term term, StateReads metadata, EventSink events) {
-    this.metadata = metadata;
-    this.leaseEvents = new ClientLeaseEvents(clock, term, events);
+  LockEvents(TermContext context) {
+    this.metadata = context.metadata();
+    this.leaseEvents = new ClientLeaseEvents(context);
   }
 
   /**

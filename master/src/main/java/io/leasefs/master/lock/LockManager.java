@@ -24,8 +24,8 @@ import io.leasefs.master.term.PauseDetector;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
-import io.leasefs.server.events.EventSink;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -72,26 +72,21 @@ public final class LockManager {
   private long flushDeadline = Long.MAX_VALUE;
 
   public LockManager(
-      ControlSettings settings,
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
       LeaderCheck leaderCheck,
-      TermTasks tasks,
-      EventSink events,
       HeapGuard heap,
       PauseDetector pauses) {
-    this.settings = settings;
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.log = log;
     this.leaderCheck = leaderCheck;
-    this.tasks = tasks;
+    this.tasks = context.tasks();
     this.heap = heap;
     this.pauses = pauses;
-    this.lockEvents = new LockEvents(clock, term, metadata, events);
+    this.lockEvents = new LockEvents(context);
     this.expiry = new LockExpiry(settings.terms());
   }
 

@@ -1,18 +1,17 @@
 package io.leasefs.master.mirror;
 
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.lease.LeaseTable;
+import io.leasefs.master.mirror.lease.SiteLeases;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.mirror.MirrorEntry;
 import io.leasefs.master.term.Backlog;
-import io.leasefs.master.term.SiteLeases;
 import io.leasefs.master.term.StateReads;
-import io.leasefs.master.term.TermTasks;
+import io.leasefs.master.term.TermContext;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,17 +35,12 @@ public final class ChunkLeaseFence {
   private List<Long> checkedStops = List.of();
 
   public ChunkLeaseFence(
-      Clock clock,
-      StateReads metadata,
-      TermTasks tasks,
-      LeaseTable leaseTable,
-      SiteLeases sites,
-      Reconfigurator reconfigurator) {
-    this.metadata = metadata;
+      TermContext context, LeaseTable leaseTable, SiteLeases sites, Reconfigurator reconfigurator) {
+    this.metadata = context.metadata();
     this.leaseTable = leaseTable;
     this.sites = sites;
     this.reconfigurator = reconfigurator;
-    this.toRevoke = new Backlog<>(clock, tasks::urgent, this::revoke);
+    this.toRevoke = new Backlog<>(context.clock(), context.tasks()::urgent, this::revoke);
   }
 
   /**

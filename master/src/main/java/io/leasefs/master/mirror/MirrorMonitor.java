@@ -1,18 +1,18 @@
 package io.leasefs.master.mirror;
 
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.cache.CacheLeases;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.mirror.lease.SiteLeases;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.mirror.MirrorEntry;
 import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.Proposer;
-import io.leasefs.master.term.SiteLeases;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,21 +44,14 @@ public final class MirrorMonitor {
   private final Map<FilePath, Long> recalled = new HashMap<>();
 
   public MirrorMonitor(
-      Clock clock,
-      Term term,
-      StateReads metadata,
-      Proposer log,
-      TermTasks tasks,
-      SiteLeases sites,
-      CacheLeases caches,
-      ChunkCloser closer) {
-    this.term = term;
-    this.metadata = metadata;
+      TermContext context, Proposer log, SiteLeases sites, CacheLeases caches, ChunkCloser closer) {
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.log = log;
-    this.tasks = tasks;
+    this.tasks = context.tasks();
     this.sites = sites;
     this.caches = caches;
-    this.toSeal = new Backlog<>(clock, tasks::background, chunk -> seal(chunk, closer));
+    this.toSeal = new Backlog<>(context.clock(), tasks::background, chunk -> seal(chunk, closer));
   }
 
   /**

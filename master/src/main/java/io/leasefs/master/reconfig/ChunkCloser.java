@@ -1,7 +1,6 @@
 package io.leasefs.master.reconfig;
 
 import io.leasefs.common.api.Heartbeat.CloseCommand;
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
@@ -10,7 +9,7 @@ import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
-import io.leasefs.master.term.TermTasks;
+import io.leasefs.master.term.TermContext;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -33,18 +32,15 @@ public final class ChunkCloser {
   private ChunkHandle cursor = START;
 
   public ChunkCloser(
-      Clock clock,
-      StateReads metadata,
-      TermTasks tasks,
-      ServerView servers,
-      Outbox outbox,
-      Reconfigurator reconfigurator) {
-    this.metadata = metadata;
+      TermContext context, ServerView servers, Outbox outbox, Reconfigurator reconfigurator) {
+    this.metadata = context.metadata();
     this.servers = servers;
     this.outbox = outbox;
     this.reconfigurator = reconfigurator;
-    this.chunkChecks = new Backlog<>(clock, tasks::background, this::closeIfUnused);
-    this.fileChecks = new Backlog<>(clock, tasks::background, this::closeLastChunk);
+    this.chunkChecks =
+        new Backlog<>(context.clock(), context.tasks()::background, this::closeIfUnused);
+    this.fileChecks =
+        new Backlog<>(context.clock(), context.tasks()::background, this::closeLastChunk);
   }
 
   /**

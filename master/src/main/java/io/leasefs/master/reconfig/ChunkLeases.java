@@ -2,7 +2,6 @@ package io.leasefs.master.reconfig;
 
 import com.google.common.collect.Lists;
 import io.leasefs.common.api.Heartbeat.LeaseName;
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.EventKind;
@@ -28,7 +27,7 @@ import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
-import io.leasefs.master.term.TermTasks;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.server.events.EventSink;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -88,12 +87,8 @@ public final class ChunkLeases {
   private final Consumer<ChunkHandle> sync;
 
   ChunkLeases(
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
-      TermTasks tasks,
-      EventSink events,
       ServerView servers,
       PauseDetector pauses,
       LeaseTable leaseTable,
@@ -104,12 +99,13 @@ public final class ChunkLeases {
       ReconfigurationDriver driver,
       ReconfigurationRequests requests,
       Consumer<ChunkHandle> sync) {
-    this.term = term;
-    this.metadata = metadata;
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.log = log;
-    this.events = events;
+    this.events = context.events();
     this.servers = servers;
-    this.silentHolders = new SilentHolders(clock, tasks, pauses, leaseTable, this::failOver);
+    this.silentHolders =
+        new SilentHolders(context.clock(), context.tasks(), pauses, leaseTable, this::failOver);
     this.leaseTable = leaseTable;
     this.outbox = outbox;
     this.writeStreams = writeStreams;

@@ -6,6 +6,7 @@ import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.WritePauses;
 import java.util.Optional;
 import java.util.Set;
@@ -27,15 +28,13 @@ public final class ChunkOpener {
   private final ChunkCloser closer;
 
   public ChunkOpener(
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       WritePauses writePauses,
       Reconfigurator reconfigurator,
       ChunkCloser closer) {
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.writePauses = writePauses;
     this.reconfigurator = reconfigurator;
     this.closer = closer;

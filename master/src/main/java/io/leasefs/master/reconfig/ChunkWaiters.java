@@ -6,6 +6,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,10 +27,10 @@ public final class ChunkWaiters {
   private final Term term;
   private final StateReads metadata;
 
-  ChunkWaiters(ControlSettings settings, Term term, StateReads metadata) {
-    this.settings = settings;
-    this.term = term;
-    this.metadata = metadata;
+  ChunkWaiters(TermContext context) {
+    this.settings = context.settings();
+    this.term = context.term();
+    this.metadata = context.metadata();
   }
 
   /**

@@ -2,7 +2,6 @@ package io.leasefs.master.reconfig;
 
 import io.leasefs.common.api.Heartbeat.FailedMember;
 import io.leasefs.common.api.Heartbeat.MemberFailure;
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -16,7 +15,7 @@ import io.leasefs.master.state.chunk.ChunkEntry.Pending;
 import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
-import io.leasefs.master.term.TermTasks;
+import io.leasefs.master.term.TermContext;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,18 +52,17 @@ public final class FailureReports {
   private final ReconfigurationRequests requests;
 
   FailureReports(
-      Clock clock,
-      StateReads metadata,
-      TermTasks tasks,
+      TermContext context,
       ServerView servers,
       ReconfigurationDriver driver,
       ReconfigurationRequests requests) {
-    this.metadata = metadata;
+    this.metadata = context.metadata();
     this.servers = servers;
     this.driver = driver;
     this.requests = requests;
-    this.blameChecks = new Backlog<>(clock, tasks::urgent, this::checkBlame);
-    this.silenceChecks = new Backlog<>(clock, tasks::urgent, this::checkSilence);
+    this.blameChecks = new Backlog<>(context.clock(), context.tasks()::urgent, this::checkBlame);
+    this.silenceChecks =
+        new Backlog<>(context.clock(), context.tasks()::urgent, this::checkSilence);
   }
 
   /** A member reports a broken pipeline, or a recovery source reports a failed target. */

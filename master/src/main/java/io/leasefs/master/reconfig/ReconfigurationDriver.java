@@ -33,7 +33,7 @@ import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
-import io.leasefs.master.term.TermTasks;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.server.events.EventSink;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -90,10 +90,7 @@ public final class ReconfigurationDriver {
   private final RestoredChunks restored;
 
   ReconfigurationDriver(
-      Clock clock,
-      StateReads metadata,
-      TermTasks tasks,
-      EventSink events,
+      TermContext context,
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
@@ -102,9 +99,9 @@ public final class ReconfigurationDriver {
       ReconfigurationSlots slots,
       FenceTable fences,
       RestoredChunks restored) {
-    this.clock = clock;
-    this.metadata = metadata;
-    this.events = events;
+    this.clock = context.clock();
+    this.metadata = context.metadata();
+    this.events = context.events();
     this.servers = servers;
     this.replicas = replicas;
     this.outbox = outbox;
@@ -113,7 +110,7 @@ public final class ReconfigurationDriver {
     this.slots = slots;
     this.fences = fences;
     this.restored = restored;
-    this.checks = new Backlog<>(clock, tasks::urgent, this::check);
+    this.checks = new Backlog<>(clock, context.tasks()::urgent, this::check);
     this.awaited = new AwaitedServers(servers);
   }
 

@@ -2,7 +2,6 @@ package io.leasefs.master.reconfig;
 
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.MultimapBuilder;
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -24,9 +23,7 @@ import io.leasefs.master.term.PauseDetector;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
-import io.leasefs.master.term.Term;
-import io.leasefs.master.term.TermTasks;
-import io.leasefs.server.events.EventSink;
+import io.leasefs.master.term.TermContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -67,13 +64,8 @@ public final class Reconfigurator {
   private long nextDeadline = Long.MAX_VALUE;
 
   public Reconfigurator(
-      ControlSettings settings,
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
-      TermTasks tasks,
-      EventSink events,
       ServerView servers,
       PauseDetector pauses,
       LeaseTable leaseTable,
@@ -81,42 +73,27 @@ public final class Reconfigurator {
       Outbox outbox,
       ChunkUpdates chunkUpdates,
       WriteStreams writeStreams) {
-    this.settings = settings;
-    this.metadata = metadata;
+    this.settings = context.settings();
+    this.metadata = context.metadata();
     this.servers = servers;
     this.outbox = outbox;
     this.chunkUpdates = chunkUpdates;
-    this.proposals = new ChunkProposals(clock, log, servers, this::sync);
+    this.proposals = new ChunkProposals(context.clock(), log, servers, this::sync);
     this.restored =
-        new RestoredChunks(
-            settings,
-            clock,
-            metadata,
-            tasks,
-            servers,
-            replicas,
-            outbox,
-            chunkUpdates,
-            proposals,
-            this::sync);
-    this.seals = new SealTracker(clock, metadata, tasks, replicas, outbox, proposals);
+        new RestoredChunks(context, servers, replicas, outbox, chunkUpdates, proposals, this::sync);
+    this.seals = new SealTracker(context, replicas, outbox, proposals);
     ReconfigurationSlots slots = new ReconfigurationSlots(ControlSettings.MOVES_PER_SERVER);
     this.driver =
         new ReconfigurationDriver(
-            clock, metadata, tasks, events, servers, replicas, outbox, proposals, seals, slots,
-            fences, restored);
+            context, servers, replicas, outbox, proposals, seals, slots, fences, restored);
     this.requests =
         new ReconfigurationRequests(
-            clock, metadata, servers, proposals, driver, slots, fences, restored);
-    this.failures = new FailureReports(clock, metadata, tasks, servers, driver, requests);
+            context.clock(), metadata, servers, proposals, driver, slots, fences, restored);
+    this.failures = new FailureReports(context, servers, driver, requests);
     this.leases =
         new ChunkLeases(
-            clock,
-            term,
-            metadata,
+            context,
             log,
-            tasks,
-            events,
             servers,
             pauses,
             leaseTable,
@@ -127,10 +104,10 @@ public final class Reconfigurator {
             driver,
             requests,
             this::sync);
-    this.waiters = new ChunkWaiters(settings, term, metadata);
-    this.adoptions = new Backlog<>(clock, tasks::urgent, this::adopt);
-    this.syncs = new Backlog<>(clock, tasks::urgent, this::sync);
-    this.lostLeases = new Backlog<>(clock, tasks::urgent, this::replacePrimary);
+    this.waiters = new ChunkWaiters(context);
+    this.adoptions = new Backlog<>(context.clock(), context.tasks()::urgent, this::adopt);
+    this.syncs = new Backlog<>(context.clock(), context.tasks()::urgent, this::sync);
+    this.lostLeases = new Backlog<>(context.clock(), context.tasks()::urgent, this::replacePrimary);
   }
 
   /** Begins to adopt the leases and pending reconfigurations of earlier terms. */

@@ -16,6 +16,7 @@ import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,16 +40,10 @@ public final class SealTracker {
   private final Outbox outbox;
   private final ChunkProposals proposals;
 
-  SealTracker(
-      Clock clock,
-      StateReads metadata,
-      TermTasks tasks,
-      ReplicaMap replicas,
-      Outbox outbox,
-      ChunkProposals proposals) {
-    this.clock = clock;
-    this.metadata = metadata;
-    this.tasks = tasks;
+  SealTracker(TermContext context, ReplicaMap replicas, Outbox outbox, ChunkProposals proposals) {
+    this.clock = context.clock();
+    this.metadata = context.metadata();
+    this.tasks = context.tasks();
     this.replicas = replicas;
     this.outbox = outbox;
     this.proposals = proposals;

@@ -2,9 +2,9 @@ package io.leasefs.master.replication;
 
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.replication.ChunkScans.Scan;
-import io.leasefs.master.term.ChunkSet;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import java.util.ArrayList;

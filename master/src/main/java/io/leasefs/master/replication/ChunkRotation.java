@@ -1,7 +1,7 @@
 package io.leasefs.master.replication;
 
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.master.term.ChunkSet;
+import io.leasefs.master.cluster.ChunkSet;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -2,8 +2,8 @@ package io.leasefs.master.replication;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.state.chunk.Stripe;
-import io.leasefs.master.term.ChunkSet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -21,6 +21,7 @@ import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import io.leasefs.server.events.EventSink;
 import java.util.HashMap;
@@ -51,19 +52,16 @@ final class MembershipLog {
   private final RemovalGate gate;
 
   MembershipLog(
-      Term term,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
-      TermTasks tasks,
-      EventSink events,
       ChunkUpdates chunkUpdates,
       Reconfigurator reconfigurator,
       RemovalGate gate) {
-    this.term = term;
-    this.metadata = metadata;
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.log = log;
-    this.tasks = tasks;
-    this.events = events;
+    this.tasks = context.tasks();
+    this.events = context.events();
     this.chunkUpdates = chunkUpdates;
     this.reconfigurator = reconfigurator;
     this.gate = gate;

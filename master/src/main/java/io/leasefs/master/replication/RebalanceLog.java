@@ -9,6 +9,7 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -38,10 +39,10 @@ public final class RebalanceLog {
   private Optional<Rebalance.Settings> proposed = Optional.empty();
   private CompletableFuture<Void> proposal = CompletableFuture.completedFuture(null);
 
-  RebalanceLog(Clock clock, Term term, StateReads metadata, Proposer log, Rebalancer rebalancer) {
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
+  RebalanceLog(TermContext context, Proposer log, Rebalancer rebalancer) {
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.log = log;
     this.rebalancer = rebalancer;
     lastIdleNanos = term.startNanos();

@@ -19,11 +19,12 @@ import io.leasefs.master.placement.BalancePlan.Node;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.placement.Shares;
 import io.leasefs.master.placement.SpaceReserve;
+import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -79,18 +80,16 @@ final class Rebalancer {
   private long movedBytes;
 
   Rebalancer(
-      Clock clock,
-      StateReads metadata,
-      TermTasks tasks,
+      TermContext context,
       ServerView servers,
       ReplicaMap replicas,
       ReplicaPlacer placer,
       ReplicaHealth health,
       ReplicaMoves moves,
       BooleanSupplier mustWait) {
-    this.clock = clock;
-    this.metadata = metadata;
-    this.tasks = tasks;
+    this.clock = context.clock();
+    this.metadata = context.metadata();
+    this.tasks = context.tasks();
     this.servers = servers;
     this.replicas = replicas;
     this.placer = placer;

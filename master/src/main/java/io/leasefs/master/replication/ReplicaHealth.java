@@ -7,6 +7,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
@@ -16,11 +17,11 @@ import io.leasefs.master.replication.ReplicationPlanner.Health;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
-import io.leasefs.master.term.ChunkSet;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -49,20 +50,17 @@ public final class ReplicaHealth {
   private final BlockRepair blockRepair;
 
   ReplicaHealth(
-      ControlSettings settings,
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       ServerView servers,
       ReplicaMap replicas,
       ReplicaFacts replicaFacts,
       Reconfigurator reconfigurator,
       ServerWatcher watcher,
       BlockRepair blockRepair) {
-    this.settings = settings;
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.servers = servers;
     this.replicas = replicas;
     this.replicaFacts = replicaFacts;

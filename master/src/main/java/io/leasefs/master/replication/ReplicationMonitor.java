@@ -6,6 +6,7 @@ import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.cluster.CopyPolicy;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
@@ -14,25 +15,22 @@ import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.gc.RemovalGate;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.gc.ReplicaFacts;
+import io.leasefs.master.gc.ReplicaVerifier;
+import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.replication.CheckQueue.Watch;
 import io.leasefs.master.restore.Origins;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.namespace.FileEntry.Place;
-import io.leasefs.master.term.ChunkSet;
 import io.leasefs.master.term.ChunkUpdates;
-import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
-import io.leasefs.master.term.ReplicaPlacer;
-import io.leasefs.master.term.ReplicaVerifier;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
-import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
-import io.leasefs.server.events.EventSink;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -93,13 +91,8 @@ public final class ReplicationMonitor {
   private CheckListener listener = (_, _, _) -> {};
 
   public ReplicationMonitor(
-      ControlSettings settings,
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
-      TermTasks tasks,
-      EventSink events,
       ServerView servers,
       ServerRegistry registry,
       ReplicaMap replicas,
@@ -114,37 +107,28 @@ public final class ReplicationMonitor {
       OrphanCollector orphans,
       RemovalGate gate,
       ReplicaDeleter deleter) {
-    this.clock = clock;
-    this.metadata = metadata;
-    this.tasks = tasks;
+    this.clock = context.clock();
+    this.metadata = context.metadata();
+    this.tasks = context.tasks();
     this.servers = servers;
     this.replicas = replicas;
     this.replicaFacts = replicaFacts;
     this.verifier = verifier;
     this.orphans = orphans;
     this.deleter = deleter;
-    queue = new CheckQueue(term, metadata, replicas);
-    watcher = new ServerWatcher(settings, term, metadata, servers, registry, queue);
-    blockRepair = new BlockRepair(settings, servers, replicas, outbox);
+    queue = new CheckQueue(context.term(), metadata, replicas);
+    watcher = new ServerWatcher(context, servers, registry, queue);
+    blockRepair = new BlockRepair(context.settings(), servers, replicas, outbox);
     health =
         new ReplicaHealth(
-            settings,
-            clock,
-            term,
-            metadata,
-            servers,
-            replicas,
-            replicaFacts,
-            reconfigurator,
-            watcher,
-            blockRepair);
-    membership =
-        new MembershipLog(term, metadata, log, tasks, events, chunkUpdates, reconfigurator, gate);
+            context, servers, replicas, replicaFacts, reconfigurator, watcher, blockRepair);
+    membership = new MembershipLog(context, log, chunkUpdates, reconfigurator, gate);
     misplacement =
-        new Misplacement(settings, metadata, servers, registry, replicas, placer, health, watcher);
+        new Misplacement(
+            context.settings(), metadata, servers, registry, replicas, placer, health, watcher);
     readmission =
         new Readmission(
-            term,
+            context.term(),
             metadata,
             servers,
             verifier,
@@ -200,16 +184,8 @@ public final class ReplicationMonitor {
             misplacement);
     Rebalancer rebalancer =
         new Rebalancer(
-            clock,
-            metadata,
-            tasks,
-            servers,
-            replicas,
-            placer,
-            health,
-            scheduler.moves(),
-            this::repairComesFirst);
-    rebalance = new RebalanceLog(clock, term, metadata, log, rebalancer);
+            context, servers, replicas, placer, health, scheduler.moves(), this::repairComesFirst);
+    rebalance = new RebalanceLog(context, log, rebalancer);
     chunkUpdates.listen(this::changed);
     replicas.listen(
         (server, chunk) -> {

@@ -13,6 +13,7 @@ import io.leasefs.master.term.RepairDelays;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -57,15 +58,10 @@ final class ServerWatcher {
   private final CheckQueue queue;
 
   ServerWatcher(
-      ControlSettings settings,
-      Term term,
-      StateReads metadata,
-      ServerView servers,
-      ServerRegistry registry,
-      CheckQueue queue) {
-    this.settings = settings;
-    this.term = term;
-    this.metadata = metadata;
+      TermContext context, ServerView servers, ServerRegistry registry, CheckQueue queue) {
+    this.settings = context.settings();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.servers = servers;
     this.queue = queue;
     registry.onChanged(changed::add);

@@ -1,7 +1,6 @@
 package io.leasefs.master.restore;
 
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Feature;
@@ -19,7 +18,7 @@ import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
-import io.leasefs.master.term.TermTasks;
+import io.leasefs.master.term.TermContext;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,23 +45,20 @@ final class LostChunks {
   private final LostStripes stripes;
 
   LostChunks(
-      Clock clock,
-      StateReads metadata,
-      TermTasks tasks,
+      TermContext context,
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
       ChunkUpdates chunkUpdates,
       ChunkProposals proposals,
       Consumer<ChunkHandle> sync) {
-    this.metadata = metadata;
+    this.metadata = context.metadata();
     this.servers = servers;
     this.replicas = replicas;
     this.proposals = proposals;
     this.sync = sync;
     this.index = new OriginIndex(metadata, replicas);
-    this.stripes =
-        new LostStripes(clock, metadata, tasks, servers, replicas, outbox, chunkUpdates, index);
+    this.stripes = new LostStripes(context, servers, replicas, outbox, chunkUpdates, index);
   }
 
   void tick() {

@@ -12,15 +12,15 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ReplicaId;
+import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.term.ChunkSet;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
-import io.leasefs.master.term.TermTasks;
+import io.leasefs.master.term.TermContext;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -57,16 +57,14 @@ final class LostStripes {
   private long attempts;
 
   LostStripes(
-      Clock clock,
-      StateReads metadata,
-      TermTasks tasks,
+      TermContext context,
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
       ChunkUpdates chunkUpdates,
       OriginIndex index) {
-    this.clock = clock;
-    this.metadata = metadata;
+    this.clock = context.clock();
+    this.metadata = context.metadata();
     this.servers = servers;
     this.replicas = replicas;
     this.outbox = outbox;
@@ -75,7 +73,7 @@ final class LostStripes {
     replicas.listen(
         (_, chunk) -> {
           if (running.containsKey(chunk)) {
-            tasks.background(this::tick);
+            context.tasks().background(this::tick);
           }
         });
   }

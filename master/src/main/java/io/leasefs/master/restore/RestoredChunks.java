@@ -25,7 +25,7 @@ import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
-import io.leasefs.master.term.TermTasks;
+import io.leasefs.master.term.TermContext;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -52,27 +52,22 @@ public final class RestoredChunks {
   private final LostChunks lost;
 
   public RestoredChunks(
-      ControlSettings settings,
-      Clock clock,
-      StateReads metadata,
-      TermTasks tasks,
+      TermContext context,
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
       ChunkUpdates chunkUpdates,
       ChunkProposals proposals,
       Consumer<ChunkHandle> sync) {
-    this.clock = clock;
-    this.metadata = metadata;
+    this.clock = context.clock();
+    this.metadata = context.metadata();
     this.servers = servers;
     this.replicas = replicas;
     this.chunkUpdates = chunkUpdates;
     this.proposals = proposals;
     this.sync = sync;
-    this.reports = new ReportWait(settings, metadata, servers);
-    this.lost =
-        new LostChunks(
-            clock, metadata, tasks, servers, replicas, outbox, chunkUpdates, proposals, sync);
+    this.reports = new ReportWait(context.settings(), metadata, servers);
+    this.lost = new LostChunks(context, servers, replicas, outbox, chunkUpdates, proposals, sync);
   }
 
   /** Returns true once, when the chunks that had to wait for reports should be checked again. */

@@ -15,6 +15,7 @@ import io.leasefs.master.term.LogRollback;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -37,19 +38,16 @@ public final class RollbackGuard {
   private final Runnable onServingChanged;
 
   public RollbackGuard(
-      ControlSettings settings,
-      Clock clock,
-      Term term,
+      TermContext context,
       Leadership leadership,
-      StateReads metadata,
       Proposer log,
       LeaderCheck leaderCheck,
       Runnable onServingChanged) {
-    this.settings = settings;
-    this.clock = clock;
-    this.term = term;
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.term = context.term();
     this.leadership = leadership;
-    this.metadata = metadata;
+    this.metadata = context.metadata();
     this.log = log;
     this.leaderCheck = leaderCheck;
     this.onServingChanged = onServingChanged;

@@ -21,6 +21,7 @@ import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.Operation.ReplaceChunk;
 import io.leasefs.master.log.Operation.ReserveCopy;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.reconfig.ChunkWaiters;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.restore.Origins;
@@ -33,11 +34,10 @@ import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
-import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
-import io.leasefs.master.term.TermTasks;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.server.events.EventSink;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -168,12 +168,8 @@ public final class CopyOnWrite {
   private final Reconfigurator reconfigurator;
 
   public CopyOnWrite(
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
-      TermTasks tasks,
-      EventSink events,
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
@@ -182,11 +178,11 @@ public final class CopyOnWrite {
       Reconfigurator reconfigurator,
       ReplicaPlacer placer) {
     this.placer = new CopyPlacer(servers, replicas, placer);
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.log = log;
-    this.events = events;
+    this.events = context.events();
     this.servers = servers;
     this.replicas = replicas;
     this.outbox = outbox;
@@ -196,7 +192,7 @@ public final class CopyOnWrite {
     replicas.listen(
         (_, chunk) -> {
           if (ordered.containsKey(chunk)) {
-            tasks.background(() -> advance(chunk));
+            context.tasks().background(() -> advance(chunk));
           }
         });
   }

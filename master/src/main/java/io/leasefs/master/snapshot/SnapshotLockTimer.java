@@ -4,10 +4,10 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.namespace.SnapshotLocks;
-import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import java.util.Optional;
 
 /**
@@ -32,12 +32,11 @@ public final class SnapshotLockTimer {
   private long lastTickNanos;
   private boolean proposing;
 
-  public SnapshotLockTimer(
-      ControlSettings settings, Clock clock, Term term, StateReads metadata, Proposer log) {
-    this.driftPpm = settings.terms().driftPpm();
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
+  public SnapshotLockTimer(TermContext context, Proposer log) {
+    this.driftPpm = context.settings().terms().driftPpm();
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.log = log;
   }
 

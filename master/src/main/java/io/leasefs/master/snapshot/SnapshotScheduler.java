@@ -22,6 +22,7 @@ import io.leasefs.master.state.namespace.ScheduleTable;
 import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -72,19 +73,17 @@ public final class SnapshotScheduler {
   private CompletableFuture<Void> roundEnded = new CompletableFuture<>();
 
   public SnapshotScheduler(
-      Clock clock,
+      TermContext context,
       ExpiryClock expiry,
-      StateReads metadata,
       Proposer log,
-      TermTasks tasks,
       CacheGate gate,
       TreeCopies copies,
       RandomSource random) {
-    this.clock = clock;
+    this.clock = context.clock();
     this.expiry = expiry;
-    this.metadata = metadata;
+    this.metadata = context.metadata();
     this.log = log;
-    this.tasks = tasks;
+    this.tasks = context.tasks();
     this.gate = gate;
     this.copies = copies;
     this.random = random;

@@ -28,6 +28,7 @@ import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import io.leasefs.master.term.WritePauses;
 import io.leasefs.server.events.EventSink;
@@ -117,14 +118,9 @@ public final class TreeCopies {
   private boolean reconciled;
 
   public TreeCopies(
-      ControlSettings settings,
-      Clock clock,
-      Term term,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
       LeaderCheck leaderCheck,
-      TermTasks tasks,
-      EventSink events,
       FeatureGate features,
       HeapGuard heap,
       WritePauses writePauses,
@@ -132,14 +128,14 @@ public final class TreeCopies {
       ChunkCloser closer,
       Mutations mutations,
       ReplicationMonitor replication) {
-    this.settings = settings;
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
+    this.settings = context.settings();
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.log = log;
     this.leaderCheck = leaderCheck;
-    this.tasks = tasks;
-    this.events = events;
+    this.tasks = context.tasks();
+    this.events = context.events();
     this.features = features;
     this.heap = heap;
     this.writePauses = writePauses;

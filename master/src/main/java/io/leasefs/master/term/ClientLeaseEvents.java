@@ -29,10 +29,10 @@ public final class ClientLeaseEvents {
 
   private long spentUntilNanos;
 
-  public ClientLeaseEvents(Clock clock, Term term, EventSink events) {
-    this.clock = clock;
-    this.events = events;
-    this.spentUntilNanos = term.startNanos();
+  public ClientLeaseEvents(TermContext context) {
+    this.clock = context.clock();
+    this.events = context.events();
+    this.spentUntilNanos = context.term().startNanos();
   }
 
   /** Records a grant if the rate allows it, and returns whether it did. */

@@ -173,22 +173,22 @@ public final class ServerView implements Reconfiguration.Servers {
     return rackSizes().servers();
   }
 
-  RackSizes rackSizes() {
+  public RackSizes rackSizes() {
     return rackSizes.get(registry.version());
   }
 
-  HostIndex hosts() {
+  public HostIndex hosts() {
     return hosts.get(registry.version());
   }
 
   /** Whether a server may be missing only because this master has just started or resumed. */
-  boolean areReconnecting(boolean masterResumed) {
+  public boolean areReconnecting(boolean masterResumed) {
     return unconnected.get(registry.version()).stream()
         .anyMatch(one -> status(one).isReconnecting(masterResumed));
   }
 
   /** The number of servers that owe a disk report, or the limit if there are more. */
-  int countOwingDiskReport(int limit) {
+  public int countOwingDiskReport(int limit) {
     Iterator<Server> owing = owingDiskReport.get(registry.version()).iterator();
     int count = 0;
     while (count < limit && owing.hasNext()) {

@@ -47,10 +47,10 @@ public final class WritePauses {
   private final StateReads metadata;
   private final TermTasks tasks;
 
-  public WritePauses(Clock clock, StateReads metadata, TermTasks tasks) {
-    this.clock = clock;
-    this.metadata = metadata;
-    this.tasks = tasks;
+  public WritePauses(TermContext context) {
+    this.clock = context.clock();
+    this.metadata = context.metadata();
+    this.tasks = context.tasks();
   }
 
   /**

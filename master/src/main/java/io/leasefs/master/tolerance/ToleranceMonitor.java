@@ -2,21 +2,21 @@ package io.leasefs.master.tolerance;
 
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Tolerance;
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.cluster.ToleranceTable;
+import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.replication.ReplicationMonitor;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
-import io.leasefs.master.term.ChunkSet;
 import io.leasefs.master.term.ControlSettings;
-import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.util.Collection;
 import java.util.List;
@@ -47,22 +47,19 @@ public final class ToleranceMonitor {
   private boolean scheduled;
 
   public ToleranceMonitor(
-      ControlSettings settings,
-      Clock clock,
-      StateReads metadata,
-      TermTasks tasks,
+      TermContext context,
       ServerView servers,
       ReplicaMap replicas,
       ReplicaPlacer placer,
       ReplicationMonitor replication) {
-    this.settings = settings;
+    this.settings = context.settings();
     this.placer = placer;
-    this.metadata = metadata;
-    this.tasks = tasks;
+    this.metadata = context.metadata();
+    this.tasks = context.tasks();
     this.servers = servers;
     this.replicas = replicas;
     this.replication = replication;
-    holders = new Holders(clock, metadata, servers, replicas, replication.health());
+    holders = new Holders(context.clock(), metadata, servers, replicas, replication.health());
     replication.setListener(this::checked);
   }
 

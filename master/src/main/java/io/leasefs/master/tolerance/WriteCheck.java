@@ -1,8 +1,8 @@
 package io.leasefs.master.tolerance;
 
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.term.ControlSettings;
-import io.leasefs.master.term.ReplicaPlacer;
 import io.leasefs.master.term.ServerView;
 import java.util.ArrayList;
 import java.util.HashSet;

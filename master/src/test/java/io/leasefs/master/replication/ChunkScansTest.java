@@ -3,7 +3,7 @@ package io.leasefs.master.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.master.term.ChunkSet;
+import io.leasefs.master.cluster.ChunkSet;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 

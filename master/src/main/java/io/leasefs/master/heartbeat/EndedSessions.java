@@ -1,9 +1,10 @@
-package io.leasefs.master.term;
+package io.leasefs.master.heartbeat;
 
 import io.leasefs.common.api.SessionChanges;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.SessionReads;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.StateReads;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,4 +1,4 @@
-package io.leasefs.master.term;
+package io.leasefs.master.placer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -31,6 +31,9 @@ import io.leasefs.master.placement.SpreadPlacement;
 import io.leasefs.master.state.MetadataState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.ServerEntry;
+import io.leasefs.master.term.PauseDetector;
+import io.leasefs.master.term.ServerView;
+import io.leasefs.master.term.StateReads;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

@@ -1,4 +1,4 @@
-package io.leasefs.master.term;
+package io.leasefs.master.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

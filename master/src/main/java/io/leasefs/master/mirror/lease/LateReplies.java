@@ -1,4 +1,4 @@
-package io.leasefs.master.leader;
+package io.leasefs.master.mirror.lease;
 
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Touch;
@@ -10,7 +10,6 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.ChangeRules;
 import io.leasefs.master.state.mirror.MirrorEntry;
 import io.leasefs.master.state.mirror.MirrorGuard;
-import io.leasefs.master.term.SiteLeases;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -23,7 +22,7 @@ import java.util.stream.IntStream;
 public final class LateReplies {
   private final SiteLeases sites;
 
-  LateReplies(SiteLeases sites) {
+  public LateReplies(SiteLeases sites) {
     this.sites = sites;
   }
 
@@ -32,7 +31,7 @@ public final class LateReplies {
    *
    * @param operation called only if a lease has ended
    */
-  void complete(
+  public void complete(
       ClientId client,
       CompletableFuture<OperationResult> reply,
       OperationResult result,
@@ -41,7 +40,7 @@ public final class LateReplies {
   }
 
   /** As above, for a result whose place in the log is known. */
-  void complete(
+  public void complete(
       ClientId client,
       CompletableFuture<OperationResult> reply,
       OperationResult result,

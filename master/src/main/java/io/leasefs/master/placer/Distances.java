@@ -1,4 +1,4 @@
-package io.leasefs.master.term;
+package io.leasefs.master.placer;
 
 import io.leasefs.common.model.Locality;
 import io.leasefs.master.state.session.HostIndex;

@@ -1,4 +1,4 @@
-package io.leasefs.master.term;
+package io.leasefs.master.mirror.lease;
 
 import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.Delegating;
@@ -19,6 +19,10 @@ import io.leasefs.master.state.mirror.MirrorGuard;
 import io.leasefs.master.state.mirror.SiteLease;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.session.SessionEntry;
+import io.leasefs.master.term.ProposalGate;
+import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -59,11 +63,10 @@ public final class SiteLeases implements ProposalGate {
   /** The longest time for which this leader renews a chunk lease or a delegation. */
   private long renewalNanos;
 
-  public SiteLeases(
-      LeaseTerms terms, Clock clock, Term term, StateReads metadata, MirrorTimers timers) {
-    this.clock = clock;
-    this.term = term;
-    this.metadata = metadata;
+  public SiteLeases(TermContext context, LeaseTerms terms, MirrorTimers timers) {
+    this.clock = context.clock();
+    this.term = context.term();
+    this.metadata = context.metadata();
     this.timers = timers;
     this.renewalNanos = terms.ttlNanos();
   }

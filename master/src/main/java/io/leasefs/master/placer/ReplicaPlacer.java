@@ -1,4 +1,4 @@
-package io.leasefs.master.term;
+package io.leasefs.master.placer;
 
 import com.google.common.collect.Lists;
 import io.leasefs.common.edge.Clock;
@@ -24,6 +24,10 @@ import io.leasefs.master.placement.RackSizes;
 import io.leasefs.master.placement.SpaceNeed;
 import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.PauseDetector;
+import io.leasefs.master.term.ServerView;
+import io.leasefs.master.term.StateReads;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

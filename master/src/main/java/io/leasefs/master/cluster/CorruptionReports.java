@@ -1,4 +1,4 @@
-package io.leasefs.master.term;
+package io.leasefs.master.cluster;
 
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;

@@ -1,10 +1,13 @@
-package io.leasefs.master.term;
+package io.leasefs.master.gc;
 
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ChunkSet;
+import io.leasefs.master.term.ChunkUpdates;
+import io.leasefs.master.term.Outbox;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package io.leasefs.master.term;
+package io.leasefs.master.mirror.lease;
 
 import io.leasefs.common.api.MirrorApi.Ticket;
 import io.leasefs.common.edge.Clock;

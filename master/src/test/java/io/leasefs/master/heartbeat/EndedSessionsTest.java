@@ -1,4 +1,4 @@
-package io.leasefs.master.term;
+package io.leasefs.master.heartbeat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,6 +13,7 @@ import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.SessionEntry;
+import io.leasefs.master.term.StateReads;
 import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
