@@ -112,6 +112,7 @@ public final class LeaderState {
   private final FileEdits edits;
   private final SlowServerMonitor slowServerMonitor;
   private final Decommissioner decommissioner;
+  private final RemovalGate removals;
   private final OrphanCollector orphans;
   private final TrashCollector trash;
   private final ClientCollector endedClients;
@@ -251,7 +252,7 @@ public final class LeaderState {
 
     ReplicaDeleter deleter =
         new ReplicaDeleter(clock, replicas, outbox, chunkUpdates, replicaFacts);
-    RemovalGate removals =
+    removals =
         new RemovalGate(
             events,
             new RemovalProofs(
@@ -566,6 +567,10 @@ public final class LeaderState {
 
   public Decommissioner decommissioner() {
     return decommissioner;
+  }
+
+  RemovalGate removals() {
+    return removals;
   }
 
   MirrorMonitor mirrorMonitor() {

@@ -117,6 +117,9 @@ final class World {
   /** Lets a test apply the log between two reads of the control loop. */
   Runnable beforeRead = () -> {};
 
+  /** Otherwise a removal that the gate refuses fails the test. */
+  boolean expectsRefusals;
+
   long stateReads;
   private long sequence;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
@@ -178,7 +181,7 @@ final class World {
         new EventLog(new ServerId("m1"), () -> now, () -> now / MILLIS, 10_000, events::add);
     eventLog.onRemoval(
         (reason, admitted) -> {
-          if (!admitted) {
+          if (!admitted && !expectsRefusals) {
             throw new AssertionError("the gate has refused a removal: " + reason);
           }
         });

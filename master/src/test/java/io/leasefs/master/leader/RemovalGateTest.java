@@ -1,0 +1,140 @@
+package io.leasefs.master.leader;
+
+import static io.leasefs.master.leader.World.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.master.gc.Removal;
+import io.leasefs.master.gc.RemovalReason;
+import io.leasefs.master.leader.World.FakeServer;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Asks the gate for removals that a faulty component might want. The chunk is sealed, and has its
+ * three replicas on cs1, cs2 and cs3.
+ */
+class RemovalGateTest {
+  private final World world = World.with("cs1", "cs2", "cs3");
+  private final ChunkHandle chunk = world.closed("/f");
+  private final FakeServer cs1 = world.server("cs1");
+  private final FakeServer cs2 = world.server("cs2");
+  private final FakeServer cs3 = world.server("cs3");
+
+  @BeforeEach
+  void expectRefusals() {
+    world.expectsRefusals = true;
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {
+        "DAMAGED",
+        "INCOMPLETE",
+        "MEMBER_BLOCKS_WRITES",
+        "INCOMPLETE_BLOCKS_REPAIR",
+        "EXCESS_BLOCKS_REBUILD"
+      })
+  void neededMemberIsKeptAndTheRefusalIsRecordedOnce(RemovalReason reason) {
+    assertThat(deletes(reason, cs1)).isFalse();
+    assertThat(deletes(reason, cs1)).isFalse();
+
+    world.pass(5 * SECOND);
+    assertThat(cs1.copies).containsKey(chunk);
+    assertThat(refusals())
+        .singleElement()
+        .satisfies(
+            event -> {
+              assertThat(event.subject()).contains(cs1.id);
+              assertThat(event.chunk()).contains(chunk);
+              assertThat(event.fields()).containsEntry("reason", reason.label());
+            });
+  }
+
+  @Test
+  void lastIntactMemberIsKeptEvenIfItIsCalledDamaged() {
+    damage(cs2);
+    assertThat(admits(RemovalReason.DAMAGED, cs2)).isTrue();
+    damage(cs3);
+    assertThat(admits(RemovalReason.DAMAGED, cs1)).isFalse();
+    assertThat(refusals()).hasSize(1);
+  }
+
+  @Test
+  void silentServerDelaysARemovalWithoutARefusal() {
+    assertThat(admits(RemovalReason.INCOMPLETE, cs1)).isTrue();
+    cs2.freeze();
+    world.pass(6 * SECOND);
+    assertThat(admits(RemovalReason.INCOMPLETE, cs1)).isFalse();
+    cs2.thaw();
+    assertThat(admits(RemovalReason.INCOMPLETE, cs1)).isTrue();
+    assertThat(refusals()).isEmpty();
+  }
+
+  @Test
+  void removalThatLeavesOneReplicaWaitsForItsVerification() {
+    world.servers.values().forEach(server -> server.answersVerify = false);
+    assertThat(admits(RemovalReason.INCOMPLETE_BLOCKS_REPAIR, cs1)).isFalse();
+    world.pass(SECOND);
+    assertThat(admits(RemovalReason.INCOMPLETE_BLOCKS_REPAIR, cs1)).isFalse();
+
+    world.servers.values().forEach(server -> server.answersVerify = true);
+    world.pass(3 * SECOND);
+    assertThat(admits(RemovalReason.INCOMPLETE_BLOCKS_REPAIR, cs1)).isTrue();
+  }
+
+  @Test
+  void replicaOfALoggedChunkIsNotDeletedAsPurged() {
+    var removal = new Removal.OfUnknownChunk(RemovalReason.PURGED, chunk, cs1.id);
+    assertThat(admits(removal)).isFalse();
+    assertThat(refusals()).hasSize(1);
+  }
+
+  @Test
+  void orphanWithRepairableBlocksIsKeptBesideAnUnverifiedLastMember() {
+    world.servers.values().forEach(server -> server.answersVerify = false);
+    cs2.kill();
+    world.pass(15 * SECOND);
+    cs3.copy(chunk).replica = new ReplicaId(1);
+    cs3.copy(chunk).mendable = true;
+    damage(cs3);
+
+    world.pass(20 * SECOND);
+    assertThat(cs3.commands).noneMatch(Heartbeat.DeleteCommand.class::isInstance);
+  }
+
+  private void damage(FakeServer server) {
+    server.makesCopies = false;
+    server.copy(chunk).state = Heartbeat.ReplicaState.DAMAGED;
+    server.sendInFull();
+  }
+
+  private boolean admits(RemovalReason reason, FakeServer server) {
+    var member = new Member(server.id, server.disk, server.copy(chunk).replica);
+    return admits(new Removal.OfReplica(reason, world.chunk(chunk), member));
+  }
+
+  private boolean admits(Removal removal) {
+    return world.get(world.loop.ask(leader -> leader.removals().admits(removal)));
+  }
+
+  private boolean deletes(RemovalReason reason, FakeServer server) {
+    var report = server.copy(chunk).report(server.disk);
+    return world.get(
+        world.loop.ask(
+            leader -> leader.removals().delete(reason, world.chunk(chunk), server.id, report)));
+  }
+
+  private List<ClusterEvent> refusals() {
+    return world.events.stream().filter(one -> one.kind() == EventKind.REMOVAL_REFUSED).toList();
+  }
+}
