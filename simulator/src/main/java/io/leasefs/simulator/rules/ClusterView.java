@@ -82,7 +82,7 @@ public final class ClusterView {
   }
 
   /** Returns false while a restarted master has not yet replayed everything it had applied. */
-  boolean isNewest() {
+  public boolean isNewest() {
     if (log == null) {
       return false;
     }

@@ -5,6 +5,7 @@ import static io.leasefs.simulator.world.Driver.SECOND;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.simulator.rules.ConvergenceRules;
 import io.leasefs.simulator.rules.StripeRules;
 import io.leasefs.simulator.runtime.Host;
@@ -13,6 +14,7 @@ import io.leasefs.simulator.world.Driver;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +58,10 @@ final class Aftermath {
   private void heal() {
     driver.loop.note("HEAL");
     world.clientHosts().forEach(world::kill);
+    world.masters().startAll();
     damage.awaitNotice();
+    world.network().healAll();
+    survivors.forEach(world.disks()::mend);
     world.hosts().forEach(Host::thaw);
     survivors.forEach(ChunkNode::spare);
     ChunkNode victim = driver.pick(survivors);
@@ -67,10 +72,12 @@ final class Aftermath {
       survivors.remove(victim);
     }
     // Otherwise the disks that are out of service must return by themselves.
-    if (driver.random.nextBoolean()) {
-      survivors.forEach(world.disks()::stopIfFailed);
+    boolean restartsFailed = driver.random.nextBoolean();
+    for (ChunkNode node : survivors) {
+      if (restartsFailed || node.stores().stream().anyMatch(disk -> disk.health().needsRestart())) {
+        world.disks().stopIfFailed(node);
+      }
     }
-    world.masters().startAll();
     survivors.forEach(world.chunkServers()::restart);
   }
 
@@ -121,14 +128,15 @@ final class Aftermath {
   private @Nullable String unrest(ChunkEntry chunk) {
     ChunkHandle handle = chunk.handle();
     boolean coded = world.state().read(view -> view.stripes().of(handle)).isPresent();
-    if (!coded && world.state().read(view -> view.stripes().liveFile(chunk)).isEmpty()) {
+    Optional<FileEntry> file = world.state().read(view -> view.stripes().liveFile(chunk));
+    if (!coded && file.isEmpty()) {
       return null; // retained for a writer, or about to be purged
     }
     List<Member> members = chunk.active().members();
     if (!chunk.isSealed()
         || chunk.pending().isPresent()
         || !chunk.learners().isEmpty()
-        || members.size() != (coded ? 1 : plan.replication())
+        || members.size() != (coded ? 1 : Math.min(file.orElseThrow().replication(), survivors.size()))
         || world.state().read(view -> StripeRules.awaitsRemoval(view.stripes(), handle))) {
       return (coded ? "a member of a stripe" : "a chunk") + " is not at rest: " + chunk;
     }

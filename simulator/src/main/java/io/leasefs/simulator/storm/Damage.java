@@ -33,17 +33,17 @@ final class Damage {
     this.outages = outages;
   }
 
-  boolean flipBit(ChunkNode node) {
+  boolean flipBit(ChunkNode node, List<String> suffixes) {
     List<String> names =
         node.disk().names().stream()
-            .filter(name -> name.endsWith(".data") || name.endsWith(".pack"))
+            .filter(name -> suffixes.stream().anyMatch(name::endsWith))
             .filter(name -> node.disk().length(name) > 0)
             .toList();
     if (names.isEmpty() || !isAllowed()) {
       return false;
     }
     Inventory others = Inventory.without(node, world);
-    if (others.with(node).hasUnknownDamage()) {
+    if (others.with(node).hasUnknownDamage() || !others.holdsOpenChunksOf(node)) {
       return false;
     }
     String name = driver.pick(names);
@@ -54,9 +54,7 @@ final class Damage {
       return false;
     }
     done("FLIP at " + node.id() + " in " + name + " at " + position);
-    world.checks().forces.excuse(node.id());
-    world.checks().acknowledgements.forgets(node.id());
-    world.checks().replicas.forgetsPromises(node.id());
+    excuse(node);
     return true;
   }
 
@@ -83,6 +81,22 @@ final class Damage {
     return true;
   }
 
+  /** Returns whether a fault may now destroy any of this machine's data, and expects it to. */
+  boolean risk(ChunkNode node) {
+    if (!isDispensable(node, Sources.MEMBERS)) {
+      return false;
+    }
+    done("RISK for " + node.id());
+    excuse(node);
+    return true;
+  }
+
+  private void excuse(ChunkNode node) {
+    world.checks().forces.excuse(node.id());
+    world.checks().acknowledgements.forgets(node.id());
+    world.checks().replicas.forgetsPromises(node.id());
+  }
+
   /** Kills a server that will never start again. */
   boolean loseForGood(ChunkNode node) {
     if (!isDispensable(node, Sources.MEMBERS)) {
@@ -103,15 +117,14 @@ final class Damage {
       return false;
     }
     Inventory others = Inventory.without(node, world);
-    return !others.hasUnknownDamage() && others.lostBlock(sources).isEmpty();
+    return !others.hasUnknownDamage() && others.holdsOpenChunksOf(node) && others.lostBlock(sources).isEmpty();
   }
 
   private boolean isAllowed() {
     return driver.loop.now() > noticedNanos
         && (!world.masters().areSeveral() || world.masters().group().isApplied())
-        && world.state().read(StateView::reservedCopies).isEmpty()
-        && Inventory.chunks(world).stream()
-            .allMatch(chunk -> chunk.isSealed() && chunk.pending().isEmpty());
+        && world.checks().cluster.isNewest()
+        && world.state().read(StateView::reservedCopies).isEmpty();
   }
 
   private void done(String what) {

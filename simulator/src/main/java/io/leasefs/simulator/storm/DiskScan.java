@@ -21,7 +21,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads the replicas from a fork of a machine's disks, whether or not its server runs. */
+/** Reads the replicas from a fork of a machine's working disks, whether or not its server runs. */
 final class DiskScan {
   private static final String STATE_FILE = "disk";
 
@@ -43,10 +43,10 @@ final class DiskScan {
   static List<StoredReplica> of(ChunkNode node, LeaseTerms terms) {
     List<StoredReplica> found = new ArrayList<>();
     SimulatedDisk fork = node.disk().fork(0);
-    if (fork.exists(STATE_FILE)) {
+    if (fork.exists(STATE_FILE) && !node.isBroken(ChunkNode.FIRST_DISK)) {
       found.addAll(read(node, fork, terms));
     }
-    if (fork.exists(SecondDisk.path(STATE_FILE))) {
+    if (fork.exists(SecondDisk.path(STATE_FILE)) && !node.isBroken(SecondDisk.PATH)) {
       found.addAll(read(node, new SecondDisk(fork), terms));
     }
     return found;

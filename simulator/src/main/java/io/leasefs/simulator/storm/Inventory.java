@@ -3,6 +3,7 @@ package io.leasefs.simulator.storm;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.simulator.world.ChunkNode;
@@ -57,10 +58,44 @@ final class Inventory {
     return replicas.stream().anyMatch(StoredReplica::hasUnknownDamage);
   }
 
-  /** Names a block of a file that these sources can neither supply nor compute. */
+  /**
+   * Whether each chunk that is open or changing would keep its acknowledged writes without this
+   * server. Every member has them. During a reconfiguration any member may become the seed, so all
+   * others must then be sound.
+   */
+  boolean holdsOpenChunksOf(ChunkNode node) {
+    for (ChunkEntry chunk : chunks(world)) {
+      if (!isOpen(chunk)) {
+        continue;
+      }
+      List<Member> others =
+          chunk.active().members().stream().filter(one -> !one.server().equals(node.id())).toList();
+      long sound = others.stream().filter(member -> isSound(chunk, member)).count();
+      if (sound == 0 || (chunk.pending().isPresent() && sound < others.size())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean isOpen(ChunkEntry chunk) {
+    return !chunk.isSealed() || chunk.pending().isPresent();
+  }
+
+  private boolean isSound(ChunkEntry chunk, Member member) {
+    return !chunk.isReplaced(member)
+        && replicas.stream()
+            .filter(replica -> replica.chunk().equals(chunk.handle()))
+            .filter(replica -> replica.node().id().equals(member.server()))
+            .filter(replica -> replica.report().replica().equals(member.replica()))
+            .filter(replica -> replica.report().accepted() >= chunk.active().version())
+            .anyMatch(StoredReplica::isCertain);
+  }
+
+  /** Names a block of a sealed chunk that these sources can neither supply nor compute. */
   Optional<String> lostBlock(Sources sources) {
     for (ChunkEntry chunk : chunks(world)) {
-      if (chunk.seal().isEmpty()
+      if (isOpen(chunk)
           || world.state().read(view -> view.stripes().liveFile(chunk)).isEmpty()) {
         continue;
       }

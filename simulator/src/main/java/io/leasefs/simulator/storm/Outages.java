@@ -1,17 +1,20 @@
 package io.leasefs.simulator.storm;
 
 import static io.leasefs.simulator.world.Driver.MILLI;
+import static io.leasefs.simulator.world.Driver.SECOND;
 
 import io.leasefs.common.model.ServerId;
+import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.Driver;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
-/** Faults that end after a while and destroy no data. Each returns whether it was possible. */
+/** Stops processes and machines for a while. Each returns whether it was possible. */
 final class Outages {
+  private static final int MAX_DISK_OPERATIONS = 40;
+
   private final Driver driver;
   private final SimulatedWorld world;
   private final Timers timers;
@@ -36,6 +39,15 @@ final class Outages {
     return true;
   }
 
+  boolean dieAtDisk(ChunkNode node) {
+    if (!runs(node)) {
+      return false;
+    }
+    world.disks().dieAtDisk(node, MAX_DISK_OPERATIONS);
+    timers.after(SECOND, () -> restartLater(node));
+    return true;
+  }
+
   boolean cutPower(ChunkNode node) {
     world.power().cut(node);
     restartLater(node);
@@ -51,17 +63,13 @@ final class Outages {
     return true;
   }
 
-  boolean takeDiskOut(ChunkNode node) {
-    if (!runs(node)) {
+  boolean killMaster() {
+    Host host = world.masters().any();
+    if (!world.masters().hosts().stream().allMatch(master -> master.process() != null)) {
       return false;
     }
-    world.disks().timeOut(node, List.of(driver.pick(node.stores())));
-    return true;
-  }
-
-  boolean fillDisk(ChunkNode node) {
-    world.disks().fill(node);
-    timers.undoLater(() -> world.disks().restoreCapacity(node));
+    world.kill(host);
+    timers.after(driver.random.nextLong(2 * SECOND), () -> world.masters().start(host));
     return true;
   }
 
@@ -88,6 +96,8 @@ final class Outages {
     long left = downUntilNanos.getOrDefault(node.id(), 0L) - driver.loop.now();
     if (left > 0) {
       timers.after(left, () -> restart(node));
+    } else if (!node.canStart()) {
+      restartLater(node);
     } else {
       world.chunkServers().restart(node);
     }

@@ -1,6 +1,8 @@
 package io.leasefs.simulator.storm;
 
 import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.chunkserver.replica.ReplicaCore;
+import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.model.ChunkHandle;
@@ -22,11 +24,19 @@ record StoredReplica(ChunkNode node, ReplicaReport report, BitSet intact, boolea
 
   /** Whether it is corrupt, and its server is down or has not noticed. */
   boolean hasUnknownDamage() {
-    return !whole
-        && Optional.ofNullable(node.host().process())
-            .map(process -> process.service(ChunkServer.class))
-            .flatMap(server -> ReplicaProbe.find(server, chunk()))
-            .filter(copy -> copy.core().report().state() == ReplicaState.DAMAGED)
-            .isEmpty();
+    return !whole && inMemory().filter(core -> core.report().state() == ReplicaState.DAMAGED).isEmpty();
+  }
+
+  /** Whether it is intact, and its server runs and knows that it has lost no write. */
+  boolean isCertain() {
+    return whole && inMemory().filter(core -> core.certainty() == Heartbeat.Certainty.CERTAIN).isPresent();
+  }
+
+  private Optional<ReplicaCore> inMemory() {
+    return Optional.ofNullable(node.host().process())
+        .map(process -> process.service(ChunkServer.class))
+        .flatMap(server -> ReplicaProbe.find(server, chunk()))
+        .map(ChunkServer.Copy::core)
+        .filter(core -> core.self().replica().equals(report.replica()));
   }
 }

@@ -14,10 +14,7 @@ final class Storm {
   private final Driver driver;
   private final StormPlan plan;
   private final Timers timers;
-  private final Outages outages;
-  private final Damage damage;
-  private final Commands commands;
-  private final StormFiles files;
+  private final Injector injector;
   private final int maxFaults;
   private final List<String> struck = new ArrayList<>();
   private int timedFaults;
@@ -26,18 +23,12 @@ final class Storm {
       Driver driver,
       StormPlan plan,
       Timers timers,
-      Outages outages,
-      Damage damage,
-      Commands commands,
-      StormFiles files,
+      Injector injector,
       int maxFaults) {
     this.driver = driver;
     this.plan = plan;
     this.timers = timers;
-    this.outages = outages;
-    this.damage = damage;
-    this.commands = commands;
-    this.files = files;
+    this.injector = injector;
     this.maxFaults = maxFaults;
   }
 
@@ -85,29 +76,10 @@ final class Storm {
   }
 
   private void strike(Fault fault, ChunkNode node) {
-    if (struck.size() < maxFaults && inject(fault, node)) {
+    if (struck.size() < maxFaults && injector.inject(fault, node)) {
       driver.loop.note("FAULT " + fault + " " + node.id());
       struck.add(fault.name());
     }
-  }
-
-  /** Returns false if the fault is not possible now. */
-  private boolean inject(Fault fault, ChunkNode node) {
-    return switch (fault) {
-      case KILL -> outages.kill(node);
-      case POWER_CUT -> outages.cutPower(node);
-      case FREEZE -> outages.freeze(node);
-      case DISK_OUT -> outages.takeDiskOut(node);
-      case DISK_FULL -> outages.fillDisk(node);
-      case BIT_FLIP -> damage.flipBit(node);
-      case WIPE -> damage.wipe(node);
-      case STEP_DOWN -> outages.deposeLeader();
-      case DRAIN -> commands.drain(node);
-      case DISK_DRAIN -> commands.drainDisk(node);
-      case POLICY -> commands.togglePolicy();
-      case OVERWRITE -> files.overwriteOne();
-      case DELETE -> files.deleteOne();
-    };
   }
 
   private ChunkNode anyServer() {

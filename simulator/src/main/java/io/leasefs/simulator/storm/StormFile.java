@@ -1,28 +1,29 @@
 package io.leasefs.simulator.storm;
 
-import static java.util.Objects.requireNonNull;
-
-import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.FilePath;
 import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
 
-/** A file of one chunk, and what a reader may find in it. */
+/** A file, and the contents that a reader may find in it. */
 final class StormFile {
   private final FilePath path;
   private final boolean inSnapshot;
-  private ByteBuffer acknowledged;
 
-  /** The content after a write that is under way or has failed. No other write follows that. */
-  private @Nullable ByteBuffer attempted;
+  /** The content after each write. No write follows one that is under way or has failed. */
+  private final List<ByteBuffer> versions;
+
+  /** The oldest version that a reader may find. */
+  private int acknowledged;
 
   StormFile(FilePath path, ByteBuffer content) {
-    this(path, content, false);
+    this(path, List.of(content), /* inSnapshot= */ false);
   }
 
-  private StormFile(FilePath path, ByteBuffer content, boolean inSnapshot) {
+  private StormFile(FilePath path, List<ByteBuffer> versions, boolean inSnapshot) {
     this.path = path;
-    this.acknowledged = content;
+    this.versions = new ArrayList<>(versions);
     this.inSnapshot = inSnapshot;
   }
 
@@ -31,33 +32,40 @@ final class StormFile {
   }
 
   int length() {
-    return acknowledged.remaining();
+    return versions.getLast().remaining();
+  }
+
+  boolean isInSnapshot() {
+    return inSnapshot;
   }
 
   boolean isWritable() {
-    return !inSnapshot && attempted == null;
+    return !inSnapshot && acknowledged == versions.size() - 1;
   }
 
-  /** This file in a snapshot of its directory that is taken now. */
-  StormFile inSnapshot(String name) {
-    FilePath copy = SnapshotApi.path(path.parent(), name).child(path.name());
-    return new StormFile(copy, acknowledged, true);
+  /** Call it when a snapshot is requested, and its result when the snapshot has been taken. */
+  Supplier<StormFile> beginSnapshot(FilePath snapshot) {
+    int oldest = acknowledged;
+    return () ->
+        new StormFile(
+            snapshot.child(path.name()),
+            versions.subList(oldest, versions.size()),
+            /* inSnapshot= */ true);
   }
 
-  /** Records a write, which may or may not take effect until it is {@link #acknowledge}d. */
+  /** Records a write, which may or may not take effect until it is acknowledged. */
   void attempt(int offset, ByteBuffer data) {
-    attempted =
+    versions.add(
         ByteBuffer.allocate(Math.max(length(), offset + data.remaining()))
-            .put(0, acknowledged, 0, length())
-            .put(offset, data, 0, data.remaining());
+            .put(0, versions.getLast(), 0, length())
+            .put(offset, data, 0, data.remaining()));
   }
 
   void acknowledge() {
-    acknowledged = requireNonNull(attempted);
-    attempted = null;
+    acknowledged++;
   }
 
   boolean mayHold(ByteBuffer content) {
-    return content.equals(acknowledged) || content.equals(attempted);
+    return versions.subList(acknowledged, versions.size()).contains(content);
   }
 }

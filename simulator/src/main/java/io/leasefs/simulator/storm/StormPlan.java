@@ -8,6 +8,7 @@ import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.master.term.RepairDelays;
 import io.leasefs.simulator.runtime.Swarm;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -28,6 +29,7 @@ record StormPlan(
     int servers,
     int secondDisks,
     int replication,
+    Durability durability,
     Optional<ErasureScheme> scheme,
     long wireNanos,
     long logNanos,
@@ -48,6 +50,7 @@ record StormPlan(
         servers,
         servers * random.nextInt(3) / 2,
         random.nextInt(3) == 0 ? 2 : 3,
+        random.nextInt(3) == 0 ? Durability.REPLICATED : Durability.SYNCED,
         servers >= 4 && random.nextInt(4) > 0
             ? Optional.of(new ErasureScheme(random.nextInt(2, servers - 1), PARITY))
             : Optional.empty(),
@@ -63,8 +66,8 @@ record StormPlan(
   private static List<Fault> drawFaults(Random random) {
     List<Fault> faults = new ArrayList<>(List.of(Fault.KILL));
     for (Fault fault : Fault.values()) {
-      if (random.nextBoolean()) {
-        faults.add(fault);
+      if (random.nextInt(5) < 2) {
+        faults.addAll(Collections.nCopies(random.nextInt(4) == 0 ? 4 : 1, fault));
       }
     }
     return List.copyOf(faults);
@@ -81,7 +84,7 @@ record StormPlan(
         servers,
         /* clients= */ 3,
         replication,
-        Durability.SYNCED,
+        durability,
         /* ttlNanos= */ SECOND,
         /* clientTtlNanos= */ 2 * SECOND,
         /* loadNanos= */ 0,

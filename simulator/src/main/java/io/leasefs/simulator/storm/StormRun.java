@@ -31,7 +31,8 @@ public final class StormRun {
   private final StormPlan plan;
   private final Driver driver;
   private final SimulatedWorld world;
-  private final StormFiles files;
+  private final Writers writers;
+  private final Commands commands;
   private final Storm storm;
   private final Aftermath aftermath;
 
@@ -42,12 +43,22 @@ public final class StormRun {
     this.plan = StormPlan.draw(random);
     this.driver = new Driver(loop, plan.swarm(), plan.masters(), random);
     this.world = driver.world;
-    this.files = new StormFiles(driver, plan);
+    StormFiles files = new StormFiles(driver);
     Timers timers = new Timers(driver);
     Outages outages = new Outages(driver, timers);
     Damage damage = new Damage(driver, outages);
-    Commands commands = new Commands(driver, plan, timers);
-    this.storm = new Storm(driver, plan, timers, outages, damage, commands, files, maxFaults);
+    this.writers = new Writers(driver, files);
+    this.commands = new Commands(driver, plan, timers, files);
+    Injector injector =
+        new Injector(
+            plan,
+            outages,
+            new DiskOutages(driver, timers),
+            new Partitions(driver, timers),
+            damage,
+            commands,
+            writers);
+    this.storm = new Storm(driver, plan, timers, injector, maxFaults);
     this.aftermath = new Aftermath(driver, plan, damage, commands, files);
     loop.note(plan.toString());
   }
@@ -69,7 +80,7 @@ public final class StormRun {
     StormRun run = new StormRun(seed, loop, maxFaults);
     try {
       run.startCluster();
-      run.files.store();
+      run.storeFiles();
       run.storm.run();
       run.aftermath.run();
     } catch (Driver.RunEnded _) {
@@ -88,6 +99,9 @@ public final class StormRun {
     if (random.nextBoolean()) {
       world.hosts().forEach(host -> host.setRates(Rates.drawModerate(random)));
     }
+    if (plan.faults().contains(Fault.UNREACHABLE)) {
+      world.chunkServers().enableObservations();
+    }
     world.masters().setRepairDelays(plan.repairDelays());
     world.startAll();
     driver.require(
@@ -100,6 +114,25 @@ public final class StormRun {
     driver.pass(400 * MILLI);
   }
 
+  /** The stripes may still be forming when the storm begins. */
+  private void storeFiles() {
+    Random random = driver.random;
+    int coded = plan.scheme().map(scheme -> scheme.data() * random.nextInt(1, 3)).orElse(0);
+    for (int i = 0; i < coded; i++) {
+      writers.create(StormFiles.CODED.child("f" + i), /* staysOpen= */ false);
+    }
+    for (int i = random.nextInt(2, 5); i > 0; i--) {
+      writers.create(StormFiles.PLAIN.child("f" + i), /* staysOpen= */ random.nextInt(6) == 0);
+    }
+    if (random.nextInt(3) == 0) {
+      driver.await("a snapshot", commands.takeSnapshot());
+    }
+    if (coded > 0) {
+      driver.await("setting a policy", commands.setCoding(true));
+      driver.pass(random.nextLong(1_500 * MILLI));
+    }
+  }
+
   private Outcome outcome() {
     Checks checks = world.checks();
     Map<String, Integer> counts = new TreeMap<>();
@@ -109,7 +142,7 @@ public final class StormRun {
         loop.digest(),
         loop.steps(),
         loop.sinceTheBeginning(),
-        files.acknowledged(),
+        writers.acknowledged(),
         /* unknown= */ 0,
         checks.leases.grants(),
         checks.acknowledgements.tenures(),

@@ -14,10 +14,12 @@ final class Timers {
     this.driver = driver;
   }
 
-  /** Ends a fault, either before the master can notice it or after repair has had its chance. */
+  /** Ends a fault before the master can notice it, after repair has begun, or with the storm. */
   void undoLater(Runnable undo) {
     Random random = driver.random;
-    after(random.nextInt(1, random.nextInt(3) == 0 ? 300 : 5_000) * MILLI, undo);
+    if (random.nextInt(12) > 0) {
+      after(random.nextInt(1, random.nextInt(3) == 0 ? 300 : 5_000) * MILLI, undo);
+    }
   }
 
   void after(long nanos, Runnable task) {

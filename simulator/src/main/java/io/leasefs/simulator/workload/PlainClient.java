@@ -64,10 +64,10 @@ public final class PlainClient {
                     writes.apply(open).thenCompose(_ -> open.close()), _ -> open.release()));
   }
 
-  /** Opens an editor, which sends each write at once, applies the change, and closes it. */
-  public CompletableFuture<?> withEditor(
-      FilePath path, Function<AsyncEditor, CompletableFuture<?>> change) {
-    return stack.edit(path, change);
+  /** Opens a file for overwrites, each of which is sent at once. */
+  public CompletableFuture<AsyncEditor> openEditor(FilePath path) {
+    return AsyncEditor.open(
+        stack.edges, stack.router.forSpareClient(), path, 0, ClientStack.TIMEOUT_NANOS);
   }
 
   /** Permanently deletes a file, a directory tree or a snapshot. */

@@ -87,6 +87,10 @@ public final class ChunkNode {
     return List.copyOf(broken.values());
   }
 
+  public boolean isBroken(String path) {
+    return broken.containsKey(path);
+  }
+
   public boolean hasWorkingDisk() {
     return canStart() || (disk.exists(SecondDisk.PATH) && !broken.containsKey(SecondDisk.PATH));
   }

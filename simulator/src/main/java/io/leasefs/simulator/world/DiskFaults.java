@@ -71,11 +71,19 @@ public final class DiskFaults {
     checks.acknowledgements.forgets(node.id);
   }
 
-  /** Makes these operations fail for ever on one data directory, unless it is broken already. */
+  /** Makes these operations fail on one data directory, unless it is broken already. */
   public void breakDisk(ChunkNode node, DiskId disk, Set<SimulatedDisk.Operation> failing) {
     String path = requireNonNull(node.volumes).known().pathOf(disk);
     loop.note("BROKEN " + path + " of " + node.host + " for " + failing);
     node.broken.putIfAbsent(path, new BrokenDisk(disk, failing, loop::now));
+  }
+
+  /** Makes the server's broken data directories work again. */
+  public void mend(ChunkNode node) {
+    if (!node.broken.isEmpty()) {
+      loop.note("MENDED are the disks of " + node.host);
+      node.broken.clear();
+    }
   }
 
   /** Leaves little or no free space on the disk. */
