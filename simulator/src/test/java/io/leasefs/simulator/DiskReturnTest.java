@@ -2,8 +2,14 @@ package io.leasefs.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.common.api.DiskChange;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.world.ChunkNode;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -33,5 +39,63 @@ class DiskReturnTest {
       assertThat(nodes).allMatch(node -> script.server(node).standing().chunks() > 0);
       script.atRest();
     }
+  }
+
+  /** The server confirms the deletion without touching the disk, as if a crash had undone it. */
+  @Test
+  void replicaThatWasDeletedWhileItsDiskWasOutReturnsAndCanBeReadmitted() {
+    try (Script script = new Script(1, 4)) {
+      storePackedChunk(script);
+      Member former = script.chunk().active().members().getFirst();
+      ChunkNode node = script.world.chunkServers().node(former.server());
+      script.world.masters().drain(node, /* undo= */ false);
+      script.until(5 * SECOND, "the replica is moved", () -> !isMember(script, former));
+      script.world.disks().timeOut(node);
+      script.pass(SECOND);
+      script.world.masters().drain(node, /* undo= */ true);
+      for (Member other : script.chunk().active().members().subList(0, 2)) {
+        script.world.kill(script.world.chunkServers().node(other.server()).host());
+      }
+
+      script.until(30 * SECOND, "the replica is readmitted", () -> isMember(script, former));
+      var _ = script.writer(1).appendAndWait(10 * SECOND);
+    }
+  }
+
+  @Test
+  void deletingAnOldReplicaSparesTheMemberOnADiskThatIsOut() {
+    try (Script script = new Script(1, 3)) {
+      storePackedChunk(script);
+      Member old = script.chunk().active().members().getFirst();
+      ChunkNode node = script.world.chunkServers().node(old.server());
+      var added = script.world.disks().change(node, DiskChange.ADD, SecondDisk.PATH);
+      script.until(SECOND, "the disk is added", added::isDone);
+      ChunkStore first = node.stores().getFirst();
+      ChunkStore second = node.stores().getLast();
+      ChunkHandle chunk = script.chunk().handle();
+      script.world.disks().timeOut(node, List.of(first));
+      script.until(3 * SECOND, "the old replica is replaced", () -> !isMember(script, old));
+      script.pass(SECOND);
+      storePackedChunk(script);
+      script.world.disks().timeOut(node, List.of(second));
+
+      script.until(30 * SECOND, "the old replica is deleted", () -> first.packed(chunk) == null);
+      script.pass(SECOND);
+
+      assertThat(second.health().failure()).isPresent();
+      assertThat(second.packed(chunk)).isNotNull();
+    }
+  }
+
+  private static void storePackedChunk(Script script) {
+    Script.Writer writer = script.writer(1);
+    var _ = writer.appendAndWait(5 * SECOND);
+    writer.close();
+    writer.kill();
+    script.pass(5 * SECOND);
+  }
+
+  private static boolean isMember(Script script, Member replica) {
+    return script.chunk().active().members().stream().anyMatch(replica::isSameReplica);
   }
 }

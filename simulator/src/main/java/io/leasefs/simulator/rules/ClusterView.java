@@ -5,9 +5,11 @@ import static java.util.Objects.requireNonNull;
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
+import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
@@ -32,6 +34,7 @@ public final class ClusterView {
   record ServerVersion(ServerId server, long incarnation, Heartbeat.LeaseName lease) {}
 
   final Map<ServerId, ChunkServer> servers = new TreeMap<>();
+  private final Map<ServerId, VolumeSet> volumes = new TreeMap<>();
   final Map<ServerId, Host> hosts = new TreeMap<>();
   final Map<Version, List<Member>> chains = new LinkedHashMap<>();
 
@@ -52,6 +55,21 @@ public final class ClusterView {
   /** Sets the source of the newest replicated state. */
   public void newestLogIs(Supplier<ReplicatedState> newest) {
     log = newest;
+  }
+
+  /** Sets the data directories of a server's new process. */
+  public void volumesAre(ServerId server, VolumeSet all) {
+    volumes.put(server, all);
+  }
+
+  /**
+   * Whether the replica is in a pack of any disk. The packs of a disk that is out of service are
+   * hidden from the server, which reports their chunks as gone, and has them again when it returns.
+   */
+  boolean keepsInPack(ServerId server, ChunkHandle chunk, ReplicaId replica) {
+    return requireNonNull(volumes.get(server)).all().stream()
+        .map(volume -> volume.packed(chunk))
+        .anyMatch(packed -> packed != null && packed.report().replica().equals(replica));
   }
 
   /**

@@ -10,6 +10,7 @@ import io.leasefs.common.api.VersionStart;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.chunk.ChunkEntry;
@@ -192,9 +193,11 @@ public final class ReplicaRules {
     if (running == null || running.copy(chunk).isPresent()) {
       return; // the server has received a new replica since
     }
-    gone.computeIfAbsent(server, s -> new HashSet<>()).add(chunk);
+    if (!cluster.keepsInPack(server, chunk, new ReplicaId(chunk.value()))) {
+      gone.computeIfAbsent(server, s -> new HashSet<>()).add(chunk);
+    }
     ReplicaCore deleted = lastReplicas.getOrDefault(server, Map.of()).get(chunk);
-    if (deleted == null) {
+    if (deleted == null || cluster.keepsInPack(server, chunk, deleted.self().replica())) {
       return;
     }
     // A member that is being replaced on its own server is no longer needed.
