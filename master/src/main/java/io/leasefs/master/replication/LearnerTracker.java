@@ -35,13 +35,11 @@ import java.util.TreeMap;
  * Tells learners (replicas being copied) where to copy from, and promotes them when they finish.
  */
 final class LearnerTracker {
-  /** A copy is given up after this long without progress. */
-  private static final long COPY_TIMEOUT_NANOS = 600_000_000_000L;
-
   /** When each learner was first seen or last made progress. */
   private final Map<ChunkHandle, Map<Learner, Long>> progress = new HashMap<>();
 
   private final Backoff joins = new Backoff();
+  private final long copyTimeoutNanos;
   private final StateReads metadata;
   private final ServerView servers;
   private final ReplicaMap replicas;
@@ -56,6 +54,7 @@ final class LearnerTracker {
   private final CopySources sources = new CopySources(this::site);
 
   LearnerTracker(
+      long copyTimeoutNanos,
       StateReads metadata,
       ServerView servers,
       ReplicaMap replicas,
@@ -67,6 +66,7 @@ final class LearnerTracker {
       ReplicaHealth health,
       MembershipLog membership,
       BlockedWrites blockedWrites) {
+    this.copyTimeoutNanos = copyTimeoutNanos;
     this.metadata = metadata;
     this.servers = servers;
     this.replicas = replicas;
@@ -112,7 +112,7 @@ final class LearnerTracker {
         && !health.shouldBypass(server.id())
         && isSameIncarnation(learner)
         && server.diskUsable(learner.member().disk())
-        && idleNanos(entry, learner, now) < COPY_TIMEOUT_NANOS
+        && idleNanos(entry, learner, now) < copyTimeoutNanos
         && !isUseless(entry, learner)
         && !reconfigurator.driver().needsCopy(entry.handle(), learner.member());
   }

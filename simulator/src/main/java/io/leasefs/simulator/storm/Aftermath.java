@@ -136,7 +136,8 @@ final class Aftermath {
     if (!chunk.isSealed()
         || chunk.pending().isPresent()
         || !chunk.learners().isEmpty()
-        || members.size() != (coded ? 1 : Math.min(file.orElseThrow().replication(), survivors.size()))
+        || members.size()
+            != (coded ? 1 : Math.min(file.orElseThrow().replication(), survivors.size()))
         || world.state().read(view -> StripeRules.awaitsRemoval(view.stripes(), handle))) {
       return (coded ? "a member of a stripe" : "a chunk") + " is not at rest: " + chunk;
     }

@@ -2,6 +2,7 @@ package io.leasefs.simulator.storm;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.Rebalance;
@@ -24,6 +25,7 @@ final class Commands {
   private static final int MAX_REPLICATION = 4;
   private static final int MAX_SNAPSHOTS = 2;
   private static final int MIN_FILES = 2;
+  private static final int PAGE = 100;
 
   private final Driver driver;
   private final SimulatedWorld world;
@@ -116,6 +118,23 @@ final class Commands {
     }
     delete(driver.pick(files.live()).path());
     return true;
+  }
+
+  boolean clearQuarantine() {
+    Futures.ignore(
+        router()
+            .askAdmin("quarantine", 0, admin -> admin.quarantined(Optional.empty(), PAGE))
+            .thenAccept(found -> found.forEach(this::deleteIfUnknown)));
+    return true;
+  }
+
+  private void deleteIfUnknown(AdminApi.QuarantinedCopy copy) {
+    if (copy.reason() == AdminApi.QuarantineReason.UNKNOWN) {
+      Futures.ignore(
+          router()
+              .askAdmin(
+                  "delete", 0, admin -> admin.deleteQuarantined(copy.name(), copy.replica())));
+    }
   }
 
   private void delete(FilePath path) {

@@ -117,7 +117,9 @@ final class Damage {
       return false;
     }
     Inventory others = Inventory.without(node, world);
-    return !others.hasUnknownDamage() && others.holdsOpenChunksOf(node) && others.lostBlock(sources).isEmpty();
+    return !others.hasUnknownDamage()
+        && others.holdsOpenChunksOf(node)
+        && others.lostBlock(sources).isEmpty();
   }
 
   private boolean isAllowed() {

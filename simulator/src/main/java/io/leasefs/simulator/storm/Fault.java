@@ -33,11 +33,15 @@ enum Fault {
   POLICY,
   /** The replication factor of a file changes. */
   REPLICATION,
+  /** A small file is stored with one request, or streamed and closed. */
+  CREATE,
   /** A file gets new bytes by an overwrite or an append, and often stays open. */
   WRITE,
   /** The writers' process dies with its files open. */
   KILL_CLIENT,
   /** A snapshot is taken or deleted. */
   SNAPSHOT,
-  DELETE
+  DELETE,
+  /** An operator deletes the replicas in quarantine whose chunks the log does not know. */
+  CLEAR_QUARANTINE
 }

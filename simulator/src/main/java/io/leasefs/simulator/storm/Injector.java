@@ -54,10 +54,12 @@ final class Injector {
       case REBALANCE -> commands.rebalance();
       case POLICY -> commands.togglePolicy();
       case REPLICATION -> commands.changeReplication();
+      case CREATE -> writers.createInBackground();
       case WRITE -> writers.write();
       case KILL_CLIENT -> writers.restart();
       case SNAPSHOT -> commands.toggleSnapshot();
       case DELETE -> commands.deleteFile();
+      case CLEAR_QUARANTINE -> commands.clearQuarantine();
     };
   }
 

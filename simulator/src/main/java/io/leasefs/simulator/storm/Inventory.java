@@ -95,8 +95,7 @@ final class Inventory {
   /** Names a block of a sealed chunk that these sources can neither supply nor compute. */
   Optional<String> lostBlock(Sources sources) {
     for (ChunkEntry chunk : chunks(world)) {
-      if (isOpen(chunk)
-          || world.state().read(view -> view.stripes().liveFile(chunk)).isEmpty()) {
+      if (isOpen(chunk) || world.state().read(view -> view.stripes().liveFile(chunk)).isEmpty()) {
         continue;
       }
       for (int block = 0; block < blocks(chunk); block++) {

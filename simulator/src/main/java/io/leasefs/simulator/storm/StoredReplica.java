@@ -24,12 +24,14 @@ record StoredReplica(ChunkNode node, ReplicaReport report, BitSet intact, boolea
 
   /** Whether it is corrupt, and its server is down or has not noticed. */
   boolean hasUnknownDamage() {
-    return !whole && inMemory().filter(core -> core.report().state() == ReplicaState.DAMAGED).isEmpty();
+    return !whole
+        && inMemory().filter(core -> core.report().state() == ReplicaState.DAMAGED).isEmpty();
   }
 
   /** Whether it is intact, and its server runs and knows that it has lost no write. */
   boolean isCertain() {
-    return whole && inMemory().filter(core -> core.certainty() == Heartbeat.Certainty.CERTAIN).isPresent();
+    return whole
+        && inMemory().filter(core -> core.certainty() == Heartbeat.Certainty.CERTAIN).isPresent();
   }
 
   private Optional<ReplicaCore> inMemory() {

@@ -19,12 +19,7 @@ final class Storm {
   private final List<String> struck = new ArrayList<>();
   private int timedFaults;
 
-  Storm(
-      Driver driver,
-      StormPlan plan,
-      Timers timers,
-      Injector injector,
-      int maxFaults) {
+  Storm(Driver driver, StormPlan plan, Timers timers, Injector injector, int maxFaults) {
     this.driver = driver;
     this.plan = plan;
     this.timers = timers;

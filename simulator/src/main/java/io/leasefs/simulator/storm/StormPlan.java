@@ -3,6 +3,7 @@ package io.leasefs.simulator.storm;
 import static io.leasefs.simulator.world.Driver.MILLI;
 import static io.leasefs.simulator.world.Driver.SECOND;
 
+import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.master.term.RepairDelays;
@@ -43,8 +44,16 @@ record StormPlan(
 
   private static final int PARITY = 2;
 
+  /** Twice the usual share of the TTL, because idle heartbeats are the main cost of a run. */
+  private static final long HEARTBEAT_NANOS = 200 * MILLI;
+
+  /** A disk stays out of service for this long. */
+  private static final long DISK_RETURN_NANOS = 10 * SECOND;
+
   static StormPlan draw(Random random) {
     int servers = SERVERS.get(random.nextInt(SERVERS.size()));
+    List<Fault> faults = drawFaults(random);
+    boolean disksReturn = faults.contains(Fault.DISK_OUT) && random.nextBoolean();
     return new StormPlan(
         random.nextInt(5) == 0 ? 3 : 1,
         servers,
@@ -56,11 +65,12 @@ record StormPlan(
             : Optional.empty(),
         random.nextBoolean() ? MILLI / 2 : 10 * MILLI,
         random.nextInt(4) == 0 ? 50 * MILLI : 2 * MILLI,
-        new RepairDelays(random.nextInt(3) * SECOND / 2, SECOND),
-        drawFaults(random),
-        random.nextInt(200, 900) * MILLI,
+        new RepairDelays(
+            random.nextInt(3) * SECOND / 2, SECOND, random.nextInt(3) == 0 ? SECOND : 30 * SECOND),
+        faults,
+        random.nextInt(150, 700) * MILLI,
         random.nextInt(3) * 6,
-        random.nextInt(10, 25) * SECOND);
+        random.nextInt(4, 10) * SECOND + (disksReturn ? DISK_RETURN_NANOS : 0));
   }
 
   private static List<Fault> drawFaults(Random random) {
@@ -75,7 +85,9 @@ record StormPlan(
 
   /** The fewest servers on which all files can have their full redundancy. */
   int neededServers() {
-    return Math.max(replication, scheme.map(ErasureScheme::width).orElse(0));
+    // A drain does not end if it would take a file below three replicas.
+    int replicas = faults.contains(Fault.REPLICATION) ? 3 : replication;
+    return Math.max(replicas, scheme.map(ErasureScheme::width).orElse(0));
   }
 
   /** The only use of its faults is to tell the rules that a read may find corruption. */
@@ -98,6 +110,12 @@ record StormPlan(
         /* writesOn= */ true,
         /* clocksInBound= */ true,
         /* powerCuts= */ 0,
-        /* scrubs= */ true);
+        /* scrubs= */ true,
+        /* files= */ 0,
+        /* readsOneIn= */ 0,
+        /* lingers= */ false,
+        /* clocksOpposed= */ false,
+        HEARTBEAT_NANOS,
+        LeaseTerms.ofTtl(SECOND).driftPpm());
   }
 }

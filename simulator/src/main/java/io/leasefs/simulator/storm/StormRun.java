@@ -1,7 +1,6 @@
 package io.leasefs.simulator.storm;
 
 import static io.leasefs.simulator.world.Driver.MILLI;
-import static io.leasefs.simulator.world.Driver.SECOND;
 
 import io.leasefs.common.api.DiskChange;
 import io.leasefs.simulator.Outcome;
@@ -24,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** A run that stores a few files, lets a {@link Storm} pass, and demands a full recovery. */
 public final class StormRun {
   private static final long PLAN = 0x73746f726dL;
-  private static final long START_NANOS = 10 * SECOND;
+  private static final long START_NANOS = 700 * MILLI;
 
   private final long seed;
   private final EventLoop loop;
@@ -104,10 +103,9 @@ public final class StormRun {
     }
     world.masters().setRepairDelays(plan.repairDelays());
     world.startAll();
+    driver.pass(START_NANOS);
     driver.require(
-        Aftermath.NAME,
-        driver.poll(START_NANOS, () -> world.liveServers() == nodes.size()),
-        "the cluster does not start");
+        Aftermath.NAME, world.liveServers() == nodes.size(), "the cluster does not start");
     for (ChunkNode node : nodes.subList(0, plan.secondDisks())) {
       driver.await("adding a disk", world.disks().change(node, DiskChange.ADD, SecondDisk.PATH));
     }
@@ -119,10 +117,11 @@ public final class StormRun {
     Random random = driver.random;
     int coded = plan.scheme().map(scheme -> scheme.data() * random.nextInt(1, 3)).orElse(0);
     for (int i = 0; i < coded; i++) {
-      writers.create(StormFiles.CODED.child("f" + i), /* staysOpen= */ false);
+      driver.await("writing", writers.create(StormFiles.CODED, /* staysOpen= */ false));
     }
     for (int i = random.nextInt(2, 5); i > 0; i--) {
-      writers.create(StormFiles.PLAIN.child("f" + i), /* staysOpen= */ random.nextInt(6) == 0);
+      boolean staysOpen = random.nextInt(6) == 0;
+      driver.await("writing", writers.create(StormFiles.PLAIN, staysOpen));
     }
     if (random.nextInt(3) == 0) {
       driver.await("a snapshot", commands.takeSnapshot());

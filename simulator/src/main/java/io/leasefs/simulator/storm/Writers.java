@@ -21,6 +21,7 @@ final class Writers {
   private static final List<Integer> SIZES = List.of(2_000, 2_000, 2_000, 70_000, 70_000, 270_000);
 
   private static final int WRITE_BYTES = 500;
+  private static final int MAX_FILES = 14;
   private static final byte[] NOISE = new byte[PlainClient.CHUNK_BYTES];
 
   static {
@@ -36,6 +37,7 @@ final class Writers {
 
   private final Map<StormFile, AsyncAppender> appenders = new HashMap<>();
   private PlainClient client;
+  private int created;
   private long acknowledged;
 
   Writers(Driver driver, StormFiles files) {
@@ -51,16 +53,47 @@ final class Writers {
   }
 
   /** Writes a file of one chunk. If it stays open, later writes are record appends. */
-  void create(FilePath path, boolean staysOpen) {
+  CompletableFuture<?> create(FilePath directory, boolean staysOpen) {
+    FilePath path = directory.child("f" + created++);
     ByteBuffer content = newBytes(driver.pick(SIZES));
     StormFile file = new StormFile(path, content);
-    AsyncAppender appender = driver.await("creating " + path, client.create(path));
-    driver.await("writing " + path, appender.appendCut(content.duplicate(), !staysOpen));
-    if (staysOpen) {
-      appenders.put(file, appender);
-    } else {
-      driver.await("closing " + path, appender.close(Optional.empty(), /* endSession= */ false));
+    return client
+        .create(path)
+        .thenCompose(
+            appender ->
+                appender
+                    .appendCut(content.duplicate(), /* endsChunk= */ !staysOpen)
+                    .thenRun(() -> stored(file))
+                    .thenCompose(_ -> staysOpen ? keep(file, appender) : close(appender)));
+  }
+
+  private CompletableFuture<Void> keep(StormFile file, AsyncAppender appender) {
+    appenders.put(file, appender);
+    return CompletableFuture.allOf();
+  }
+
+  private static CompletableFuture<Void> close(AsyncAppender appender) {
+    return appender.close(Optional.empty(), /* endSession= */ false).thenAccept(_ -> {});
+  }
+
+  boolean createInBackground() {
+    if (created >= MAX_FILES) {
+      return false;
     }
+    FilePath directory = driver.pick(files.live()).path().parent();
+    Futures.ignore(random.nextBoolean() ? put(directory) : create(directory, random.nextBoolean()));
+    return true;
+  }
+
+  private CompletableFuture<?> put(FilePath directory) {
+    FilePath path = directory.child("f" + created++);
+    ByteBuffer content = newBytes(SIZES.getFirst());
+    return client
+        .put(path, content.duplicate())
+        .thenRun(() -> stored(new StormFile(path, content)));
+  }
+
+  private void stored(StormFile file) {
     files.add(file);
     acknowledged++;
   }
