@@ -2,6 +2,7 @@ package io.leasefs.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Sets;
 import com.google.common.primitives.Bytes;
@@ -26,6 +27,10 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.replicated.Checkpoint;
 import io.leasefs.master.state.MetadataState;
+import io.leasefs.mirror.Mirror;
+import io.leasefs.mirror.MirrorOptions;
+import io.leasefs.mirror.Site;
+import io.leasefs.mirror.tree.ClientFiles;
 import io.leasefs.s3.AccessKey;
 import io.leasefs.s3.GatewayConfig;
 import io.leasefs.s3.S3Gateway;
@@ -79,11 +84,17 @@ import org.junit.jupiter.params.provider.ValueSource;
  * wrote under a quota, a private bucket, and a maintenance of {@code cs4} that has expired. The
  * first master of each wrote one more checkpoint at the end, which includes {@code /log}. The
  * backup was taken from the single master at its end.
+ *
+ * <p>Those of 35440dbd are at feature level 3. They add two snapshots that share directories, one
+ * of them locked, and a mirror whose standby is one round behind.
  */
 @Tag("slow")
 class UpgradeTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final int S_IFIFO = 0010000;
+
+  /** When the archive of each feature level was written, as the names of its snapshots begin. */
+  private static final Map<Integer, String> WRITTEN_AT = Map.of(2, "20270101T", 3, "20270104T13");
 
   @TempDir Path directory;
   private final Map<String, byte[]> expected = new TreeMap<>();
@@ -177,7 +188,7 @@ class UpgradeTest {
     unpack4a161c83();
     try (MiniCluster cluster = MiniCluster.start(config("masters1", 4));
         LeaseFs files = cluster.connect()) {
-      assertContentsOf4a161c83(cluster, files, "token1");
+      assertLevelTwoContents(cluster, files, 2, "token1");
       assertCodedFilesSurviveTwoFailures(cluster, files);
     }
   }
@@ -191,7 +202,7 @@ class UpgradeTest {
     }
     try (MiniCluster cluster = MiniCluster.start(config("masters3", 4).withMasters(3));
         LeaseFs files = cluster.connect()) {
-      assertContentsOf4a161c83(cluster, files, "token3");
+      assertLevelTwoContents(cluster, files, 2, "token3");
 
       assertThat(LeaseFs.join(files.admin().finalizeUpgrade())).isEqualTo(FeatureLevel.NEWEST);
       assertCodedFilesSurviveTwoFailures(cluster, files);
@@ -207,7 +218,24 @@ class UpgradeTest {
             MiniCluster.start(config("masters1", 4).withOwnFlags(Map.of("master", restore)));
         LeaseFs files = cluster.connect()) {
       raiseGeneration(files);
-      assertContentsOf4a161c83(cluster, files, "token1");
+      assertLevelTwoContents(cluster, files, 2, "token1");
+      assertCodedFilesSurviveTwoFailures(cluster, files);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void levelThreeClusterKeepsSharedAndLockedSnapshotsAndMirrors(int masters) throws Exception {
+    unpackXz("35440dbd");
+    assertThat(expected).hasSize(10);
+    try (MiniCluster cluster =
+            MiniCluster.start(config("masters" + masters, 4).withMasters(masters));
+        LeaseFs files = cluster.connect()) {
+      assertLevelTwoContents(cluster, files, 3, "token" + masters);
+      for (String root : List.of("/checkpoint", "/log")) {
+        assertSharedSnapshots(files, root + "-shared");
+        assertMirrorContinues(cluster, files, root + "-shared", root + "-standby");
+      }
       assertCodedFilesSurviveTwoFailures(cluster, files);
     }
   }
@@ -236,7 +264,8 @@ class UpgradeTest {
     "c0b36ec, masters3/master2, /late",
     "786f821c, masters3/master2, /log",
     "790188f3, masters3/master2, /log-coded/f",
-    "4a161c83, masters3/master2, /log-private"
+    "4a161c83, masters3/master2, /log-private",
+    "35440dbd, masters3/master3, /log-standby"
   })
   void releasedDirectoryGivesABackupWithItsLog(String commit, String master, String logged)
       throws IOException {
@@ -321,13 +350,13 @@ class UpgradeTest {
     assertFile(files, root + "-coded/f", "/coded");
   }
 
-  private void assertContentsOf4a161c83(MiniCluster cluster, LeaseFs files, String tokenFile)
-      throws Exception {
+  private void assertLevelTwoContents(
+      MiniCluster cluster, LeaseFs files, int level, String tokenFile) throws Exception {
     cluster.awaitHealthy(LIMIT);
-    assertThat(LeaseFs.join(files.admin().status()).featureLevel()).contains(new FeatureLevel(2));
+    assertThat(LeaseFs.join(files.admin().status()).featureLevel()).contains(new FeatureLevel(level));
     for (String root : List.of("/checkpoint", "/log")) {
       assertContentsOf790188f3(cluster, files, root);
-      assertSchedule(files, root + "-scheduled");
+      assertSchedule(files, root + "-scheduled", WRITTEN_AT.get(level));
       assertWrittenUnderQuota(files, root + "-quota");
       assertThat(files.stat(root + "-private").mode()).isEqualTo(0700);
     }
@@ -337,6 +366,32 @@ class UpgradeTest {
         .allSatisfy(node -> assertThat(node.maintenanceLeftNanos()).isZero());
   }
 
+  private void assertSharedSnapshots(LeaseFs files, String root) throws IOException {
+    assertTree(files, root + "/.snapshot/two", "/new");
+    files.snapshots().delete(root, "two");
+    assertThatThrownBy(() -> files.snapshots().delete(root, "one"))
+        .isInstanceOf(LeaseFsException.class)
+        .hasMessageContaining("locked");
+    assertTree(files, root + "/.snapshot/one", "/old");
+  }
+
+  private void assertMirrorContinues(
+      MiniCluster cluster, LeaseFs files, String source, String standby) throws IOException {
+    assertTree(files, standby, "/old");
+    assertThatThrownBy(() -> files.mkdir(standby + "/refused"))
+        .isInstanceOf(LeaseFsException.class)
+        .hasMessageContaining("standby");
+    try (LeaseFs from = cluster.connect();
+        LeaseFs to = cluster.connect()) {
+      LeaseFs.join(
+          new Mirror(MirrorOptions.DEFAULT, _ -> {})
+              .runOnce(
+                  new Site(source, ClientFiles.of(from), new FilePath(source)),
+                  new Site(standby, ClientFiles.of(to), new FilePath(standby))));
+    }
+    assertTree(files, standby, "/new");
+  }
+
   private void assertCodedFilesSurviveTwoFailures(MiniCluster cluster, LeaseFs files)
       throws IOException {
     cluster.chunkServers().subList(0, 2).forEach(ServerChild::kill);
@@ -344,13 +399,13 @@ class UpgradeTest {
     assertFile(files, "/log-coded/f", "/coded");
   }
 
-  private void assertSchedule(LeaseFs files, String root) throws IOException {
+  private void assertSchedule(LeaseFs files, String root, String writtenAt) throws IOException {
     long interval = Duration.ofHours(1_000).toMillis();
     assertThat(files.snapshots().schedules(root))
         .extracting(ScheduleStatus::schedule)
         .containsExactly(new SnapshotSchedule(interval, 100 * interval));
     SnapshotStatus oldest = files.snapshots().list(root).getFirst();
-    assertThat(oldest.name()).startsWith("auto-20270101T");
+    assertThat(oldest.name()).startsWith("auto-" + writtenAt);
     assertFile(files, oldest.path().text() + "/part", "/part");
   }
 
