@@ -353,7 +353,8 @@ class UpgradeTest {
   private void assertLevelTwoContents(
       MiniCluster cluster, LeaseFs files, int level, String tokenFile) throws Exception {
     cluster.awaitHealthy(LIMIT);
-    assertThat(LeaseFs.join(files.admin().status()).featureLevel()).contains(new FeatureLevel(level));
+    assertThat(LeaseFs.join(files.admin().status()).featureLevel())
+        .contains(new FeatureLevel(level));
     for (String root : List.of("/checkpoint", "/log")) {
       assertContentsOf790188f3(cluster, files, root);
       assertSchedule(files, root + "-scheduled", WRITTEN_AT.get(level));

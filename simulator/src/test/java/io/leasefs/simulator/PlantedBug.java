@@ -1,27 +1,25 @@
 package io.leasefs.simulator;
 
-import io.leasefs.simulator.liveness.LivenessRun;
+import com.google.common.base.Splitter;
+import io.leasefs.simulator.Trial.Mode;
+import io.leasefs.simulator.Trial.Scenario;
+import io.leasefs.simulator.Trial.Seed;
 import io.leasefs.simulator.workload.Workload;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.net.MalformedURLException;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.function.LongFunction;
-import java.util.regex.Pattern;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
@@ -29,56 +27,39 @@ import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
 
 /**
- * One bug, as a change of production source by exact text: compiled apart, and put before the real
- * classes on a class path of its own. A text that has changed, or is there twice, is an error: so
- * no planted bug rots unseen.
+ * One bug, as a change of production source by exact text. A text that has changed, or is there
+ * twice, is an error: so no planted bug rots unseen.
  *
  * <p>Its file: lines {@code rule:} (section of the protocol), {@code bug:} (what is wrong),
- * optionally {@code workload:} or {@code mode:}, then, once or more, {@code in:} (the class),
- * {@code was:} and {@code is:}, each of these two followed by lines of source.
+ * optionally {@code scenario:}, {@code hint:}, {@code workload:} or {@code mode:}, then, once or
+ * more, {@code in:} (the class), {@code was:} and {@code is:}, each of these two followed by lines
+ * of source.
  *
  * @param name of the file
  * @param rule the section of the protocol that is broken
  * @param bug what is wrong, in a sentence
- * @param workloads those that a seed needs to show it
- * @param mode the kind of run that must find it
+ * @param scenario a test that must fail with it
+ * @param hint a seed of its last mode that once found it; an outdated one costs only that run
+ * @param workloads those that an ordinary seed needs to show it
+ * @param modes the kinds of runs in which it is searched for
  * @param changes to production classes
  */
 record PlantedBug(
     String name,
     String rule,
     String bug,
+    Optional<Scenario> scenario,
+    Optional<Long> hint,
     List<Workload> workloads,
-    Mode mode,
+    List<Mode> modes,
     List<Change> changes) {
-  /** The kinds of runs. */
-  enum Mode {
-    ORDINARY(Simulation.class),
-    LIVENESS(LivenessRun.class),
-    MIRROR(MirrorRun.class);
-
-    private final Class<?> entryPoint;
-
-    Mode(Class<?> entryPoint) {
-      this.entryPoint = entryPoint;
-    }
-  }
-
   /** One change; {@code type} is a class's full name. */
   record Change(String type, String was, String is) {}
 
-  /** Modules whose sources may be changed, each with those that see it. */
-  private static final Map<String, List<String>> SEEN_BY =
-      Map.of(
-          "common", List.of("client", "mirror", "server", "master", "chunkserver", "simulator"),
-          "client", List.of("mirror", "simulator"),
-          "mirror", List.of("simulator"),
-          "server", List.of("master", "chunkserver", "simulator"),
-          "master", List.of("simulator"),
-          "chunkserver", List.of("simulator"),
-          "simulator", List.of());
+  private static final Set<String> HEADINGS =
+      Set.of("rule", "bug", "scenario", "hint", "workload", "mode");
 
-  /** These run only for bugs that name them, so the seeds that find the others stay valid. */
+  /** These run only for bugs that name them, which makes the search for the others cheaper. */
   private static final Set<Workload> ON_REQUEST =
       Set.of(
           Workload.SNAPSHOTS,
@@ -119,7 +100,7 @@ record PlantedBug(
   }
 
   /** The project's folder, above wherever the tests run. */
-  private static Path project() {
+  static Path project() {
     Path folder = Path.of("").toAbsolutePath();
     while (folder != null && !Files.exists(folder.resolve("simulator/src/test/planted"))) {
       folder = folder.getParent();
@@ -149,8 +130,11 @@ record PlantedBug(
           into = is;
         } else if (type.isEmpty()) {
           int colon = line.indexOf(':');
-          if (colon < 0) {
-            throw new IllegalArgumentException(file + ": no 'rule:', 'bug:' or 'in:': " + line);
+          if (colon < 0 || !HEADINGS.contains(line.substring(0, colon))) {
+            throw new IllegalArgumentException(
+                file
+                    + ": expected rule:, bug:, scenario:, hint:, workload:, mode: or in: at "
+                    + line);
           }
           head.put(line.substring(0, colon), line.substring(colon + 1).trim());
         } else {
@@ -166,12 +150,19 @@ record PlantedBug(
         name,
         head.getOrDefault("rule", ""),
         head.getOrDefault("bug", ""),
-        Stream.ofNullable(head.get("workload"))
-            .flatMap(Pattern.compile(" ")::splitAsStream)
-            .map(Workload::valueOf)
-            .toList(),
-        Mode.valueOf(head.getOrDefault("mode", "ordinary").toUpperCase(Locale.ROOT)),
+        Optional.ofNullable(head.get("scenario")).map(Scenario::parse),
+        Optional.ofNullable(head.get("hint")).map(Long::valueOf),
+        constants(Workload.class, head.getOrDefault("workload", "")),
+        constants(Mode.class, head.getOrDefault("mode", "storm ordinary")),
         changes);
+  }
+
+  private static <E extends Enum<E>> List<E> constants(Class<E> type, String words) {
+    return Splitter.on(' ')
+        .omitEmptyStrings()
+        .splitToStream(words.toUpperCase(Locale.ROOT))
+        .map(word -> Enum.valueOf(type, word))
+        .toList();
   }
 
   private static void add(List<Change> changes, String type, StringBuilder was, StringBuilder is) {
@@ -182,8 +173,37 @@ record PlantedBug(
     }
   }
 
-  boolean mayShowIn(long seed) {
-    return Workload.draw(seed).containsAll(workloads);
+  /**
+   * The runs that search for this bug. The modes take turns, and each turn costs about the same.
+   *
+   * @param limit how many seeds each mode may run
+   */
+  List<Trial> seeds(long first, ToIntFunction<Mode> limit) {
+    List<List<Trial>> turns = new ArrayList<>();
+    for (Mode mode : modes) {
+      List<Seed> seeds =
+          LongStream.iterate(first, seed -> seed + 1)
+              .filter(seed -> mode != Mode.ORDINARY || Workload.draw(seed).containsAll(workloads))
+              .limit(limit.applyAsInt(mode))
+              .mapToObj(seed -> seed(mode, seed))
+              .toList();
+      for (int i = 0; i < seeds.size(); i++) {
+        int turn = i / mode.seedsPerTurn;
+        if (turn == turns.size()) {
+          turns.add(new ArrayList<>());
+        }
+        turns.get(turn).add(seeds.get(i));
+      }
+    }
+    return turns.stream().flatMap(List::stream).toList();
+  }
+
+  Optional<Trial> hintedSeed() {
+    return hint.map(seed -> seed(modes.getLast(), seed));
+  }
+
+  private Seed seed(Mode mode, long seed) {
+    return new Seed(mode, seed, mode == Mode.ORDINARY ? omitted() : Set.of());
   }
 
   private Set<String> omitted() {
@@ -193,25 +213,8 @@ record PlantedBug(
         .collect(Collectors.toSet());
   }
 
-  /**
-   * Runs a search with this bug in the loaded classes, which is faster than {@link #plant}. An
-   * empty result proves nothing, because {@link HotSwap} cannot apply every change.
-   */
-  <T> Optional<T> inPlace(Path folder, Function<LongFunction<Optional<String>>, Optional<T>> search)
-      throws Exception {
-    return HotSwap.run(
-        compiled(folder), () -> search.apply(seed -> run(seed).violation().map(Object::toString)));
-  }
-
-  private Outcome run(long seed) {
-    return switch (mode) {
-      case ORDINARY -> Simulation.runWithout(seed, omitted());
-      case LIVENESS -> LivenessRun.run(seed);
-      case MIRROR -> MirrorRun.run(seed);
-    };
-  }
-
-  private Path compiled(Path folder) {
+  /** Compiles the changed classes, unless that has been done, and returns their directory. */
+  Path compiled(Path folder) {
     Path classes = folder.resolve(name);
     if (!Files.exists(classes)) {
       compile(name, changed(), classes);
@@ -219,40 +222,16 @@ record PlantedBug(
     return classes;
   }
 
-  /** What the simulator of a world with this bug says of a seed; empty where it finds nothing. */
-  LongFunction<Optional<String>> plant(Path folder) {
-    Path classes = compiled(folder);
-    try {
-      Class<?> simulation =
-          Class.forName(
-              mode.entryPoint.getName(), true, new Planted(classes, locations(), touched()));
-      return seed -> {
-        try {
-          Object outcome =
-              mode != Mode.ORDINARY
-                  ? simulation.getMethod("run", long.class).invoke(null, seed)
-                  : simulation
-                      .getMethod("runWithout", long.class, Set.class)
-                      .invoke(null, seed, omitted());
-          Optional<?> violation =
-              (Optional<?>) outcome.getClass().getMethod("violation").invoke(outcome);
-          return violation.map(Object::toString);
-        } catch (ReflectiveOperationException e) {
-          throw new IllegalStateException(name + ", seed " + seed, e);
-        }
-      };
-    } catch (ClassNotFoundException e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
   /**
-   * Looks for the texts that it replaces.
+   * Looks for the texts that it replaces, and for its scenario.
    *
-   * @throws IllegalStateException one of them is not there once
+   * @throws IllegalStateException a text is not there once, or the scenario is missing
    */
   void check() {
     changed();
+    if (scenario.isPresent() && !scenario.get().exists()) {
+      throw new IllegalStateException(name + ": there is no test " + scenario.get());
+    }
   }
 
   /** The changed sources, by their path in their module. */
@@ -277,7 +256,7 @@ record PlantedBug(
   }
 
   private static String source(Path relative) {
-    for (String module : SEEN_BY.keySet()) {
+    for (String module : PlantedBugClasses.MODULES) {
       Path file = project().resolve(module).resolve("src/main/java").resolve(relative);
       if (Files.exists(file)) {
         try {
@@ -317,74 +296,6 @@ record PlantedBug(
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    }
-  }
-
-  /** The modules that are changed, or see one that is. */
-  private Set<String> touched() {
-    Set<String> touched = new HashSet<>();
-    for (Change change : changes) {
-      touched.add(moduleOf(change.type()));
-      touched.addAll(SEEN_BY.getOrDefault(moduleOf(change.type()), List.of()));
-    }
-    return touched;
-  }
-
-  /** Empty for a class that is not ours. */
-  private static String moduleOf(String type) {
-    return type.startsWith("io.leasefs.") ? type.split("\\.", 4)[2] : "";
-  }
-
-  /** Where the project's own classes lie. */
-  private static List<URL> locations() {
-    List<URL> locations = new ArrayList<>();
-    for (Class<?> known :
-        List.of(
-            Simulation.class,
-            io.leasefs.simulator.disk.SimulatedDisk.class,
-            io.leasefs.master.Master.class,
-            io.leasefs.chunkserver.ChunkServer.class,
-            io.leasefs.client.LeaseFs.class,
-            io.leasefs.mirror.Mirror.class,
-            io.leasefs.server.events.EventLog.class,
-            io.leasefs.common.lease.LeaseTerms.class)) {
-      locations.add(known.getProtectionDomain().getCodeSource().getLocation());
-    }
-    return locations;
-  }
-
-  /**
-   * Defines the classes of some modules anew, the changed ones first. All others are its parent's,
-   * which are loaded and compiled already: that is most of the time that a search takes.
-   */
-  private static final class Planted extends URLClassLoader {
-    private final Set<String> modules;
-
-    Planted(Path classes, List<URL> locations, Set<String> modules) {
-      super(urls(classes, locations), PlantedBug.class.getClassLoader());
-      this.modules = modules;
-    }
-
-    private static URL[] urls(Path classes, List<URL> locations) {
-      List<URL> urls = new ArrayList<>();
-      try {
-        urls.add(classes.toUri().toURL());
-      } catch (MalformedURLException e) {
-        throw new IllegalStateException(e);
-      }
-      urls.addAll(locations);
-      return urls.toArray(new URL[0]);
-    }
-
-    @Override
-    protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-      if (!modules.contains(moduleOf(name))) {
-        return super.loadClass(name, resolve);
-      }
-      synchronized (getClassLoadingLock(name)) {
-        Class<?> loaded = findLoadedClass(name);
-        return loaded == null ? findClass(name) : loaded;
-      }
     }
   }
 }
