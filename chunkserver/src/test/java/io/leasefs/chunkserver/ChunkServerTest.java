@@ -258,6 +258,25 @@ class ChunkServerTest {
   }
 
   @Test
+  void pauseWithinTheSendOfAHeartbeatDoesNotLengthenTheLease() {
+    List<Long> begun = new ArrayList<>();
+    master.onSend =
+        request -> {
+          if (!request.server().equals(CS1) || !begun.isEmpty()) {
+            return false;
+          }
+          begun.add(time.nanos());
+          time.pause(50);
+          return true;
+        };
+
+    time.pass(1_000);
+
+    assertThat(servers.get(CS1).leaseEndNanos())
+        .isEqualTo(TERMS.holderEnd(begun.getFirst(), TERMS.ttlNanos()));
+  }
+
+  @Test
   void packedReplicaRepeatsItsAnswerAfterARestartAndStaysPacked() throws IOException {
     Frame last = sealAndPack();
     FrameAnswer first = answerTo(last);

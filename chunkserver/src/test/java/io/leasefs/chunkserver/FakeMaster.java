@@ -26,6 +26,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,9 @@ final class FakeMaster implements ClusterApi {
 
   /** Registrations are answered; else it is still starting. */
   boolean registers = true;
+
+  /** Runs within a server's send of a heartbeat, and says whether the heartbeat arrives. */
+  Predicate<Heartbeat.Request> onSend = _ -> true;
 
   private long number;
 
@@ -109,7 +113,9 @@ final class FakeMaster implements ClusterApi {
     return new HeartbeatStream() {
       @Override
       public void send(Heartbeat.Request request) {
-        executor.execute(() -> received(request, responses));
+        if (onSend.test(request)) {
+          executor.execute(() -> received(request, responses));
+        }
       }
 
       @Override

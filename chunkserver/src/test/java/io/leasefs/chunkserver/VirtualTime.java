@@ -49,6 +49,11 @@ final class VirtualTime implements Clock, Executor, Scheduler {
     }
   }
 
+  /** Lets time pass within the running task, as a pause of the process does. */
+  void pause(long millis) {
+    now += millis * 1_000_000;
+  }
+
   /** Lets this much time pass. */
   void pass(long millis) {
     long end = now + millis * 1_000_000;

@@ -19,6 +19,7 @@ import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.PeerMessage.Health;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import java.util.ArrayList;
@@ -246,6 +247,19 @@ class WritePathTest {
     assertThat(a.answer(abort)).contains(new NotApplied());
     long late = chain.append("a", 1, 5, 1, "x");
     assertThat(a.answer(late)).contains(new NotApplied());
+    assertThat(a.core.report().lengthBytes()).isZero();
+  }
+
+  @Test
+  void frameMayNotFollowOneThatWasAborted() {
+    long abort = chain.frame("a", frame(1, 5, 2, 1, 0, MutationKind.ABORT, 1, ""));
+    chain.deliverAll();
+    assertThat(a.answer(abort)).contains(new NotApplied());
+
+    long next = chain.frame("a", frame(1, 5, 3, 1, 1, MutationKind.APPEND, 0, "y"));
+    chain.deliverAll();
+
+    assertThat(a.answer(next)).contains(new OutOfOrder());
     assertThat(a.core.report().lengthBytes()).isZero();
   }
 
@@ -554,6 +568,21 @@ class WritePathTest {
     assertThat(a.answer(cut)).contains(applied(1, 2));
     assertThat(a.answer(over)).contains(applied(0, 3));
     assertThat(a.core.report().lengthBytes()).isEqualTo(2);
+  }
+
+  @Test
+  void appendToAChunkOfFixedLengthSealsItInstead() {
+    TestChain inner = new TestChain("a", "b");
+    Node primary = inner.node("a");
+    LeaseGrant open = TestChain.grant(1, 0, "a", "b");
+    LeaseGrant fixed = new LeaseGrant(open.spec(), 1, open.configuration(), open.peers(), 0, 5);
+    primary.step(new ReplicaEvent.Granted(fixed, _ -> true));
+
+    inner.append("a", 1, 5, 1, "longer than five");
+    inner.deliverAll();
+
+    assertThat(primary.core.report().lengthBytes()).isZero();
+    assertThat(primary.core.report().seal()).isPresent();
   }
 
   @Test

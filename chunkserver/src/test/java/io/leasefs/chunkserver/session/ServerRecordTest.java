@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.server.disk.LocalDisk;
+import io.leasefs.simulator.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,6 +36,19 @@ class ServerRecordTest {
     assertThat(again.term()).isEqualTo(7);
     assertThat(again.clusterId()).isEqualTo("c1");
     assertThat(again.ordinal()).isEqualTo(4711);
+  }
+
+  @Test
+  void storedTermSurvivesAPowerCut() throws IOException {
+    // The seed decides which of the writes that were not forced survive.
+    for (long seed = 1; seed <= 50; seed++) {
+      SimulatedDisk disk = new SimulatedDisk(seed, 1L << 30);
+      ServerRecord.open(disk).storeTerm(7);
+
+      disk.cutPower();
+
+      assertThat(ServerRecord.open(disk).term()).as("seed %d", seed).isEqualTo(7);
+    }
   }
 
   @Test

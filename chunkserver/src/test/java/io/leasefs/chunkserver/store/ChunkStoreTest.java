@@ -1,6 +1,7 @@
 package io.leasefs.chunkserver.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.chunkserver.read.ReadFailure;
@@ -763,6 +764,25 @@ class ChunkStoreTest {
     fixture.disk.killProcess();
     fixture.disk.delete("disk");
     assertThatThrownBy(fixture::open).hasMessageContaining("no file 'disk'");
+  }
+
+  @Test
+  void appendAfterAnUncommittedTruncationLeavesTheCommittedBytes() throws IOException {
+    StoredChunk chunk = create(fixture.open(), 0x51c);
+    ChunkModel model = fill(chunk, 1_000);
+    ByteBuffer committed = ByteBuffer.wrap(model.contentAt(model.committed));
+
+    fixture.submit(
+        chunk,
+        new Append(3, model.add(MutationKind.TRUNCATE, 100, new byte[0]), false),
+        new Append(4, model.add(MutationKind.APPEND, 100, new byte[200]), false));
+    fixture.runAll();
+
+    assertThatCode(
+            () ->
+                assertThat(chunk.read(0, 1_000, Long.MAX_VALUE, ByteBuffer::allocate).payload())
+                    .isEqualTo(committed))
+        .doesNotThrowAnyException();
   }
 
   @Test

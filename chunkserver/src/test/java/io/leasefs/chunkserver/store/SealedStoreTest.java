@@ -199,6 +199,20 @@ class SealedStoreTest {
   }
 
   @Test
+  void packRecordIsForcedBeforeTheReplicasFilesMayGo() throws IOException {
+    StoredChunk chunk = Samples.install(store, chunk(1, 100), 4);
+    List<String> operations = recordOperations();
+
+    await(store.pack(chunk, chunk.image()));
+
+    assertThat(operations)
+        .filteredOn(line -> line.contains("packs/"))
+        .last()
+        .asString()
+        .startsWith("FORCE ");
+  }
+
+  @Test
   void copyThatIsFoundAfterAKillSurvivesAPowerCut() throws IOException {
     WholeChunk whole = chunk(1, 100);
     boolean killed = true;

@@ -41,6 +41,24 @@ class LateMessagesTest {
     assertThat(known()).as("after the second entry").containsExactly(chunk);
   }
 
+  @Test
+  void listOfLeasesFromAnEarlierTermDoesNotEndALeaseThatItLacks() {
+    world.pass(SECOND);
+    for (FakeServer each : world.servers.values()) {
+      each.sendsLate = true;
+      each.sendInFull();
+    }
+    ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
+    world.pass(SECOND);
+    var lease = world.chunk(chunk).lease().orElseThrow();
+
+    world.log.lead();
+    world.servers.values().forEach(each -> each.late.run());
+    world.pass(SECOND);
+
+    assertThat(world.chunk(chunk).lease()).contains(lease);
+  }
+
   /**
    * A full report is long on its way to a master that leads only when it comes. The leader until
    * then was another: it alone was told of the damage (simulator, seed 5292).

@@ -158,6 +158,23 @@ class OverloadTest {
   }
 
   @Test
+  void waitingWriterIsNotSentBackToThePrimaryDuringARecovery() {
+    ChunkHandle chunk = world.create("/slow", 3).last().orElseThrow().handle();
+    world.pass(SECOND);
+    var active = world.chunk(chunk).active();
+    world.servers.values().forEach(server -> server.answersRecover = false);
+    world
+        .server(active.primary().orElseThrow().name())
+        .blame(chunk, active.version(), world.server(active.members().getLast().server().name()));
+
+    var layout = world.get(world.client.chunkLayout(chunk, active.version(), SECOND / 2));
+
+    assertThat(world.chunk(chunk).pending()).isPresent();
+    assertThat(world.chunk(chunk).active()).isEqualTo(active);
+    assertThat(layout.primary()).isEmpty();
+  }
+
+  @Test
   void leasesAreListedInPages() {
     List<ChunkHandle> chunks = new ArrayList<>();
     for (int i = 0; i < 4; i++) {

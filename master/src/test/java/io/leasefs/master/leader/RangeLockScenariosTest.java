@@ -99,6 +99,19 @@ class RangeLockScenariosTest {
   }
 
   @Test
+  void endOfASessionFreesTheRangesOfAnOwnerAfterAnotherHasUnlocked() {
+    SessionId holder = session(5);
+    set(holder, range(EXCLUSIVE, 0, 9));
+    set(holder, new LockRange(1, 1, EXCLUSIVE, 10, 19));
+    set(holder, range(UNLOCKED, 0, 9));
+    assertThat(world.state.locks().ranges().namesOf(holder)).containsExactly("x");
+
+    world.pass(10 * SECOND);
+
+    assertThat(set(session(600), range(EXCLUSIVE, 0, 19))).isEmpty();
+  }
+
+  @Test
   void rangesSurviveALeaderAndACheckpointButNotTheirSession() throws IOException {
     SessionId holder = session(5);
     SessionId waiter = session(600);
