@@ -141,7 +141,7 @@ public final class ReplicationMonitor {
         new BlockedWrites(servers, replicas, reconfigurator, health, replicaFacts, gate);
     learners =
         new LearnerTracker(
-            settings.repairDelays().copyNanos(),
+            context.settings().repairDelays().copyNanos(),
             metadata,
             servers,
             replicas,
