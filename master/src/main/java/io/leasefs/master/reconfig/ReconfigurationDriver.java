@@ -305,7 +305,7 @@ public final class ReconfigurationDriver {
     Settings settings = settings(entry);
     long now = clock.nanos();
     Plan plan = reconfiguration.plan(entry, servers, settings, now);
-    awaited.set(chunk, reconfiguration.awaitedDead());
+    awaited.set(chunk, plan.search().awaitedDead());
     outbox.replace(chunk, Outbox.Slot.RECONFIGURE, plan.commands());
     deadlines.remove(chunk);
     setWaiting(chunk, plan.waiting(), now);
@@ -316,7 +316,7 @@ public final class ReconfigurationDriver {
       // The log rejects every further step towards reopening a deleted file.
       proposals.propose(
           chunk, new AbandonReconfiguration(chunk, reconfiguration.version()), () -> {});
-    } else if (!reconfiguration.hasSeed() && onlyDelaysDrains(entry)) {
+    } else if (plan.search().seed().isEmpty() && onlyDelaysDrains(entry)) {
       proposals.propose(chunk, sealWithoutReplicas(entry), () -> {});
     } else if (plan.proposal().isPresent()) {
       Operation operation = withWallTime(plan.proposal().get());
@@ -502,19 +502,21 @@ public final class ReconfigurationDriver {
     Reconfiguration reconfiguration = moving.get(chunk);
     Waiting on = waiting.get(chunk);
     return reconfiguration != null
-        && (on == null || on.untilNanos() != Long.MAX_VALUE || reconfiguration.expectsPromises());
+        && (on == null
+            || on.untilNanos() != Long.MAX_VALUE
+            || reconfiguration.search().expectsPromises());
   }
 
   /** Whether the reconfiguration has a recovery source, but too few replicas can join it. */
   public boolean lacksReplicas(ChunkEntry entry) {
-    return moving(entry.handle()).filter(Reconfiguration::lacksReplicas).isPresent();
+    return moving(entry.handle()).filter(one -> one.search().lacksReplicas()).isPresent();
   }
 
   /** Whether an open chunk has waited in vain for a replica with all its committed data. */
   public boolean lacksSource(ChunkEntry entry) {
     return unavailable.contains(entry.handle())
         && !entry.isSealed()
-        && moving(entry.handle()).filter(reconfiguration -> !reconfiguration.hasSeed()).isPresent();
+        && moving(entry.handle()).filter(one -> one.search().seed().isEmpty()).isPresent();
   }
 
   /** The cause and the remedy, if the chunk waits for a dead server after a power cut. */
@@ -551,7 +553,7 @@ public final class ReconfigurationDriver {
             && entry.pending().isPresent()
             && entry.pending().get().version() == reconfiguration.version()
             && entry.pending().get().seed().isEmpty()
-        ? reconfiguration.loneSeed().flatMap(entry.active()::memberAt)
+        ? reconfiguration.search().loneSeed().flatMap(entry.active()::memberAt)
         : Optional.empty();
   }
 

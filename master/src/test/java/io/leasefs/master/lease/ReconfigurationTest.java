@@ -89,12 +89,12 @@ class ReconfigurationTest {
   void uncertainMembersWaitForADeadOneUntilItIsGivenUp() {
     ChunkEntry chunk = afterPowerCut(Durability.REPLICATED, ChunkContent.OPEN);
     assertThat(plan(chunk, 100 * Reconfiguration.DEAD_MEMBER_NANOS).proposal()).isEmpty();
-    assertThat(reconfiguration.awaitedDead()).containsExactly(id("p"));
+    assertThat(reconfiguration.search().awaitedDead()).containsExactly(id("p"));
 
     reconfiguration.giveUp(id("p")::equals);
 
     assertThat(recover(plan(chunk, 0)).seed().server()).isEqualTo(id("y"));
-    assertThat(reconfiguration.awaitedDead()).isEmpty();
+    assertThat(reconfiguration.search().awaitedDead()).isEmpty();
   }
 
   @Test
@@ -133,7 +133,7 @@ class ReconfigurationTest {
     reconfiguration.targetFailed(id("y"), X, MemberFailure.NEEDS_COPY);
 
     assertThat(plan(chunk, 0).proposal()).isEmpty();
-    assertThat(reconfiguration.loneSeed()).contains(id("y"));
+    assertThat(reconfiguration.search().loneSeed()).contains(id("y"));
     assertThat(reconfiguration.isLost(X, servers)).isTrue();
   }
 
@@ -763,7 +763,7 @@ class ReconfigurationTest {
     assertThat(List.of(P, X, Y))
         .filteredOn(member -> reconfiguration.canRefill(member, servers))
         .containsExactly(P);
-    assertThat(reconfiguration.loneSeed()).isEmpty();
+    assertThat(reconfiguration.search().loneSeed()).isEmpty();
   }
 
   @Test
@@ -814,14 +814,14 @@ class ReconfigurationTest {
     ChunkEntry next = begun(ReconfigurationReason.MEMBER_FAILED);
     assertThat(plan(next, 60_000_000_000L).proposal()).isEmpty();
     assertThat(reconfiguration.needsCopy(X)).isTrue();
-    assertThat(reconfiguration.loneSeed()).contains(id("p"));
+    assertThat(reconfiguration.search().loneSeed()).contains(id("p"));
 
     servers.suspects.clear();
     sealed("y", 4, 10);
     RecoverReconfiguration recover = recover(plan(next, 60_000_000_000L));
     assertThat(recover.seed().server()).isEqualTo(id("p"));
     assertThat(recover.targets()).extracting(Participant::member).containsExactly(Y);
-    assertThat(reconfiguration.loneSeed()).isEmpty();
+    assertThat(reconfiguration.search().loneSeed()).isEmpty();
   }
 
   @Test
