@@ -124,7 +124,7 @@ final class Recovery implements RestoreWorkload.Driver {
       Set<FilePath> silent = new TreeSet<>();
       clients.values().forEach(client -> silent.addAll(client.shared()));
       clients.values().forEach(client -> silent.removeAll(client.writtenSince(healed)));
-      if (!silent.isEmpty() && silent.stream().noneMatch(this::hasHealthyReplica)) {
+      if (!silent.isEmpty() && silent.stream().allMatch(this::hasLostLastChunk)) {
         // Only an operator can recover the chunk, so liveness is not required (protocol section 4).
         loop.note("NO GOOD COPY of the last chunk of " + silent);
         unrecoverable = true;
@@ -158,14 +158,19 @@ final class Recovery implements RestoreWorkload.Driver {
     return holds;
   }
 
-  /** Returns whether the file's last chunk has a member that is neither corrupt nor uncertain. */
-  private boolean hasHealthyReplica(FilePath path) {
+  private boolean hasLostLastChunk(FilePath path) {
     return world
         .state()
         .read(view -> view.file(view.lookUp(path)))
         .flatMap(file -> world.state().read(view -> view.chunk(file.chunks().getLast())))
-        .map(world.checks().convergence::hasGoodMember)
-        .orElse(true);
+        .filter(this::isLostToFaults)
+        .isPresent();
+  }
+
+  /** Returns whether all members are corrupt or uncertain, through no doing of the cluster. */
+  private boolean isLostToFaults(ChunkEntry entry) {
+    return world.checks().damage.hasHitAllMembers(entry.handle())
+        && !world.checks().convergence.hasGoodMember(entry);
   }
 
   /**
@@ -178,7 +183,7 @@ final class Recovery implements RestoreWorkload.Driver {
     List<ChunkEntry> entries =
         world.state().read(view -> view.chunksAfter(new ChunkHandle(0), 10_000));
     for (ChunkEntry entry : entries) {
-      if (!world.checks().convergence.hasGoodMember(entry)) {
+      if (isLostToFaults(entry)) {
         loop.note("NO GOOD COPY of chunk " + entry.handle());
         unrecoverable = true;
         return true;

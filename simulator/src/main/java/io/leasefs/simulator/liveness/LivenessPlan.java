@@ -7,7 +7,6 @@ import io.leasefs.master.term.ControlSettings;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.world.Driver;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -35,8 +34,6 @@ record LivenessPlan(
           "aabbcc", "aaabbbc");
   private static final Set<Step> AT_MOST_ONCE =
       Set.of(Step.LOST_MASTER, Step.WRONG_CLOCK, Step.FREQUENT_ELECTIONS, Step.STORAGE_PAUSE);
-  private static final Set<Step> CORRUPTING =
-      Set.of(Step.LOST_DISK, Step.UNREADABLE_DISK, Step.POWER_CUT, Step.STORAGE_PAUSE);
   private static final long SNAPSHOT_INTERVAL_MILLIS = 20_000;
 
   static LivenessPlan draw(Random random) {
@@ -66,7 +63,7 @@ record LivenessPlan(
     return racks.endsWith("bbc");
   }
 
-  /** Default settings. The only use of its faults is to tell the rules what a read may find. */
+  /** Default settings. */
   Swarm swarm() {
     return new Swarm(
         racks.length(),
@@ -76,7 +73,7 @@ record LivenessPlan(
         /* ttlNanos= */ 10 * Driver.SECOND,
         ControlSettings.CLIENT_TTL_NANOS,
         /* loadNanos= */ 0,
-        Collections.disjoint(steps, CORRUPTING) ? Set.of() : Set.of(Swarm.Fault.POWER_OUT),
+        /* faults= */ Set.of(),
         /* everyNanos= */ 0,
         /* loss= */ 0,
         /* doubling= */ 0,

@@ -19,13 +19,14 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 
 /** Checks every acknowledgement against the state of the replicas that must hold the mutation. */
 public final class AcknowledgementRules {
   private final EventLoop loop;
   private final ClusterView cluster;
+  private final DiskDamage damage;
   private final ReadRules reads;
   private final RefusalRules refusals;
   private final int minReplicas;
@@ -36,9 +37,6 @@ public final class AcknowledgementRules {
 
   /** The replica's last serial at each request that it made before promising a higher version. */
   private final Map<PermitRequest, Long> permitRequests = new HashMap<>();
-
-  /** Servers that may have lost acknowledged data, which their files' durability policy allows. */
-  private final Set<ServerId> mayHaveLostData = new TreeSet<>();
 
   /** Every frame that has reached a chunkserver, with the number of bytes that it writes. */
   private final Map<FrameId, Integer> arrived = new HashMap<>();
@@ -60,11 +58,13 @@ public final class AcknowledgementRules {
   AcknowledgementRules(
       EventLoop loop,
       ClusterView cluster,
+      DiskDamage damage,
       ReadRules reads,
       RefusalRules refusals,
       int minReplicas) {
     this.loop = loop;
     this.cluster = cluster;
+    this.damage = damage;
     this.reads = reads;
     this.refusals = refusals;
     this.minReplicas = minReplicas;
@@ -72,8 +72,16 @@ public final class AcknowledgementRules {
 
   /** Allows the server to have lost the data that it has acknowledged so far. */
   public void forgets(ServerId id) {
-    mayHaveLostData.add(id);
-    if (acknowledged.keySet().removeIf(name -> name.server().equals(id))) {
+    forgets(id, Optional.empty());
+  }
+
+  /** Allows that for one chunk, or else for all. */
+  void forgets(ServerId id, Optional<ChunkHandle> chunk) {
+    damage.lostData(id, chunk);
+    if (acknowledged
+        .keySet()
+        .removeIf(
+            name -> name.server().equals(id) && chunk.map(name.chunk()::equals).orElse(true))) {
       loop.exempted(Exemption.I6_FORGOTTEN);
     }
   }
@@ -119,7 +127,7 @@ public final class AcknowledgementRules {
       late.add(asked);
     }
     if (frame.kind() == MutationKind.TRUNCATE) {
-      reads.cut(frame.chunk());
+      reads.cut(frame.chunk(), frame.offset());
     }
   }
 
@@ -229,7 +237,8 @@ public final class AcknowledgementRules {
       if (report != null
           && loop.evaluates("I6", report.accepted() == at)
           && report.lastSerial() < applied.serial()
-          && !loop.exempts(Exemption.I6_LOST_DATA, mayHaveLostData.contains(member.server()))
+          && !loop.exempts(
+              Exemption.I6_LOST_DATA, damage.mayHaveLostData(member.server(), answer.chunk()))
           && !loop.exempts(
               Exemption.I6_DAMAGED, report.state() == Heartbeat.ReplicaState.DAMAGED)) {
         loop.violated(

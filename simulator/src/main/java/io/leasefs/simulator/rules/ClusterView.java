@@ -8,12 +8,14 @@ import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.Host;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +39,11 @@ public final class ClusterView {
   final Map<ServerId, ChunkServer> servers = new TreeMap<>();
   private final Map<ServerId, VolumeSet> volumes = new TreeMap<>();
   final Map<ServerId, Host> hosts = new TreeMap<>();
+  final Map<ServerId, SimulatedDisk> disks = new HashMap<>();
+
+  /** The data directories of each running server. */
+  final Map<ServerId, VolumeSet> volumes = new HashMap<>();
+
   final Map<Version, List<Member>> chains = new LinkedHashMap<>();
 
   /** The replicas that a master has told their server to delete. */
@@ -97,6 +105,27 @@ public final class ClusterView {
 
   ReplicatedState newestLog() {
     return requireNonNull(log).get();
+  }
+
+  void inspect(Consumer<StateView> check) {
+    var _ =
+        newestLog()
+            .read(
+                view -> {
+                  check.accept(view);
+                  return true;
+                });
+  }
+
+  long newestOrdinal() {
+    mostApplied = Math.max(mostApplied, newestLog().read(StateView::lastApplied));
+    return mostApplied;
+  }
+
+  /** Whether a running server has taken this disk out of service. */
+  boolean hasFailed(ServerId server, DiskId disk) {
+    return requireNonNull(volumes.get(server)).working().stream()
+        .noneMatch(store -> store.diskId().equals(disk));
   }
 
   /** Returns false while a restarted master has not yet replayed everything it had applied. */

@@ -28,13 +28,10 @@ import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.runtime.Swarm;
-import io.leasefs.simulator.runtime.Swarm.Fault;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,10 +55,6 @@ import org.jspecify.annotations.Nullable;
  * it.
  */
 public final class CrashCheck {
-  /** Faults that corrupt or lose stored data. */
-  private static final Set<Fault> CORRUPTING_FAULTS =
-      EnumSet.of(Fault.BIT_FLIP, Fault.LOST_WRITE, Fault.JOURNAL_ROT);
-
   /** One in this many crash checks without data loss adds a {@link SecondCrash}. */
   private static final int SECOND_START_ONE_IN = 32;
 
@@ -69,8 +62,6 @@ public final class CrashCheck {
   private final Checks checks;
   private final LeaseTerms terms;
   private final Random random;
-  private final boolean disksReliable;
-  private final boolean forcesFail;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
   /**
@@ -81,8 +72,6 @@ public final class CrashCheck {
     this.checks = checks;
     this.terms = swarm.terms();
     this.random = random;
-    this.disksReliable = swarm.faults().stream().noneMatch(CORRUPTING_FAULTS::contains);
-    this.forcesFail = swarm.faults().contains(Fault.FSYNC_ERROR);
   }
 
   /**
@@ -93,7 +82,7 @@ public final class CrashCheck {
    */
   public void of(
       ServerId id, ChunkServer server, Host host, SimulatedDisk disk, boolean second, String boot) {
-    if (loop.exempts(Exemption.I6_NO_CRASH_CHECK, !disksReliable) || disk.isDead()) {
+    if (disk.isDead()) {
       return;
     }
     boolean compacts = random.nextInt(3) == 0;
@@ -124,7 +113,7 @@ public final class CrashCheck {
     boolean lost = false;
     for (ChunkServer.Copy copy : ReplicaProbe.all(server)) {
       ReplicaReport report = copy.core().report();
-      if (!report.disk().equals(store.diskId())) {
+      if (!report.disk().equals(store.diskId()) || isExempt(id, report.spec().handle())) {
         continue;
       }
       boolean works =
@@ -140,13 +129,13 @@ public final class CrashCheck {
       }
     }
     Random more = new SplitMixRandom(seed);
-    if (!loop.exempts(Exemption.I6_NO_SECOND_CRASH, forcesFail)
+    if (!loop.exempts(Exemption.I6_NO_SECOND_CRASH, checks.damage.hasFailedForce(id))
         && more.nextInt(lost ? 2 : SECOND_START_ONE_IN) == 0) {
       if (more.nextInt(4) == 0) {
         compact(store);
       }
       String sameBoot = lastBoot;
-      new SecondCrash(loop, more)
+      new SecondCrash(loop, more, chunk -> isExempt(id, chunk))
           .of(
               host,
               fork,
@@ -154,6 +143,10 @@ public final class CrashCheck {
               store,
               () -> open(id, host, data, sameBoot));
     }
+  }
+
+  private boolean isExempt(ServerId id, ChunkHandle chunk) {
+    return loop.exempts(Exemption.I6_NO_CRASH_CHECK, checks.damage.isCorrupted(id, chunk));
   }
 
   /**
@@ -179,6 +172,9 @@ public final class CrashCheck {
     for (StoredChunk before : found.chunks()) {
       if (before.image().certainty() == Certainty.DAMAGED) {
         continue; // an fsync failure does not predict the state after the disk has lost its cache
+      }
+      if (isExempt(id, before.handle())) {
+        continue;
       }
       StoredChunk after = withJournal(store, before.handle());
       if (after == null
@@ -335,7 +331,7 @@ public final class CrashCheck {
               + acknowledged);
     }
     if (live.stored().committedSerial() <= last) {
-      sameContent(what, live.stored(), recovered);
+      sameContent(what, name.server(), live.stored(), recovered);
     }
     Snapshot before = live.core().snapshot();
     if (before.serial() <= last) {
@@ -378,7 +374,7 @@ public final class CrashCheck {
         : after;
   }
 
-  private void sameContent(String what, ReplicaContent live, StoredChunk recovered) {
+  private void sameContent(String what, ServerId id, ReplicaContent live, StoredChunk recovered) {
     long serial = live.committedSerial();
     if (recovered.committedSerial() < serial) {
       recovered
@@ -403,7 +399,9 @@ public final class CrashCheck {
       if (!bad.isEmpty()
           && !loop.exempts(
               Exemption.I6_BUSY_QUEUE,
-              forcesFail && live instanceof StoredChunk open && !open.queue().isQuiet(0))) {
+              checks.damage.hasFailedForce(id)
+                  && live instanceof StoredChunk open
+                  && !open.queue().isQuiet(0))) {
         loop.violated("I6", what + " with damaged blocks " + bad);
       }
     } catch (IOException e) {

@@ -8,7 +8,6 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,26 +22,18 @@ public final class ForceRules {
   private record Start(ServerId server, ChunkHandle chunk, long version) {}
 
   private final EventLoop loop;
-  private final Map<ServerId, SimulatedDisk> disks = new HashMap<>();
-  private final Set<ServerId> faulty = new HashSet<>();
+  private final Map<ServerId, SimulatedDisk> disks;
+  private final DiskDamage damage;
   private final Set<ServerId> timedOut = new HashSet<>();
   private final Set<Start> reported = new HashSet<>();
 
   /** Journals of chunks with a WRITE or TRUNCATE, the only ones that {@link #forces} must read. */
   private final Set<String> overwritten = new HashSet<>();
 
-  ForceRules(EventLoop loop) {
+  ForceRules(EventLoop loop, ClusterView cluster, DiskDamage damage) {
     this.loop = loop;
-  }
-
-  /** Enables the checks for a server. */
-  public void watch(ServerId server, SimulatedDisk disk) {
-    disks.put(server, disk);
-  }
-
-  /** Exempts a server whose disk may have lost or corrupted writes, which no restart undoes. */
-  public void excuse(ServerId server) {
-    faulty.add(server);
+    this.disks = cluster.disks;
+    this.damage = damage;
   }
 
   /** Exempts a server whose disk has timed out, until that server starts again. */
@@ -54,9 +45,9 @@ public final class ForceRules {
     timedOut.remove(server);
   }
 
-  private boolean isExempt(ServerId server) {
+  private boolean isExempt(ServerId server, ChunkHandle chunk) {
     return loop.exempts(Exemption.I6_TIMED_OUT_DISK, timedOut.contains(server))
-        || loop.exempts(Exemption.I6_FAULTY_DISK, faulty.contains(server));
+        || loop.exempts(Exemption.I6_FAULTY_DISK, damage.isFaulty(server, chunk));
   }
 
   /** Called when a replica sends a message to a peer. */
@@ -89,7 +80,7 @@ public final class ForceRules {
           && entry.isMutation()
           && entry.version() == start.version()
           && entry.serial() == start.firstSerial()
-          && !isExempt(server)) {
+          && !isExempt(server, start.chunk())) {
         loop.violated("I6", server + " tells " + start + ", and has not forced its record");
       }
     }
@@ -110,7 +101,7 @@ public final class ForceRules {
       return;
     }
     long needed = appliedInPlace(JournalParser.read(disk, name));
-    if (forced < needed && !isExempt(server)) {
+    if (forced < needed && !isExempt(server, DiskDamage.chunkOf(name).orElseThrow())) {
       loop.violated(
           "I6",
           name

@@ -1,46 +1,22 @@
 package io.leasefs.simulator.rules;
 
-import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.Member;
-import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.state.session.ServerEntry;
-import io.leasefs.simulator.runtime.EventLoop;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * I31: a readmitted replica is current, and nothing in a settled cluster depends on one rack if it
- * need not.
- */
+/** I31: nothing in a settled cluster depends on one rack if it need not. */
 public final class PlacementRules {
   public static final String NAME = "I31";
 
-  private final EventLoop loop;
   private final ClusterView cluster;
 
-  PlacementRules(EventLoop loop, ClusterView cluster) {
-    this.loop = loop;
+  PlacementRules(ClusterView cluster) {
     this.cluster = cluster;
-  }
-
-  /** A fault may have damaged the replica since it was reported. */
-  void readmitted(Operation.ReadmitReplica operation, ChunkEntry entry) {
-    Member member = operation.replica().member();
-    ReplicaName name = new ReplicaName(member.server(), entry.handle(), member.replica());
-    loop.note("READMITTED " + name);
-    loop.evaluated(NAME);
-    cluster.released.remove(name);
-    Heartbeat.ReplicaReport report = cluster.report(member, entry.handle());
-    if (report != null
-        && report.state() != Heartbeat.ReplicaState.DAMAGED
-        && report.accepted() < entry.active().version()) {
-      loop.violated(NAME, "readmitted " + report + " to " + entry);
-    }
   }
 
   /** Describes a chunk or stripe that could be placed better, if all servers are in service. */

@@ -68,8 +68,8 @@ public final class ReadRules {
     /** By the current version of the replica that answered. */
     private final TreeMap<Long, Extent> byVersion = new TreeMap<>();
 
-    /** Whether a client has truncated the chunk, so that its length is no lower bound. */
-    private boolean cut;
+    /** The least length to which a client has truncated the chunk. */
+    private long cut = Long.MAX_VALUE;
   }
 
   /** One replica's queries for the committed length. */
@@ -92,7 +92,7 @@ public final class ReadRules {
 
   private final EventLoop loop;
   private final boolean clocksInBound;
-  private final boolean mayCorrupt;
+  private final DiskDamage damage;
   private final Map<ChunkHandle, Acknowledged> acknowledged = new HashMap<>();
   private final Map<ReplicaVersion, Queries> queriesByReplica = new HashMap<>();
 
@@ -104,9 +104,9 @@ public final class ReadRules {
    */
   private final Map<Version, Long> heldUntil = new HashMap<>();
 
-  ReadRules(EventLoop loop, boolean clocksInBound, boolean mayCorrupt) {
+  ReadRules(EventLoop loop, boolean clocksInBound, DiskDamage damage) {
     this.loop = loop;
-    this.mayCorrupt = mayCorrupt;
+    this.damage = damage;
     this.clocksInBound = clocksInBound;
   }
 
@@ -118,8 +118,9 @@ public final class ReadRules {
   }
 
   /** Records that a client has truncated the chunk or is about to. */
-  void cut(ChunkHandle chunk) {
-    of(chunk).cut = true;
+  void cut(ChunkHandle chunk, long length) {
+    Acknowledged of = of(chunk);
+    of.cut = Math.min(of.cut, length);
   }
 
   /**
@@ -242,6 +243,7 @@ public final class ReadRules {
 
   /** Checks a failed read of any chunk. A client reports CORRUPT to its user as lost data. */
   void refused(ReadArrival read, Throwable failure) {
+    boolean mayCorrupt = damage.mayFailReads(read.at(), read.request().chunk());
     if (!mayCorrupt) {
       loop.evaluated("I26");
     }
@@ -251,9 +253,9 @@ public final class ReadRules {
     }
   }
 
-  private boolean isCut(ChunkHandle chunk) {
+  private boolean isCut(ChunkHandle chunk, ReadEnd end) {
     Acknowledged of = acknowledged.get(chunk);
-    return of != null && of.cut;
+    return of != null && end.committedLength() >= of.cut;
   }
 
   private void fresh(ReadArrival read, ReadEnd end) {
@@ -261,7 +263,7 @@ public final class ReadRules {
     Extent required = read.required();
     if (end.version() < required.version()
         || (end.committedLength() < required.length()
-            && !loop.exempts(Exemption.I8_TRUNCATED, isCut(read.request().chunk())))) {
+            && !loop.exempts(Exemption.I8_TRUNCATED, isCut(read.request().chunk(), end)))) {
       loop.violated("I8", read + " has been shown " + end);
     }
   }
@@ -296,7 +298,7 @@ public final class ReadRules {
       if (extent == null) {
         loop.violated("I8", read + " is served by what was asked before it came");
       } else if (end.committedLength() < extent.getValue()
-          && !loop.exempts(Exemption.I8_TRUNCATED, isCut(request.chunk()))) {
+          && !loop.exempts(Exemption.I8_TRUNCATED, isCut(request.chunk(), end))) {
         loop.violated("I8", read + " is told " + end + ", and its primary " + extent.getValue());
       }
     }

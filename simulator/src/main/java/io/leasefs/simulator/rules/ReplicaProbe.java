@@ -3,6 +3,7 @@ package io.leasefs.simulator.rules;
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.pack.PackEntry;
 import io.leasefs.chunkserver.pack.PackStore;
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
@@ -56,11 +57,15 @@ public final class ReplicaProbe {
 
   /** The blocks that the replica's disk returns intact. */
   static BitSet intactBlocks(ChunkServer.Copy copy) {
+    return intactBlocks(copy.stored());
+  }
+
+  static BitSet intactBlocks(ReplicaContent content) {
     BitSet intact = new BitSet();
-    intact.set(0, (int) Math.ceilDiv(copy.stored().committedLength(), Frame.PIECE));
+    intact.set(0, (int) Math.ceilDiv(content.committedLength(), Frame.PIECE));
     try {
       ScopedValue.where(LOOKING, true)
-          .call(() -> copy.stored().badBlocks(0, Long.MAX_VALUE))
+          .call(() -> content.badBlocks(0, Long.MAX_VALUE))
           .forEach(block -> intact.clear(block.intValue()));
     } catch (IOException e) {
       intact.clear();

@@ -11,6 +11,7 @@ import io.leasefs.simulator.runtime.Host;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -26,8 +27,13 @@ final class SecondCrash {
 
   private final EventLoop loop;
   private final Random random;
+  private final Predicate<ChunkHandle> exempt;
 
-  SecondCrash(EventLoop loop, Random random) {
+  /**
+   * @param exempt the chunks whose replicas a fault has corrupted before
+   */
+  SecondCrash(EventLoop loop, Random random, Predicate<ChunkHandle> exempt) {
+    this.exempt = exempt;
     this.loop = loop;
     this.random = random;
   }
@@ -40,7 +46,11 @@ final class SecondCrash {
       ChunkStore first,
       Restart restart) {
     List<ChunkHandle> intact =
-        first.chunks().stream().filter(SecondCrash::isIntact).map(StoredChunk::handle).toList();
+        first.chunks().stream()
+            .filter(SecondCrash::isIntact)
+            .map(StoredChunk::handle)
+            .filter(exempt.negate())
+            .toList();
     if (intact.isEmpty()) {
       return;
     }

@@ -154,17 +154,6 @@ public record Swarm(
       EnumSet.of(
           Fault.FSYNC_ERROR, Fault.LOST_WRITE, Fault.WIPE, Fault.ROLL_BACK, Fault.JOURNAL_ROT);
 
-  /** Faults after which a replica may be corrupt. */
-  private static final Set<Fault> CORRUPTING =
-      EnumSet.of(
-          Fault.POWER_CUT,
-          Fault.POWER_OUT,
-          Fault.FSYNC_ERROR,
-          Fault.BIT_FLIP,
-          Fault.LOST_WRITE,
-          Fault.ROLL_BACK,
-          Fault.JOURNAL_ROT);
-
   /** Creates parameters that are not wide. */
   public Swarm(
       int chunkServers,
@@ -384,10 +373,6 @@ public record Swarm(
   public boolean losesAcknowledged() {
     return faults.stream().anyMatch(LOSING::contains)
         || (durability == Durability.REPLICATED && faults.contains(Fault.POWER_CUT));
-  }
-
-  public boolean mayCorruptReplicas() {
-    return faults.stream().anyMatch(CORRUPTING::contains);
   }
 
   /** Returns whether several servers lose power, and with it acknowledged data. */

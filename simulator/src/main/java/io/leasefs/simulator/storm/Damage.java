@@ -54,7 +54,7 @@ final class Damage {
       return false;
     }
     done("FLIP at " + node.id() + " in " + name + " at " + position);
-    excuse(node);
+    world.checks().replicas.forgetsPromises(node.id());
     return true;
   }
 
@@ -87,14 +87,8 @@ final class Damage {
       return false;
     }
     done("RISK for " + node.id());
-    excuse(node);
-    return true;
-  }
-
-  private void excuse(ChunkNode node) {
-    world.checks().forces.excuse(node.id());
-    world.checks().acknowledgements.forgets(node.id());
     world.checks().replicas.forgetsPromises(node.id());
+    return true;
   }
 
   /** Kills a server that will never start again. */

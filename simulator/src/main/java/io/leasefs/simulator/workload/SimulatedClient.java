@@ -19,6 +19,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.simulator.rules.EarlySeals;
 import io.leasefs.simulator.rules.LayoutRules;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
@@ -31,6 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -89,6 +91,7 @@ public final class SimulatedClient {
   private final Swarm swarm;
   private final RecordLedger records;
   private final LayoutRules layouts;
+  private final EarlySeals earlySeals;
   private final int writer;
   private final ClientStack stack;
   private final MasterRouter router;
@@ -160,6 +163,7 @@ public final class SimulatedClient {
     this.swarm = swarm;
     this.records = records;
     this.layouts = world.checks().layouts;
+    this.earlySeals = world.checks().earlySeals;
     this.writer = writer;
     Random random = loop.random();
     this.stack = new ClientStack(world, process, swarm);
@@ -611,16 +615,19 @@ public final class SimulatedClient {
     // After an early seal, a reader with an older layout may see the chunk end too early (section
     // 4).
     boolean keeps = readers != null && swarm.writesOn();
-    boolean mayBeOld =
-        byClocks && (!swarm.clocksInBound() || loop.exempts(Exemption.I8_SHORT_READ, keeps));
+    boolean unbounded = byClocks && !swarm.clocksInBound();
+    long acknowledged = unbounded ? 0 : records.mustReach(path);
+    OptionalLong shortFrom =
+        byClocks && keeps && !unbounded ? earlySeals.firstOffset(path) : OptionalLong.empty();
+    boolean mayBeOld = unbounded || loop.exempts(Exemption.I8_SHORT_READ, shortFrom.isPresent());
     boolean again = !whole && (swarm.clocksInBound() ? byClocks : !swarm.writesOn());
-    long minLength = mayBeOld ? 0 : records.mustReach(path);
+    long minLength = Math.min(acknowledged, shortFrom.orElse(acknowledged));
+    int bufferBytes = (byClocks && keeps ? 0 : (int) acknowledged) + READ_AHEAD;
     int number = records.readBegins(path, mode + " read by " + process.host(), mayBeOld);
     AsyncReader kept = again && readers != null ? readers.get(path) : null;
     if (kept != null && loop.random().nextBoolean()) {
       // Its layout may be up to T old. It requests a new one when it reaches the end.
-      readOn(
-          kept, number, ByteBuffer.allocate((int) minLength + READ_AHEAD), minLength, false, done);
+      readOn(kept, number, ByteBuffer.allocate(bufferBytes), minLength, false, done);
       return;
     }
     Futures.onDone(
@@ -629,13 +636,7 @@ public final class SimulatedClient {
           if (again && readers != null) {
             readers.put(path, reader);
           }
-          readOn(
-              reader,
-              number,
-              ByteBuffer.allocate((int) minLength + READ_AHEAD),
-              minLength,
-              whole,
-              done);
+          readOn(reader, number, ByteBuffer.allocate(bufferBytes), minLength, whole, done);
         },
         failure -> notRead(path, whole, failure.toString(), done));
   }

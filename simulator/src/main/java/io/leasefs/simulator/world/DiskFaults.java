@@ -67,14 +67,13 @@ public final class DiskFaults {
     loop.note("FORCES FAIL at " + node.host + (all ? ", " : ", of chunks, ") + count);
     node.hasDiskFaults = true;
     node.disk.failForces(all ? ChunkNode.ALL_FILES : ChunkNode.CHUNKS, count);
-    checks.forces.excuse(node.id);
-    checks.acknowledgements.forgets(node.id);
   }
 
   /** Makes these operations fail on one data directory, unless it is broken already. */
   public void breakDisk(ChunkNode node, DiskId disk, Set<SimulatedDisk.Operation> failing) {
     String path = requireNonNull(node.volumes).known().pathOf(disk);
     loop.note("BROKEN " + path + " of " + node.host + " for " + failing);
+    checks.damaged(node.id, SimulatedDisk.Damage.WHOLE_DISK, "");
     node.broken.putIfAbsent(path, new BrokenDisk(disk, failing, loop::now));
   }
 
@@ -141,8 +140,6 @@ public final class DiskFaults {
     int count = 1 + loop.random().nextInt(3);
     loop.note("LOST WRITES at " + node.host + ", " + count);
     node.disk.loseWrites(ChunkNode.CONTENT, count);
-    checks.forces.excuse(node.id);
-    checks.acknowledgements.forgets(node.id);
   }
 
   /**
@@ -206,8 +203,6 @@ public final class DiskFaults {
         loop.note("ROT at " + node.host + " in " + name + " at " + position + " of " + length);
         corruptedFiles.put(name, node);
         node.disk.flipBit(name, position, random.nextInt(8));
-        checks.forces.excuse(node.id);
-        checks.acknowledgements.forgets(node.id);
         checks.replicas.forgetsPromises(node.id);
       }
     } catch (IOException e) {

@@ -87,7 +87,7 @@ public final class SimulatedChunkServers {
     ChunkNode node = new ChunkNode(id, machines.add(id.name(), Host.Role.CHUNKSERVER), disk);
     disk.setHook(new DiskHook(node));
     machines.onEnd(node.host, () -> ended(node));
-    checks.forces.watch(id, disk);
+    checks.added(id, disk);
     nodes.put(id.name(), node);
     return node;
   }
@@ -100,15 +100,17 @@ public final class SimulatedChunkServers {
 
   /** Checks whatever the task that has just run may have changed. */
   void stepped(Host host, String what) {
-    // Only session tasks receive and renew leases.
+    boolean core = what.equals(SimulatedProcess.CORE);
     boolean session = what.equals(SimulatedProcess.SESSION);
-    ChunkNode node = session || what.equals(SimulatedProcess.CORE) ? nodes.get(host.name()) : null;
+    ChunkNode node =
+        core || session || what.equals(SimulatedProcess.DISK) ? nodes.get(host.name()) : null;
     if (node == null) {
       return;
     }
+    checks.removals.stepped(node.id);
     if (session) {
-      checks.leases.sessionStepped(node.id);
-    } else {
+      checks.leases.sessionStepped(node.id); // only session tasks receive and renew leases
+    } else if (core) {
       checks.replicas.coresStepped(node.id);
     }
   }
@@ -198,7 +200,8 @@ public final class SimulatedChunkServers {
     try {
       SimulatedVolumes directories = new SimulatedVolumes(node, process, diskPool);
       EventLog eventLog = events.newLog(node.id, process);
-      VolumeSet volumes = directories.openAll(eventLog);
+      VolumeSet volumes =
+          directories.openAll(eventLog, stores -> checks.removals.opened(node.id, stores));
       ChunkServer server =
           new ChunkServer(
               config(node, boot),
@@ -223,7 +226,7 @@ public final class SimulatedChunkServers {
       node.volumes = volumes;
       checks.cluster.volumesAre(node.id, volumes);
       process.offer(server);
-      checks.started(node.id, server, node.host);
+      checks.started(node.id, server, node.host, volumes);
       var _ =
           server
               .refused()
@@ -370,6 +373,11 @@ public final class SimulatedChunkServers {
     @Override
     public void forceFails(String name) {
       checks.failedForces.failed(node.host, name);
+    }
+
+    @Override
+    public void damaged(SimulatedDisk.Damage damage, String name) {
+      checks.damaged(node.id, damage, name);
     }
   }
 }

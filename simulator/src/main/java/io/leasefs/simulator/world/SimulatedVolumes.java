@@ -13,12 +13,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /** Opens the data directories of one chunkserver process. */
 record SimulatedVolumes(ChunkNode node, SimulatedProcess process, Executor diskPool)
     implements VolumeHost {
-  /** Opens the first directory and, if it has been added, the second. */
-  VolumeSet openAll(EventSink events) throws IOException {
+  /**
+   * Opens the first directory and, if it has been added, the second.
+   *
+   * @param opened sees the directories before any duplicate replica is deleted
+   */
+  VolumeSet openAll(EventSink events, Consumer<List<ChunkStore>> opened) throws IOException {
     List<ChunkStore> stores = new ArrayList<>(List.of(open(ChunkNode.FIRST_DISK)));
     List<String> copies =
         node.disk.exists(KnownDisks.FILE)
@@ -37,6 +42,7 @@ record SimulatedVolumes(ChunkNode node, SimulatedProcess process, Executor diskP
         process.host().loop().note(node.id + " starts without " + path);
       }
     }
+    opened.accept(stores);
     return new VolumeSet(stores, known, this, process, events);
   }
 

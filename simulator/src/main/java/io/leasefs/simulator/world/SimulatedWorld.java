@@ -66,13 +66,7 @@ public final class SimulatedWorld {
     this.swarm = swarm;
     this.network = new SimulatedNetwork(loop, swarm.wireNanos());
     this.terms = swarm.terms();
-    this.checks =
-        new Checks(
-            loop,
-            terms,
-            Math.min(2, swarm.replication()),
-            swarm.clocksInBound(),
-            swarm.mayCorruptReplicas());
+    this.checks = new Checks(loop, terms, Math.min(2, swarm.replication()), swarm.clocksInBound());
     this.machines = new Machines(loop, swarm, network, prefix);
     EventRecorder events = new EventRecorder(loop, checks);
     this.masters = new SimulatedMasters(loop, swarm, network, checks, machines, events);

@@ -43,6 +43,15 @@ public final class SimulatedDisk implements Disk {
     FORCE_ALL
   }
 
+  /** What an injected fault has done to stored data. */
+  public enum Damage {
+    /** A bit was flipped, a sector broke, or a write was lost. */
+    CORRUPTION,
+    FAILED_FORCE,
+    /** The disk lost power, was rolled back, or fails all reads. */
+    WHOLE_DISK
+  }
+
   /** Called around each operation, outside the disk's lock; may throw, wait or let time pass. */
   @FunctionalInterface
   public interface Hook {
@@ -67,6 +76,13 @@ public final class SimulatedDisk implements Disk {
      * Called when an injected fsync failure occurs. Runs under the disk's lock and must not block.
      */
     default void forceFails(String name) {}
+
+    /**
+     * Called when a fault takes effect. Runs under the disk's lock and must not block.
+     *
+     * @param name the file or directory, or empty if the fault is not limited to one
+     */
+    default void damaged(Damage damage, String name) {}
   }
 
   /** A snapshot of the whole disk. */
@@ -138,6 +154,7 @@ public final class SimulatedDisk implements Disk {
     }
     settleNames();
     reopen();
+    hook.damaged(Damage.WHOLE_DISK, "");
   }
 
   private void reopen() {
@@ -184,16 +201,21 @@ public final class SimulatedDisk implements Disk {
       throw new IllegalArgumentException("not in " + name + ": " + position);
     }
     content.flipBit(position, bit);
+    hook.damaged(Damage.CORRUPTION, name);
   }
 
   /** Makes reads of the sector at this position fail with EIO, until it is written again. */
   public synchronized void breakSector(String name, long position) throws IOException {
     content(name).breakSector(position);
+    hook.damaged(Damage.CORRUPTION, name);
   }
 
   /** Makes every read fail with EIO, or ends that fault. */
   public synchronized void setReadsFail(boolean fail) {
     readsFail = fail;
+    if (fail) {
+      hook.damaged(Damage.WHOLE_DISK, "");
+    }
   }
 
   /** Sets the hook that is called around each operation. */
@@ -234,6 +256,11 @@ public final class SimulatedDisk implements Disk {
 
   /** Restores an old image, like a virtual disk's rollback. Invalidates open files. */
   public synchronized void restore(Image image) {
+    replaceWith(image);
+    hook.damaged(Damage.WHOLE_DISK, "");
+  }
+
+  private void replaceWith(Image image) {
     files.clear();
     image.files.forEach((name, content) -> files.put(name, content.copy()));
     directories.clear();
@@ -244,7 +271,7 @@ public final class SimulatedDisk implements Disk {
 
   /** Replaces the disk with an empty one. Invalidates open files. */
   public synchronized void wipe() {
-    restore(new Image());
+    replaceWith(new Image());
   }
 
   /** Returns all file names, sorted. */
@@ -412,6 +439,7 @@ public final class SimulatedDisk implements Disk {
           failIfScheduled("force all", file.getKey());
         } catch (IOException e) {
           file.getValue().failForce(random);
+          hook.damaged(Damage.FAILED_FORCE, ""); // the caller cannot tell which file has failed
           throw e;
         }
       }
@@ -528,6 +556,7 @@ public final class SimulatedDisk implements Disk {
     for (Map.Entry<String, Integer> failing : failingForces.entrySet()) {
       if (failing.getValue() > 0 && name.contains(failing.getKey())) {
         failing.setValue(failing.getValue() - 1);
+        hook.damaged(Damage.FAILED_FORCE, name);
         throw new IOException(operation + " " + name + ": Input/output error");
       }
     }
@@ -583,6 +612,7 @@ public final class SimulatedDisk implements Disk {
         int count = dies ? random.nextInt(source.remaining() + 1) : source.remaining();
         if (writesToLose > 0 && name.contains(writesToLosePart)) {
           writesToLose--;
+          hook.damaged(Damage.CORRUPTION, name);
           source.position(end);
           return;
         }

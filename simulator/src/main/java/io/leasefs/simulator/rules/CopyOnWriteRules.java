@@ -1,0 +1,72 @@
+package io.leasefs.simulator.rules;
+
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.runtime.EventLoop;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * I17: a file gives up a shared chunk only for a copy with enough members. Each of them has
+ * reported the source's seal, and none was told to delete its replica.
+ */
+final class CopyOnWriteRules {
+  static final String NAME = "I17.copy";
+
+  private final EventLoop loop;
+  private final Set<ChunkHandle> ordered = new HashSet<>();
+  private final Map<ReplicaName, ChunkSeal> stored = new HashMap<>();
+  private final Set<ReplicaName> deleted = new HashSet<>();
+
+  CopyOnWriteRules(EventLoop loop) {
+    this.loop = loop;
+  }
+
+  void answered(ServerId server, Heartbeat.Response response) {
+    for (Heartbeat.Command command : response.commands()) {
+      if (command instanceof Heartbeat.CopyCommand copy && copy.original().isPresent()) {
+        ordered.add(copy.chunk());
+      } else if (command instanceof Heartbeat.DeleteCommand delete
+          && ordered.contains(delete.chunk())) {
+        deleted.add(new ReplicaName(server, delete.chunk(), delete.replica()));
+      }
+    }
+  }
+
+  void sent(Heartbeat.Request request) {
+    for (Heartbeat.ReplicaReport report : request.replicas()) {
+      ChunkHandle chunk = report.spec().handle();
+      if (report.state() == Heartbeat.ReplicaState.SEALED && ordered.contains(chunk)) {
+        ReplicaName name = new ReplicaName(request.server(), chunk, report.replica());
+        report.seal().ifPresent(seal -> stored.put(name, seal));
+      }
+    }
+  }
+
+  void replaced(Operation.ReplaceChunk operation, StateView view) {
+    loop.evaluated(NAME);
+    ordered.remove(operation.copy());
+    ChunkEntry copy = view.chunk(operation.copy()).orElseThrow();
+    int wanted = view.file(operation.file()).orElseThrow().replication();
+    if (copy.active().members().size() < Math.min(2, wanted)) {
+      loop.violated(NAME, "a copy on write has too few members: " + copy);
+    }
+    for (Member member : copy.active().members()) {
+      ReplicaName name = ReplicaName.of(member, copy.handle());
+      if (!operation.seal().equals(stored.remove(name))) {
+        loop.violated(NAME, name + " is a member of a copy on write that it has not stored");
+      }
+      if (deleted.contains(name)) {
+        loop.violated(NAME, name + " is a member of a copy on write, and is being deleted");
+      }
+    }
+  }
+}
