@@ -105,13 +105,23 @@ final class OverloadRun {
     pass(loop.random().nextLong(2 * SECOND), () -> false);
     switch (plan.background()) {
       case NOTHING -> {}
-      case DRAIN -> world.masters().drain(drained, false);
+      case DRAIN -> drain(drained, slow);
       case CONVERSION -> start("the policy change", workload::convert);
     }
     awaitJobs();
     slow.setRates(plan.rates());
     poll("the background work", () -> links.idleNanos() >= IDLE_NANOS && isBackgroundDone(drained));
     poll("the convergence of replicas", () -> chunks().stream().allMatch(this::hasEqualReplicas));
+  }
+
+  private void drain(ChunkNode drained, Host slow) {
+    world.masters().drain(drained, false);
+    if (plan.slow() == OverloadPlan.Slow.SERVER_LINK
+        && !slow.equals(drained.host())
+        && plan.swarm().chunkServers() - 1 == plan.swarm().replication()
+        && !running.isEmpty()) {
+      loop.reached("EVERY_CHUNK_NEEDS_THE_SLOW_SERVER");
+    }
   }
 
   private boolean isBackgroundDone(ChunkNode drained) {

@@ -111,28 +111,28 @@ class SimulationTest {
   @Tag("slow")
   void writersDoNotRepeatDataToLeaveASlowServerThatEveryChunkNeeds() {
     overloadedClusterSlowsDownWithoutFailing(68_000_397);
+    assertReached(68_000_397, "EVERY_CHUNK_NEEDS_THE_SLOW_SERVER");
   }
 
   @Test
   @Tag("slow")
   void smallFilesWaitForASlowServerInTheirChain() {
     overloadedClusterSlowsDownWithoutFailing(72_303_268);
-  }
-
-  @Test
-  @Tag("slow")
-  void writerWaitsWhileItsFramesForASealedChunkAreRefused() {
-    overloadedClusterSlowsDownWithoutFailing(72_304_070);
+    assertReached(72_303_268, "SLOW_CALL storeChunks");
   }
 
   /** The backup holds a pending truncation, which then applies to another handle. */
   @Test
   @Tag("slow")
   void restoreTrimsALaterCopyOfATruncatedChunk() {
-    Outcome outcome = outcomeOf(53_000_018);
+    assertPassed(outcomeOf(53_000_018));
+    assertReached(53_000_018, "ADOPTED_CHUNK_IS_TRIMMED");
+  }
 
-    assertPassed(outcome);
-    assertThat(outcome.coverage().evaluated()).containsKey("RESTORE.trimmed");
+  private static void assertReached(long seed, String situation) {
+    assertThat(outcomeOf(seed).coverage().reached())
+        .as("seed %d has changed its meaning: find another, or write a scripted test", seed)
+        .containsKey(situation);
   }
 
   @Test

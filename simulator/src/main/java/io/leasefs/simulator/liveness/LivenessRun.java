@@ -45,6 +45,7 @@ public final class LivenessRun {
   private final TruthRules truth;
   private final RecoveryRules recovery;
   private final Procedures procedures;
+  private final SituationRecorder situations;
   private final List<String> taken = new ArrayList<>();
 
   private LivenessRun(long seed, EventLoop loop) {
@@ -65,6 +66,8 @@ public final class LivenessRun {
             driver, new Remedies(driver, operator, survivors, faults), files, survivors, truth);
     this.procedures = new Procedures(driver, operator, survivors, truth, recovery);
     world.checks().observe(new ExpiryRules(loop, plan.schedule()));
+    this.situations = new SituationRecorder(driver, survivors);
+    world.checks().observe(situations);
     loop.note(plan.toString());
   }
 
@@ -159,6 +162,7 @@ public final class LivenessRun {
               driver.random.nextBoolean() ? 5 * Driver.MILLI : 3 * Driver.SECOND));
       loop.note("STEP " + step);
       taken.add(step.name());
+      situations.taking(step);
       take(step);
       driver.pass(
           SETUP_NANOS, () -> !world.masters().areSeveral() || world.masters().group().isApplied());

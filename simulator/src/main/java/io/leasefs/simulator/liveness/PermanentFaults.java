@@ -144,6 +144,7 @@ final class PermanentFaults {
     host.setWallStep(millis);
     loop.evaluated(ExpiryRules.NAME);
     if (runningMasters().contains(host) && random.nextBoolean()) {
+      loop.reached(Situation.START_WITH_WRONG_CLOCK.name());
       world.kill(host);
       world.masters().start(host);
     }

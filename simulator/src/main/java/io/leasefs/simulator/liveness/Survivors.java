@@ -184,7 +184,7 @@ final class Survivors {
         || unreachable.contains(member.server());
   }
 
-  private boolean isUsable(Member member) {
+  boolean isUsable(Member member) {
     return isReachable(nodeOf(member)) && brokenDisk(member).isEmpty();
   }
 

@@ -244,6 +244,11 @@ public final class EventLoop {
     coverage.exempted().merge(exemption.label(), 1L, Long::sum);
   }
 
+  /** Counts a situation that a regression seed is kept for. */
+  public void reached(String situation) {
+    coverage.reached().merge(situation, 1L, Long::sum);
+  }
+
   /**
    * Records the run's first violation. A paused task whose process is killed ends with {@link
    * ProcessDied}. A future may catch that and run its failure handlers, which a real process would

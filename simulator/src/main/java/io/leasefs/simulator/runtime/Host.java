@@ -111,7 +111,7 @@ public final class Host {
     wallStepMillis = millis;
   }
 
-  long wallStepMillis() {
+  public long wallStepMillis() {
     return wallStepMillis;
   }
 

@@ -397,6 +397,7 @@ public final class SimulatedNetwork {
             "timeout " + what,
             () -> {
               if (extended.getAsBoolean()) {
+                loop.reached("SLOW_CALL " + what);
                 setDeadline(from, address, what, ServedCall.ANSWER_NANOS, extended, answer);
               } else {
                 var _ =

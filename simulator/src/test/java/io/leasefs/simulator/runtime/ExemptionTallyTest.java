@@ -47,6 +47,6 @@ class ExemptionTallyTest {
   }
 
   private static Coverage using(Exemption exemption, long times) {
-    return new Coverage(Map.of(), Map.of(exemption.label(), times), Map.of());
+    return new Coverage(Map.of(), Map.of(exemption.label(), times), Map.of(), Map.of());
   }
 }

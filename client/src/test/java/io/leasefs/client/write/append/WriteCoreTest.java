@@ -163,6 +163,19 @@ class WriteCoreTest {
   }
 
   @Test
+  void writerWaitsWhileASealedChunkRefusesItsFramesOneByOne() {
+    ChunkSeal seal = new ChunkSeal(1, 10, 0);
+    for (int i = 0; i < 50; i++) {
+      append("record " + i, 10);
+    }
+    for (int sequence = 1; sequence <= 50; sequence++) {
+      pass(SECOND * 9 / 10);
+      answer(0, sequence, new FrameAnswer.ChunkFull(1, seal));
+    }
+    assertThat(failed).isEmpty();
+  }
+
+  @Test
   void writeTimesOutWhileTheMasterCannotConfirmItsChain() {
     append("a", 10);
     for (int i = 0; i < 30; i++) {
