@@ -37,7 +37,6 @@ public final class ClusterView {
   record ServerVersion(ServerId server, long incarnation, Heartbeat.LeaseName lease) {}
 
   final Map<ServerId, ChunkServer> servers = new TreeMap<>();
-  private final Map<ServerId, VolumeSet> volumes = new TreeMap<>();
   final Map<ServerId, Host> hosts = new TreeMap<>();
   final Map<ServerId, SimulatedDisk> disks = new HashMap<>();
 
@@ -63,11 +62,6 @@ public final class ClusterView {
   /** Sets the source of the newest replicated state. */
   public void newestLogIs(Supplier<ReplicatedState> newest) {
     log = newest;
-  }
-
-  /** Sets the data directories of a server's new process. */
-  public void volumesAre(ServerId server, VolumeSet all) {
-    volumes.put(server, all);
   }
 
   /**

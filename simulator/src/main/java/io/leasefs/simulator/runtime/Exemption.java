@@ -33,15 +33,15 @@ public enum Exemption {
   I6_DAMAGED("I6.damaged", 0.01),
   /** A deleted replica is back after a power cut, and may lack acknowledged data. */
   I6_DELETED("I6.deleted", 0.05),
-  /** Data is not synced on a disk that has failed an fsync, lost a write or corrupted a journal. */
+  /** Data is not synced in a replica whose files were corrupted or have failed an fsync. */
   I6_FAULTY_DISK("I6.faulty-disk", 0.01),
-  /** A fault may have lost acknowledged data, so crash checks no longer require it there. */
+  /** A fault may have lost a replica's acknowledged data, so crash checks no longer require it. */
   I6_FORGOTTEN("I6.forgotten", 0.55),
   /** A member that lacks an acknowledged mutation has had a fault that loses data. */
   I6_LOST_DATA("I6.lost-data", 0.01),
-  /** The run corrupts disks, so it has no crash checks. */
-  I6_NO_CRASH_CHECK("I6.no-crash-check", 0.42),
-  /** The run fails fsyncs, so its crash checks do not crash a second time. */
+  /** A fault has corrupted a replica's files, so crash checks skip that replica. */
+  I6_NO_CRASH_CHECK("I6.no-crash-check", 0.29),
+  /** An fsync has failed on a server, so its crash checks do not crash a second time. */
   I6_NO_SECOND_CRASH("I6.no-second-crash", 0.055),
   /** An uncertain member becomes the seed without the answer of a member that is drained. */
   I6_SILENT_DRAINED("I6.silent-drained", 0.01, 0.1),
@@ -55,9 +55,9 @@ public enum Exemption {
   I7_PERMIT("I7.permit", 0.01),
   /** A sealed replica answers a late request after a promise. */
   I7_SEALED("I7.sealed", 0.01),
-  /** A reader keeps its layout, so it may see a chunk end early after an early seal. */
-  I8_SHORT_READ("I8.short-read", 0.19),
-  /** A read sees less than was acknowledged, and the chunk may have been truncated. */
+  /** A reader keeps its layout, and a chunk may be sealed while its old primary has a lease. */
+  I8_SHORT_READ("I8.short-read", 0.17),
+  /** A read sees less than was acknowledged, but no less than a truncation has left. */
   I8_TRUNCATED("I8.truncated", 0.35),
   /** The search for a linearization has exceeded its budget. */
   I8_UNDECIDED("I8.undecided", 0.01),
@@ -81,7 +81,7 @@ public enum Exemption {
   I19_CONDEMNED("I19.condemned", 0.01),
   /** Writes resume late, in a run that may lose data or has too much clock drift. */
   I19_DOUBLED("I19.doubled", 0.01),
-  /** A chunk has no intact, certain member, so the run is checked for safety only. */
+  /** Faults have hit all members of a chunk, so the run is checked for safety only. */
   I19_NO_HEALTHY_REPLICA("I19.no-healthy-replica", 0.01),
   /** The masters are lost as the faults end, so only the restored cluster must converge. */
   I19_RESTORED_UNDER_LOAD("I19.restored-under-load", 0.05),
@@ -93,12 +93,12 @@ public enum Exemption {
   I24_CLOCK_DRIFT("I24.clock-drift", 0.02),
   /** A client misses a holder's change after a restore. */
   I24_RESTORED("I24.restored", 0.01),
-  /** A read finds corruption, in a run with faults that can cause it. */
-  I26_CORRUPTING_FAULTS("I26.corrupting-faults", 0.14),
+  /** A read finds corruption, and a fault has hit that replica or its whole disk. */
+  I26_CORRUPTING_FAULTS("I26.corrupting-faults", 0.1),
   /** More than 1.1 times the necessary bytes are sent, because the master moved writes. */
   I28_RESENT("I28.resent", 0.01),
-  /** A member cannot be examined, so it counts as having every block. */
-  I29_UNEXAMINED("I29.unexamined", 0.15),
+  /** A deletion relies on a member that has only just failed, which the master cannot know. */
+  I29_UNEXAMINED("I29.unexamined", 0.07),
   /** The status is wrong at first, while reports or conversions are under way. */
   I30_ASKED_AGAIN("I30.asked-again", 0.01),
   /** A replica is corrupt, and neither a read nor the scrubber has noticed. */

@@ -224,7 +224,6 @@ public final class SimulatedChunkServers {
               eventLog,
               Optional.empty());
       node.volumes = volumes;
-      checks.cluster.volumesAre(node.id, volumes);
       process.offer(server);
       checks.started(node.id, server, node.host, volumes);
       var _ =

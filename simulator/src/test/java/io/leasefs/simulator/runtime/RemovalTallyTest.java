@@ -9,7 +9,7 @@ class RemovalTallyTest {
   @Test
   void onlyALongRangeMissesTheReasonsThatItNeverReached() {
     RemovalTally tally = new RemovalTally();
-    tally.add(new Coverage(Map.of(), Map.of(), Map.of("purged", 7L)));
+    tally.add(new Coverage(Map.of(), Map.of(), Map.of("purged", 7L), Map.of()));
     for (long runs = 1; runs < RemovalTally.LONG_RANGE; runs++) {
       assertThat(tally.missed()).isEmpty();
       tally.add(new Coverage());
