@@ -89,7 +89,7 @@ public enum ErrorReason {
    * client's timeout starts again. It is carried only by name.
    */
   WAITING_FOR_DELEGATION,
-  /** Like {@link #WAITING_FOR_DELEGATION}, for a copy on write that makes progress. */
+  /** Like {@link #WAITING_FOR_DELEGATION}, for a copy or other long work that makes progress. */
   WAITING_FOR_COPY,
 
   /** The request needs a higher feature level, or an RPC that the server does not offer. */

@@ -391,7 +391,7 @@ public final class CacheLeases {
 
   /** See {@link HolderSearch}. */
   public void findHolders(FilePath path, CompletableFuture<List<Caching.Holder>> reply) {
-    leaderCheck.answer(reply, () -> continueSearch(table.listing().holdersOf(path), reply));
+    continueSearch(table.listing().holdersOf(path), reply);
   }
 
   private void continueSearch(HolderSearch search, CompletableFuture<List<Caching.Holder>> reply) {

@@ -53,6 +53,7 @@ import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
+import io.leasefs.master.term.LongRequests;
 import io.leasefs.master.term.Leadership;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.PauseDetector;
@@ -88,6 +89,7 @@ public final class LeaderState {
   private final Proposer log;
   private final LeaderCheck leaderCheck;
   private final TermTasks tasks;
+  private final LongRequests longRequests;
   private final FeatureGate features;
   private final HeapGuard heap;
   private final PauseDetector pauses;
@@ -148,6 +150,7 @@ public final class LeaderState {
     leaderCheck = new LeaderCheck(term, log);
     tasks = new TermTasks(term, queue, environment.scheduler());
     TermContext context = new TermContext(settings, clock, term, metadata, tasks, events);
+    longRequests = new LongRequests(clock, tasks);
     features = new FeatureGate(metadata, environment.log());
     heap = new HeapGuard(environment.heapNearlyFull());
     ServerRegistry registry = new ServerRegistry();
@@ -451,6 +454,10 @@ public final class LeaderState {
 
   public LeaderCheck leaderCheck() {
     return leaderCheck;
+  }
+
+  public LongRequests longRequests() {
+    return longRequests;
   }
 
   public TermTasks tasks() {

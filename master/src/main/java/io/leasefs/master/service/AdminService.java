@@ -21,6 +21,8 @@ import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
@@ -30,12 +32,14 @@ import io.leasefs.master.log.Operation.RemoveServer;
 import io.leasefs.master.log.OperationResult.Rejected;
 import io.leasefs.master.reconfig.LeaseMover;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.LongRequests;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.server.events.EventLog;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -47,6 +51,30 @@ public final class AdminService implements AdminApi {
   private static final long POLL_NANOS = 50_000_000;
   private static final long MAX_WAIT_NANOS = 60_000_000_000L;
   private static final int MAX_PAGE = 10_000;
+
+  private record Check(FilePath path, String after, int limit)
+      implements LongRequests.Key<List<Finding>> {
+    @Override
+    public String what() {
+      return "the check of the files";
+    }
+  }
+
+  /** The check starts again if a server stops answering, because it may have relied on that one. */
+  private record Stop(Set<ServerId> stopping, List<ServerId> responsive)
+      implements LongRequests.Key<Optional<String>> {
+    @Override
+    public String what() {
+      return "the check of the servers' chunks";
+    }
+  }
+
+  private record HolderSearch(FilePath path) implements LongRequests.Key<List<Caching.Holder>> {
+    @Override
+    public String what() {
+      return "the search for cache leases";
+    }
+  }
 
   private final ControlLoop loop;
   private final Layouts layouts;
@@ -147,9 +175,11 @@ public final class AdminService implements AdminApi {
     return loop.later(
         (leader, reply) -> {
           requireKnown(leader.servers(), servers);
-          leader
-              .leaderCheck()
-              .answer(reply, () -> leader.tolerance().checkStop(new TreeSet<>(servers), reply));
+          List<ServerId> responsive =
+              leader.servers().where(ServerStatus::isResponsive).stream().map(Server::id).toList();
+          Stop stop = new Stop(new TreeSet<>(servers), responsive);
+          serveLong(
+              leader, stop, reply, result -> leader.tolerance().checkStop(stop.stopping, result));
         });
   }
 
@@ -286,7 +316,13 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
-    return loop.later((leader, reply) -> leader.caches().findHolders(path, reply));
+    return loop.later(
+        (leader, reply) ->
+            serveLong(
+                leader,
+                new HolderSearch(path),
+                reply,
+                result -> leader.caches().findHolders(path, result)));
   }
 
   @Override
@@ -395,12 +431,22 @@ public final class AdminService implements AdminApi {
                     new Scope(path, false),
                     reply,
                     () ->
-                        leader
-                            .leaderCheck()
-                            .answer(
-                                reply,
-                                new FileSystemCheck(leader, path, after, pageSize(limit), reply)
-                                    ::start)));
+                        serveLong(
+                            leader,
+                            new Check(path, after, limit),
+                            reply,
+                            page ->
+                                new FileSystemCheck(leader, path, after, pageSize(limit), page)
+                                    .start())));
+  }
+
+  /** Starts or joins work in slices, after a quorum has confirmed that this master still leads. */
+  private static <T> void serveLong(
+      LeaderState leader,
+      LongRequests.Key<T> key,
+      CompletableFuture<T> reply,
+      Consumer<CompletableFuture<T>> start) {
+    leader.leaderCheck().answer(reply, () -> leader.longRequests().serve(key, reply, start));
   }
 
   /** Answers only after a quorum has confirmed that this master still leads. */

@@ -1,8 +1,11 @@
 package io.leasefs.master.service;
 
+import com.google.common.base.Utf8;
+import com.google.common.collect.Comparators;
 import io.leasefs.common.api.AdminApi.Finding;
 import io.leasefs.common.api.AdminApi.Severity;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -42,6 +45,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class FileSystemCheck {
   private static final int SLICE = 500;
+
+  /** Half of what a message may have. A file's findings cannot be spread over pages. */
+  private static final int MAX_FILE_BYTES = 8 << 20;
+
+  /** What a finding is assumed to take in a message, besides its path. */
+  private static final int FINDING_BYTES = 256;
+
+  private static final String FURTHER = "has further findings, too many to list";
   private static final String IN_TRASH = "in the trash: ";
   private static final String MIXED =
       "may mix chunks from before and after the backup that was restored; check its content, then"
@@ -56,7 +67,13 @@ final class FileSystemCheck {
   /** A directory whose entries after the given name are still to be visited. */
   private record Position(FilePath directory, String afterName) {}
 
+  /** One of the files that have a suspect chunk. */
+  private record Use(ChunkHandle chunk, FileId file) {}
+
   private final ArrayDeque<Position> positions = new ArrayDeque<>();
+
+  /** Still to be checked. Many clones of a chunk take several slices. */
+  private final ArrayDeque<Use> uses = new ArrayDeque<>();
 
   /** A page never splits a file's findings, since the path is the cursor. */
   private final TreeMap<String, List<Finding>> findings = new TreeMap<>(TREE_ORDER);
@@ -105,10 +122,10 @@ final class FileSystemCheck {
           this::finish);
       return;
     }
-    long files = leader.metadata().read(view -> view.usage(root)).files();
+    long entries = leader.metadata().read(this::entriesToWalk);
     Optional<ChunkSet> suspects =
-        files > SLICE
-            ? leader.replication().suspects().filter(set -> set.size() < files / 10)
+        entries > SLICE
+            ? leader.replication().suspects().filter(set -> set.size() < entries / 10)
             : Optional.empty();
     if (suspects.isPresent()) {
       run(view -> checkSuspects(view, suspects.get()), this::startTrash);
@@ -116,6 +133,11 @@ final class FileSystemCheck {
       seek();
       run(this::walk, this::startTrash);
     }
+  }
+
+  private long entriesToWalk(StateView view) {
+    Usage live = view.usage(root);
+    return live.files() + live.folders() + view.snapshots().entriesWithin(root);
   }
 
   private void startTrash() {
@@ -190,22 +212,37 @@ final class FileSystemCheck {
   }
 
   private boolean checkSuspects(StateView view, ChunkSet suspects) {
-    Slice slice = slice();
-    while (!suspects.isEmpty() && slice.take()) {
-      ChunkHandle suspect = suspects.first();
-      List<ChunkHandle> affected =
-          view.stripes().of(suspect).map(Stripe::members).orElse(List.of(suspect));
-      affected.forEach(suspects::remove);
-      affected.stream()
-          .flatMap(chunk -> view.chunk(chunk).stream())
-          .forEach(
-              entry ->
-                  view.references().of(entry).stream()
-                      .flatMap(one -> view.paths(one.file()).stream())
-                      .filter(path -> path.isWithin(root))
-                      .forEach(path -> checkChunk(path, entry)));
+    for (Slice slice = slice(); slice.take(); ) {
+      if (!uses.isEmpty()) {
+        checkUse(view, uses.removeFirst());
+      } else if (suspects.isEmpty()) {
+        return false;
+      } else {
+        addUses(view, suspects);
+      }
     }
-    return !suspects.isEmpty();
+    return true;
+  }
+
+  /** Takes the first suspect, together with the rest of its stripe. */
+  private void addUses(StateView view, ChunkSet suspects) {
+    ChunkHandle suspect = suspects.first();
+    for (ChunkHandle chunk :
+        view.stripes().of(suspect).map(Stripe::members).orElse(List.of(suspect))) {
+      suspects.remove(chunk);
+      view.chunk(chunk).stream()
+          .flatMap(entry -> view.references().of(entry).stream())
+          .forEach(reference -> uses.add(new Use(chunk, reference.file())));
+    }
+  }
+
+  private void checkUse(StateView view, Use use) {
+    ChunkEntry entry = view.chunk(use.chunk()).orElse(null);
+    for (FilePath path : view.paths(use.file())) {
+      if (entry != null && path.isWithin(root) && isOnPage(path)) {
+        checkChunk(path, entry);
+      }
+    }
   }
 
   /** A file in the trash is listed under the path that it had. */
@@ -339,16 +376,26 @@ final class FileSystemCheck {
   }
 
   private void add(FilePath path, Optional<ChunkHandle> chunk, Severity severity, String what) {
-    if (TREE_ORDER.compare(path.text(), after) <= 0) {
+    if (!isOnPage(path)) {
       return;
     }
-    findings
-        .computeIfAbsent(path.text(), _ -> new ArrayList<>())
-        .add(new Finding(path, chunk, severity, what));
+    List<Finding> ofFile = findings.computeIfAbsent(path.text(), _ -> new ArrayList<>());
+    int pathBytes = Utf8.encodedLength(path.text());
+    if (ofFile.size() >= MAX_FILE_BYTES / (FINDING_BYTES + pathBytes)) {
+      Severity worst = Comparators.max(severity, ofFile.removeLast().severity());
+      ofFile.add(new Finding(path, Optional.empty(), worst, FURTHER));
+      return;
+    }
+    ofFile.add(new Finding(path, chunk, severity, what));
     count++;
     while (count - findings.lastEntry().getValue().size() >= limit) {
       count -= findings.pollLastEntry().getValue().size();
     }
+  }
+
+  private boolean isOnPage(FilePath path) {
+    return TREE_ORDER.compare(path.text(), after) > 0
+        && (count < limit || TREE_ORDER.compare(path.text(), findings.lastKey()) <= 0);
   }
 
   private static String names(Configuration configuration) {

@@ -195,7 +195,7 @@ final class SnapshotService implements SnapshotApi {
                   Optional.empty(),
                   Delegating.Demand.RETURN,
                   reply,
-                  answer -> forward(id, leader.copies().copy(request), answer));
+                  answer -> forward(id, leader.copies().attempt(request), answer));
         });
   }
 

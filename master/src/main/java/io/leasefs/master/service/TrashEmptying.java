@@ -10,6 +10,7 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.namespace.Removals;
 import io.leasefs.master.state.namespace.Trash;
+import io.leasefs.master.term.LongRequests;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -19,6 +20,14 @@ import java.util.concurrent.CompletableFuture;
  * time. The request itself is logged last, and deletes the rest.
  */
 final class TrashEmptying {
+  private record Emptying(RequestId id, Optional<Identity> caller)
+      implements LongRequests.Key<Integer> {
+    @Override
+    public String what() {
+      return "emptying the trash";
+    }
+  }
+
   private final ControlLoop loop;
   private final RequestId id;
   private final Optional<Identity> caller;
@@ -36,19 +45,22 @@ final class TrashEmptying {
 
   /** Completes with the number of entries that were deleted. */
   CompletableFuture<Integer> start() {
-    return loop.later(this::step);
+    return loop.later(
+        (leader, reply) -> {
+          Emptying key = new Emptying(id, caller);
+          if (leader.longRequests().has(key)
+              || leader.metadata().read(this::nextEntries).size() >= Removals.STEP) {
+            leader.longRequests().serve(key, reply, result -> step(leader, result));
+          } else {
+            finish(reply);
+          }
+        });
   }
 
   private void step(LeaderState leader, CompletableFuture<Integer> reply) {
     List<Long> entries = leader.metadata().read(this::nextEntries);
     if (entries.size() < Removals.STEP) {
-      Requests.forward(
-          loop.mutate(
-              id,
-              caller,
-              (_, call) -> new Operation.EmptyTrash(Optional.of(call), beforeMillis),
-              (_, value) -> (int) (deleted + ((OperationResult.Counted) value).count())),
-          reply);
+      finish(reply);
       return;
     }
     leader
@@ -64,6 +76,16 @@ final class TrashEmptying {
               deleted += ((OperationResult.Counted) committed.result().valueOrThrow()).count();
               leader.tasks().background(reply, () -> step(leader, reply));
             });
+  }
+
+  private void finish(CompletableFuture<Integer> reply) {
+    Requests.forward(
+        loop.mutate(
+            id,
+            caller,
+            (_, call) -> new Operation.EmptyTrash(Optional.of(call), beforeMillis),
+            (_, value) -> (int) (deleted + ((OperationResult.Counted) value).count())),
+        reply);
   }
 
   /** A repeated request must not delete what has entered the trash since it was applied. */

@@ -25,6 +25,7 @@ import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
+import io.leasefs.master.term.LongRequest;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
@@ -79,7 +80,7 @@ public final class TreeCopies {
 
   private static final class Job {
     final Request request;
-    final CompletableFuture<OperationResult> result = new CompletableFuture<>();
+    final LongRequest<OperationResult> result;
     final long begunNanos;
 
     /** The time limit starts again with the pause, so that waiting for it leaves time to seal. */
@@ -88,9 +89,10 @@ public final class TreeCopies {
     @Nullable FileId paused;
     boolean announced;
 
-    Job(Request request, long begunNanos) {
+    Job(Request request, Clock clock) {
       this.request = request;
-      this.begunNanos = begunNanos;
+      this.result = new LongRequest<>(clock, "the copy of " + request.source);
+      this.begunNanos = clock.nanos();
       this.timedFromNanos = begunNanos;
     }
   }
@@ -145,13 +147,20 @@ public final class TreeCopies {
     this.replication = replication;
   }
 
+  /** Like {@link #copy}, for one attempt of a client, which may instead be told of progress. */
+  public CompletableFuture<OperationResult> attempt(Request request) {
+    CompletableFuture<OperationResult> reply = new CompletableFuture<>();
+    copy(request).answer(reply);
+    return reply;
+  }
+
   /** Returns the result of the logged copy, or fails if none was logged. */
-  public CompletableFuture<OperationResult> copy(Request request) {
+  public LongRequest<OperationResult> copy(Request request) {
     Job job = jobs.get(new Key(request));
     if (job != null) {
       return job.result;
     }
-    job = new Job(request, clock.nanos());
+    job = new Job(request, clock);
     if (metadata.read(view -> view.result(request.id)).isPresent()) {
       commit(job);
       return job.result;
@@ -303,6 +312,7 @@ public final class TreeCopies {
               && committed.result()
                   instanceof OperationResult.Applied(OperationResult.Counted(long copied))
               && copied > 0) {
+            job.result.advanced();
             tasks.background(() -> stage(job));
           } else {
             commit(job);

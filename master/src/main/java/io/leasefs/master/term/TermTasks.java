@@ -25,16 +25,35 @@ public final class TermTasks {
     queue.background(inThisTerm(task));
   }
 
-  /** Continues a request in the background, unless it was cancelled; fails it if the term ends. */
+  /**
+   * Continues a request in the background, unless it was cancelled; fails it if the term ends. For
+   * a {@link LongRequest}, this also reports progress, and cancels it if its client has gone.
+   */
   public void background(CompletableFuture<?> reply, Runnable task) {
+    if (reply instanceof LongRequest<?> request) {
+      request.advanced();
+      if (request.isAbandoned()) {
+        request.cancel(false);
+      }
+    }
     queue.background(
         () -> {
           if (!term.serving()) {
             reply.completeExceptionally(term.notServing());
           } else if (!reply.isDone()) {
-            task.run();
+            runFor(reply, task);
           }
         });
+  }
+
+  /** A request whose step has failed must end, or its next attempt would wait for it. */
+  private static void runFor(CompletableFuture<?> reply, Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException e) {
+      reply.completeExceptionally(e);
+      throw e;
+    }
   }
 
   /** As above, for a caller that holds no lock and may run the task itself. */

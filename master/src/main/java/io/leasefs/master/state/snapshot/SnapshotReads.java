@@ -143,6 +143,16 @@ public final class SnapshotReads {
         : Optional.empty();
   }
 
+  /** The number of files and directories in the snapshots of a directory and of those below it. */
+  public long entriesWithin(FilePath directory) {
+    return namespace
+        .snapshots()
+        .within(namespace.requireDirectory(directory))
+        .map(namespace::usage)
+        .mapToLong(usage -> usage.files() + usage.folders())
+        .sum();
+  }
+
   /** Throws if the log would reject the request for good; otherwise returns its source. */
   public FileId checkCopy(CopyTree copy, FileAccess access) {
     return new FileId(new CopyRules(namespace, chunks, mirrors, access, copy).checkRequest().id);

@@ -6,7 +6,9 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
@@ -16,13 +18,17 @@ import org.jspecify.annotations.Nullable;
 final class TreeDiff {
   private static final int MAX_VISITS = 4096;
   private static final int MAX_ENTRIES = 1000;
+  private static final byte[] START = {};
+
+  /** Two directories at the same path, and how far they have been compared. */
+  private record Level(
+      String prefix, Inode.Directory before, Inode.Directory after, MergedEntries names) {}
 
   private final List<Difference> found = new ArrayList<>();
+  private final Deque<Level> levels = new ArrayDeque<>();
   private final FileAccess access;
   private final FilePath requested;
   private final BiPredicate<Inode, Inode> same;
-  private String last = "";
-  private int visits;
 
   /** Directories for which {@code same} holds are not entered. */
   TreeDiff(FileAccess access, FilePath requested, BiPredicate<Inode, Inode> same) {
@@ -35,46 +41,62 @@ final class TreeDiff {
     if (cursor.isEmpty()) {
       compare("", before, after);
     }
-    boolean complete =
-        walk("", before, after, cursor.map(path -> List.of(path.split("/", -1))).orElse(List.of()));
-    return new DiffPage(found, complete ? Optional.empty() : Optional.of(last));
+    seek(before, after, cursor.map(path -> List.of(path.split("/", -1))).orElse(List.of()));
+    return new DiffPage(found, walk());
   }
 
-  /** Compares the entries that follow the path {@code resume}; false if the page is full. */
-  private boolean walk(
-      String prefix, Inode.Directory before, Inode.Directory after, List<String> resume) {
+  /** Enters the directories of the path, so that the walk continues just after it. */
+  private void seek(Inode.Directory before, Inode.Directory after, List<String> names) {
+    String prefix = "";
+    Inode old = before;
+    Inode now = after;
+    for (String text : names) {
+      byte[] name = Namespace.bytes(text);
+      Level level = enter(prefix, old, now, name);
+      if (level == null) {
+        return;
+      }
+      prefix += text + "/";
+      old = listed(level.before().children.get(name));
+      now = listed(level.after().children.get(name));
+    }
+    enter(prefix, old, now, START);
+  }
+
+  /** Compares entries until the page is full, and returns the cursor if it is. */
+  private Optional<String> walk() {
+    for (int visits = 0; !levels.isEmpty(); ) {
+      Level level = levels.getLast();
+      if (!level.names().next()) {
+        levels.removeLast();
+        continue;
+      }
+      Inode old = listed(level.names().before());
+      Inode now = listed(level.names().after());
+      String path = level.prefix() + level.names().name();
+      compare(path, old, now);
+      if (++visits >= MAX_VISITS || found.size() >= MAX_ENTRIES) {
+        return Optional.of(path);
+      }
+      enter(path + "/", old, now, START);
+    }
+    return Optional.empty();
+  }
+
+  /** Does nothing and returns null unless both are directories that may differ. */
+  private @Nullable Level enter(
+      String prefix, @Nullable Inode old, @Nullable Inode now, byte[] afterName) {
+    if (!(old instanceof Inode.Directory before && now instanceof Inode.Directory after)) {
+      return null;
+    }
     access.require(requested, before, FileAccess.LIST);
     access.require(requested, after, FileAccess.LIST);
     if (same.test(before, after)) {
-      return true;
+      return null;
     }
-    byte[] name = resume.isEmpty() ? new byte[0] : Namespace.bytes(resume.getFirst());
-    if (!resume.isEmpty()
-        && !descend(
-            prefix + resume.getFirst(),
-            listed(before.children.get(name)),
-            listed(after.children.get(name)),
-            resume.subList(1, resume.size()))) {
-      return false;
-    }
-    for (var names = new MergedEntries(before.children, after.children, name); names.next(); ) {
-      Inode old = listed(names.before());
-      Inode now = listed(names.after());
-      last = prefix + names.name();
-      compare(last, old, now);
-      if (++visits >= MAX_VISITS
-          || found.size() >= MAX_ENTRIES
-          || !descend(last, old, now, List.of())) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private boolean descend(
-      String path, @Nullable Inode old, @Nullable Inode now, List<String> resume) {
-    return !(old instanceof Inode.Directory before && now instanceof Inode.Directory after)
-        || walk(path + "/", before, after, resume);
+    var names = new MergedEntries(before.children, after.children, afterName);
+    levels.addLast(new Level(prefix, before, after, names));
+    return levels.getLast();
   }
 
   private static @Nullable Inode listed(@Nullable Inode child) {
