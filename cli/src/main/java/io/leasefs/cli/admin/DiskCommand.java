@@ -321,7 +321,7 @@ final class DiskCommand extends CommandGroup {
     @Option(names = "--wait", description = "Wait until the disk is empty.")
     private boolean wait;
 
-    @Option(names = "--force", description = "Drain even if too few nodes remain for writing.")
+    @Option(names = "--force", description = "Drain even if that could stop writes.")
     private boolean force;
 
     @Override
@@ -329,7 +329,7 @@ final class DiskCommand extends CommandGroup {
       RemainingNodes remaining =
           RemainingNodes.withoutDisk(await(client().admin().nodes()), new ServerId(name), disk());
       if (!force) {
-        remaining.requireEnough(Printable.of(disk()) + " of " + name);
+        remaining.checkDrain(Printable.of(disk()) + " of " + name, this);
       }
       send(DiskChange.DRAIN);
       remaining.warning().ifPresent(this::warn);

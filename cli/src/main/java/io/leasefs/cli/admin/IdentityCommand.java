@@ -6,11 +6,16 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.common.security.Identity;
+import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code leasefs identity revoke|restore|revoked}. */
@@ -34,12 +39,16 @@ final class IdentityCommand extends CommandGroup {
       footer =
           """
           Also ends the identity's open calls and streams. Its files remain, and its locks expire.
+          A running chunkserver that reads or writes depend on is revoked only with --force.
 
           Examples:
             leasefs identity revoke etl
             leasefs identity revoke analyst --json
           """)
   static final class Revoke extends BaseCommand {
+    @Option(names = "--force", description = "Revoke a chunkserver even if the cluster needs it.")
+    private boolean force;
+
     @Parameters(paramLabel = "NAME", description = "Name of a user or server.")
     private String name = "";
 
@@ -47,12 +56,37 @@ final class IdentityCommand extends CommandGroup {
     protected int run() {
       Identity.checkName(name);
       IdentityApi identities = client().admin().identities();
+      boolean secure = await(identities.whoAmI()).isPresent();
+      if (secure && !force) {
+        checkNotNeeded();
+      }
       await(identities.setRevoked(name, true));
-      if (await(identities.whoAmI()).isEmpty()) {
+      if (!secure) {
         warn("this has no effect until the cluster uses TLS");
       }
       out().answer(Json.object("name", name, "revoked", true), name + " is revoked");
       return ExitCode.DONE;
+    }
+
+    /** For a chunkserver, a revocation has the effect of a stop. */
+    private void checkNotNeeded() {
+      List<NodeStatus> nodes = await(client().admin().nodes());
+      List<ServerId> running =
+          nodes.stream()
+              .filter(node -> node.server().name().equals(name) && node.session().value() != 0)
+              .map(NodeStatus::server)
+              .toList();
+      if (running.isEmpty()) {
+        return;
+      }
+      RemainingNodes.withoutNodes(nodes, running).requireEnough(name);
+      Optional<String> obstacle = await(client().admin().checkStop(running));
+      if (obstacle.isPresent()) {
+        throw new LeaseFsException(
+            ErrorCode.TOO_FEW_SERVERS,
+            name + " cannot stop: " + obstacle.get() + "; add --force to go on",
+            "'leasefs node drain " + name + " --wait' moves its replicas first");
+      }
     }
   }
 

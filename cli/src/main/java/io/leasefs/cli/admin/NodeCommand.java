@@ -155,8 +155,8 @@ final class NodeCommand extends CommandGroup {
           loses one replica, unless that would leave fewer than three or than the cluster's
           default. The drain then waits until you add a node or lower the replication with 'setrep'.
 
-          A drain that leaves fewer than two nodes in service needs --force. Draining nodes then
-          keep taking new data, unless they are empty.
+          A drain needs --force if it would fill the other nodes, or leave fewer than two of them.
+          While the others are too few, draining nodes take new data, unless they are empty.
 
           If open chunks wait for a dead node after a power cut, draining it lets them recover. That
           gives up the writes that only this node has, so the command asks first, or needs --yes.
@@ -172,7 +172,7 @@ final class NodeCommand extends CommandGroup {
     @Option(names = "--wait", description = "Wait until the node is empty.")
     private boolean wait;
 
-    @Option(names = "--force", description = "Drain even if too few nodes remain for writing.")
+    @Option(names = "--force", description = "Drain even if that could stop writes.")
     private boolean force;
 
     @Parameters(paramLabel = "NODE", description = "Name of the node.")
@@ -184,7 +184,7 @@ final class NodeCommand extends CommandGroup {
       RemainingNodes remaining =
           RemainingNodes.withoutNodes(await(client().admin().nodes()), List.of(new ServerId(name)));
       if (!force) {
-        remaining.requireEnough(name);
+        remaining.checkDrain(name, this);
       }
       Optional<String> awaited = whyAwaited(this, name);
       if (awaited.isPresent()) {
