@@ -32,7 +32,8 @@ final class Settings {
     if (uri.getHost() == null) {
       throw new IOException(
           uri
-              + ": no valid host; use leasefs://HOST:PORT/, or leasefs://NAME/ and set fs.leasefs.NAME.masters");
+              + ": no valid host; use leasefs://HOST:PORT/ or, for several masters or a host with an"
+              + " underscore, leasefs://NAME/ and set fs.leasefs.NAME.masters");
     }
     this.uri = uri;
     this.conf = conf;

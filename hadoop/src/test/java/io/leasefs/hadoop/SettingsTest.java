@@ -53,7 +53,7 @@ class SettingsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"leasefs:///a", "leasefs://m1:1,m2:2/a"})
+  @ValueSource(strings = {"leasefs:///a", "leasefs://m1:1,m2:2/a", "leasefs://fs_1:9800/a"})
   void aUriNeedsOneHost(String uri) {
     assertThatThrownBy(() -> client(uri)).hasMessageContaining("fs.leasefs.NAME.masters");
   }

@@ -10,6 +10,7 @@ import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.StrictHosts;
 import io.leasefs.common.rpc.tls.Tls;
 import java.io.IOException;
 import java.net.URI;
@@ -72,6 +73,7 @@ final class ConsoleCommand extends BaseCommand {
 
   private String loginCode(ServerAddress admin, Credentials credentials)
       throws InterruptedException {
+    StrictHosts.require("the admin port", admin);
     HttpResponse<String> response;
     try (HttpClient http =
         HttpClient.newBuilder().sslContext(Tls.load(credentials).jdkContext()).build()) {

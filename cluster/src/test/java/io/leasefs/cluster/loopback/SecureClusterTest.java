@@ -199,6 +199,18 @@ class SecureClusterTest {
   }
 
   @Test
+  void chunkserverThatWritesNeedIsNotRevokedWithoutForce() {
+    as(admin, "identity revoke cs1").mustFail(9, "--force");
+    assertThat(as(admin, "identity revoked").mustBe(0).out()).doesNotContain("cs1");
+  }
+
+  @Test
+  void hostsWithUnderscoresAreNamedWhereTheyCannotBeUsed() {
+    as(admin, "masters add 9=fs_9:9801").mustFail(2, "'fs_9' cannot be used");
+    as(admin, "console fs_9:9802").mustFail(2, "'fs_9' cannot be used");
+  }
+
+  @Test
   void variablesGiveCredentials() {
     new Shell(
             Map.of(

@@ -106,7 +106,9 @@ public final class S3BenchCommand extends BaseCommand {
 
   private static URI parse(String endpoint) {
     if (!endpoint.matches("https?://([a-zA-Z0-9.-]+|\\[[0-9a-fA-F:]+])(:\\d{1,5})?/?")) {
-      throw invalid("--endpoint: '" + endpoint + "' is not of the form http://HOST:PORT");
+      throw invalid(
+          "--endpoint: '" + endpoint + "' is not of the form http://HOST:PORT",
+          "give an IP address, or a host name without underscores");
     }
     return URI.create(endpoint.replaceFirst("^(http:.*):80/?$|^(https:.*):443/?$", "$1$2"));
   }

@@ -10,6 +10,7 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.StrictHosts;
 import io.leasefs.master.log.Voters;
 import java.io.IOException;
 import java.util.Comparator;
@@ -49,6 +50,7 @@ final class Membership {
   }
 
   void add(ServerId id, ServerAddress address) {
+    StrictHosts.require("the Raft address of " + id, address);
     Set<ServerId> members = members();
     if (peers.address(self.id).port() == 0) {
       throw invalid(

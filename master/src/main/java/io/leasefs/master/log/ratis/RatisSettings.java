@@ -5,6 +5,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import com.google.common.collect.Comparators;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.StrictHosts;
 import io.leasefs.common.rpc.tls.Tls;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,6 +48,9 @@ public record RatisSettings(
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     if (!peers.containsKey(self)) {
       throw invalid("master " + self + " is not among the masters " + peers);
+    }
+    if (peers.size() > 1) {
+      peers.values().forEach(address -> StrictHosts.require("--peers", address));
     }
     if (checkpointEvery < 1) {
       throw invalid("checkpoint every " + checkpointEvery + " entries");
