@@ -90,7 +90,7 @@ public final class ReplicaPlacer {
     reachable = sampler(ReplicaPlacer::isReachable);
     running = sampler(ReplicaPlacer::isRunning);
     expected = sampler(ReplicaPlacer::isExpected);
-    draining = sampler(ServerStatus::mayStoreWritesDespiteDrain);
+    draining = sampler(ReplicaPlacer::mayStandIn);
   }
 
   /** Places the replicas of a new chunk in chain order; throws if too few servers qualify. */
@@ -456,6 +456,10 @@ public final class ReplicaPlacer {
 
   private static boolean isExpected(ServerStatus status) {
     return status.mayTakeReplicaSoon();
+  }
+
+  private static boolean mayStandIn(ServerStatus status) {
+    return status.mayStoreWritesDespiteDrain();
   }
 
   private CandidateSampler sampler(Predicate<ServerStatus> includes) {
