@@ -1,11 +1,10 @@
 package io.leasefs.master;
 
-import io.leasefs.master.log.Operation;
-import io.leasefs.master.log.OperationResult;
-import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.log.Effects;
 import io.leasefs.master.state.StateView;
 import io.leasefs.server.start.DataDirectory;
 import java.io.IOException;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,26 +13,16 @@ import org.slf4j.LoggerFactory;
  * refuses it at once instead of at an unknown entry. It delays the log by one small write per
  * level.
  */
-record DirectoryFormatListener(ReplicatedState state, DataDirectory directory)
-    implements ReplicatedState.ApplyListener {
+record DirectoryFormatListener(DataDirectory directory) implements BiConsumer<StateView, Effects> {
   private static final Logger logger = LoggerFactory.getLogger(DirectoryFormatListener.class);
 
   @Override
-  public void applied(long ordinal, long term, Operation operation, OperationResult result) {
-    if (operation instanceof Operation.RaiseFeatureLevel
-        || operation instanceof Operation.FoundCluster) {
-      raiseFormat();
+  public void accept(StateView state, Effects effects) {
+    if (!effects.has(Effects.Table.FEATURE_LEVEL)) {
+      return;
     }
-  }
-
-  @Override
-  public void replaced() {
-    raiseFormat();
-  }
-
-  private void raiseFormat() {
     try {
-      directory.raiseFormat(state.read(StateView::featureLevel));
+      directory.raiseFormat(state.featureLevel());
     } catch (IOException e) {
       logger.warn("directory format not raised until the next start reason=\"{}\"", e.toString());
     }

@@ -98,8 +98,7 @@ public final class Master {
                 events,
                 heapNearlyFull),
             threads);
-    state.observeServers(loop.outages()::update);
-    state.observeMirrors(loop.mirrorTimers()::update);
+    state.observe(loop::updateTimers);
   }
 
   /**

@@ -136,7 +136,7 @@ public final class MasterMain {
     EventLines lines = new EventLines(new LocalDisk(data));
 
     ReplicatedState state = new ReplicatedState();
-    state.listen(new DirectoryFormatListener(state, directory));
+    state.observe(new DirectoryFormatListener(directory));
     process.startAudit(data);
     IdentityService.enforceRevocations(state, process.access());
     Supplier<String> cluster =

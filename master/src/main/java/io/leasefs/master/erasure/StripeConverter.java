@@ -8,7 +8,6 @@ import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.CopyPolicy;
 import io.leasefs.master.cluster.ReplicaMap;
-import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.gc.RemovalGate;
 import io.leasefs.master.log.Operation.AddStripe;
 import io.leasefs.master.placement.StripePlanner;
@@ -19,7 +18,6 @@ import io.leasefs.master.restore.Origins;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.state.namespace.ErasurePolicies;
-import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
@@ -113,13 +111,11 @@ public final class StripeConverter {
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
-      ChunkUpdates chunkUpdates,
       CopyPolicy copyPolicy,
       Origins origins,
       Reconfigurator reconfigurator,
       ReplicaPlacer placer,
       ReplicaHealth health,
-      OrphanCollector orphans,
       BooleanSupplier mustWait) {
     this.settings = context.settings();
     this.clock = context.clock();
@@ -138,14 +134,11 @@ public final class StripeConverter {
             servers,
             replicas,
             outbox,
-            chunkUpdates,
             copyPolicy,
             origins,
             placer,
             this::encoded);
-    dissolver =
-        new StripeDissolver(
-            clock, metadata, log, gate, servers, reconfigurator, placer, health, orphans);
+    dissolver = new StripeDissolver(clock, metadata, log, gate, servers, placer, health);
   }
 
   public Erasure.Totals totals(long degradedStripes) {

@@ -6,7 +6,6 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
-import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.gc.Removal;
 import io.leasefs.master.gc.RemovalGate;
 import io.leasefs.master.gc.RemovalReason;
@@ -15,7 +14,6 @@ import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.placement.SpaceNeed;
 import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.placer.ReplicaPlacer;
-import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.replication.ReplicaHealth;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
@@ -80,9 +78,7 @@ final class StripeDissolver {
   private final Proposer log;
   private final RemovalGate gate;
   private final ServerView servers;
-  private final Reconfigurator reconfigurator;
   private final ReplicaHealth health;
-  private final OrphanCollector orphans;
   private final ReplicaPlacer placer;
   private long runningBytes;
   private long withoutRoomInPass;
@@ -94,19 +90,15 @@ final class StripeDissolver {
       Proposer log,
       RemovalGate gate,
       ServerView servers,
-      Reconfigurator reconfigurator,
       ReplicaPlacer placer,
-      ReplicaHealth health,
-      OrphanCollector orphans) {
+      ReplicaHealth health) {
     this.clock = clock;
     this.metadata = metadata;
     this.log = log;
     this.gate = gate;
     this.servers = servers;
-    this.reconfigurator = reconfigurator;
     this.placer = placer;
     this.health = health;
-    this.orphans = orphans;
   }
 
   boolean hasRoom() {
@@ -337,16 +329,6 @@ final class StripeDissolver {
     if (!proposed.add(stripe.id())) {
       return;
     }
-    log.propose(
-        operation,
-        (_, _) -> {
-          proposed.remove(stripe.id());
-          for (ChunkHandle member : stripe.members()) {
-            if (metadata.chunk(member) == null) {
-              orphans.purged(member);
-            }
-            reconfigurator.sync(member);
-          }
-        });
+    log.propose(operation, (_, _) -> proposed.remove(stripe.id()));
   }
 }

@@ -27,7 +27,6 @@ import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.restore.Origins;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
-import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
@@ -96,7 +95,6 @@ final class StripeEncoder {
   private final ServerView servers;
   private final ReplicaMap replicas;
   private final Outbox outbox;
-  private final ChunkUpdates chunkUpdates;
   private final CopyPolicy copyPolicy;
   private final Origins origins;
   private final ReplicaPlacer placer;
@@ -112,7 +110,6 @@ final class StripeEncoder {
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
-      ChunkUpdates chunkUpdates,
       CopyPolicy copyPolicy,
       Origins origins,
       ReplicaPlacer placer,
@@ -125,7 +122,6 @@ final class StripeEncoder {
     this.servers = servers;
     this.replicas = replicas;
     this.outbox = outbox;
-    this.chunkUpdates = chunkUpdates;
     this.copyPolicy = copyPolicy;
     this.origins = origins;
     this.placer = placer;
@@ -300,7 +296,6 @@ final class StripeEncoder {
           } else {
             abandon(encoding);
           }
-          replicas.forEach(replica -> chunkUpdates.announce(replica.chunk()));
         });
   }
 
@@ -314,7 +309,7 @@ final class StripeEncoder {
     end(encoding);
     for (ChunkHandle handle : encoding.parity.keySet()) {
       outbox.replace(handle, Outbox.Slot.COPY, Map.of());
-      log.propose(new Operation.AbandonCopy(handle), (_, _) -> chunkUpdates.announce(handle));
+      log.propose(new Operation.AbandonCopy(handle), (_, _) -> {});
     }
   }
 }

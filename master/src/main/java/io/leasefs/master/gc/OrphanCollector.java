@@ -24,6 +24,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Deletes replicas that the log does not list, or quarantines them if the log may be at fault. */
@@ -47,6 +49,7 @@ public final class OrphanCollector {
 
   private final QuarantineIndex quarantine = new QuarantineIndex();
   private final ChunkSet purged = new ChunkSet();
+  private Set<ChunkHandle> keptInQuarantine = Set.of();
   private ChunkHandle swept = new ChunkHandle(0);
   private final ControlSettings settings;
   private final Clock clock;
@@ -101,6 +104,9 @@ public final class OrphanCollector {
 
   /** Notes that this leader purged the chunk, so its replicas need no quarantine. */
   public void purged(ChunkHandle chunk) {
+    if (keptInQuarantine.contains(chunk)) {
+      return;
+    }
     for (int i = 0; i < SWEEP && purged.heapBytes() >= MAX_PURGED_BYTES; i++) {
       swept = Objects.requireNonNullElseGet(purged.higher(swept), purged::first);
       if (replicas.of(swept).isEmpty()) {
@@ -110,7 +116,15 @@ public final class OrphanCollector {
     purged.add(chunk);
   }
 
-  boolean hasQuarantinedReplica(ChunkHandle chunk) {
+  /**
+   * Keeps those of these chunks that have a replica in quarantine from counting as {@link #purged},
+   * until the next call. It must precede the purge, which removes the records that show this.
+   */
+  void beforePurge(Stream<ChunkHandle> chunks) {
+    keptInQuarantine = chunks.filter(this::hasQuarantinedReplica).collect(Collectors.toSet());
+  }
+
+  private boolean hasQuarantinedReplica(ChunkHandle chunk) {
     ChunkEntry entry = metadata.chunk(chunk);
     return replicas.of(chunk).entrySet().stream()
         .anyMatch(one -> quarantineReason(entry, one.getKey(), one.getValue()).isPresent());

@@ -21,8 +21,6 @@ import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
-import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -138,26 +136,16 @@ public final class TrashCollector {
     if (batch.isEmpty() && !metadata.read(StateView::hasLeftovers)) {
       return;
     }
-    Set<ChunkHandle> chunks = new LinkedHashSet<>();
-    batch.forEach(file -> chunks.addAll(metadata.read(view -> view.nextToPurge(file))));
-    chunks.removeIf(ChunkHandle::isHole);
-    Set<ChunkHandle> quarantined = new HashSet<>(chunks);
-    quarantined.removeIf(chunk -> !orphans.hasQuarantinedReplica(chunk));
+    orphans.beforePurge(
+        batch.stream()
+            .flatMap(file -> metadata.read(view -> view.nextToPurge(file)).stream())
+            .filter(chunk -> !chunk.isHole()));
     purging = true;
     log.propose(
         new PurgeFiles(batch),
         (committed, _) -> {
           purging = false;
           batch.forEach(retention::forget);
-          if (committed != null) {
-            chunks.addAll(committed.freed());
-          }
-          for (ChunkHandle chunk : chunks) {
-            if (metadata.chunk(chunk) == null && !quarantined.contains(chunk)) {
-              orphans.purged(chunk);
-            }
-            reconfigurator.sync(chunk);
-          }
           if (removedAny(committed)) {
             purgeUnlessBehind();
           }

@@ -2,8 +2,6 @@ package io.leasefs.master.leader;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
-import io.leasefs.common.api.PathChange;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -15,24 +13,17 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.cache.CacheLeases;
 import io.leasefs.master.gc.ClientCollector;
-import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
-import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.OperationResult;
-import io.leasefs.master.log.OperationResult.Added;
-import io.leasefs.master.log.OperationResult.FilesWritten;
-import io.leasefs.master.log.OperationResult.Opened;
 import io.leasefs.master.mirror.lease.LateReplies;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.state.snapshot.SnapshotGuard;
-import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.HeapGuard;
@@ -48,7 +39,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Logs client requests exactly once and passes their effects on to the rest of the leader. */
+/** Logs client requests exactly once. */
 final class ClientMutations {
   private record Request(ClientId client, long sequence) {}
 
@@ -63,7 +54,6 @@ final class ClientMutations {
   private final LeaderCheck leaderCheck;
   private final FeatureGate features;
   private final HeapGuard heap;
-  private final ChunkUpdates chunkUpdates;
   private final WritePauses writePauses;
   private final LateReplies replies;
   private final CacheLeases caches;
@@ -71,7 +61,6 @@ final class ClientMutations {
   private final ChunkCloser closer;
   private final FileEdits edits;
   private final SessionMonitor sessions;
-  private final OrphanCollector orphans;
 
   ClientMutations(
       TermContext context,
@@ -79,15 +68,13 @@ final class ClientMutations {
       LeaderCheck leaderCheck,
       FeatureGate features,
       HeapGuard heap,
-      ChunkUpdates chunkUpdates,
       WritePauses writePauses,
       LateReplies replies,
       CacheLeases caches,
       Reconfigurator reconfigurator,
       ChunkCloser closer,
       FileEdits edits,
-      SessionMonitor sessions,
-      OrphanCollector orphans) {
+      SessionMonitor sessions) {
     this.settings = context.settings();
     this.clock = context.clock();
     this.term = context.term();
@@ -96,7 +83,6 @@ final class ClientMutations {
     this.leaderCheck = leaderCheck;
     this.features = features;
     this.heap = heap;
-    this.chunkUpdates = chunkUpdates;
     this.writePauses = writePauses;
     this.replies = replies;
     this.caches = caches;
@@ -104,7 +90,6 @@ final class ClientMutations {
     this.closer = closer;
     this.edits = edits;
     this.sessions = sessions;
-    this.orphans = orphans;
   }
 
   /** Logs one request. A repeated request gets its first result. */
@@ -201,13 +186,6 @@ final class ClientMutations {
             return;
           }
           sessions.clientActive(id.client());
-          for (ChunkHandle chunk : committed.freed()) {
-            orphans.purged(chunk);
-            reconfigurator.sync(chunk);
-          }
-          if (committed.result() instanceof OperationResult.Applied applied) {
-            propagate(made, applied.value());
-          }
           List<FileId> expired =
               metadata.read(
                   view -> ExpiredOpenings.blocking(made, committed.result(), caller, view));
@@ -216,7 +194,9 @@ final class ClientMutations {
                 () ->
                     replies.complete(
                         id.client(), result, committed.result(), () -> made, committed.ordinal());
-            seal(committed.toSeal(), () -> caches.allowances().reclaim(committed.result(), reply));
+            seal(
+                committed.effects().toSeal(),
+                () -> caches.allowances().reclaim(committed.result(), reply));
           } else {
             recover(expired, result, () -> mutate(id, caller, operation, result));
           }
@@ -334,76 +314,6 @@ final class ClientMutations {
     // The retry of a request that ended the session needs no new one.
     if (client.flatMap(ClientEntry::session).isEmpty() && view.result(id).isEmpty()) {
       view.identities().checkRoom(IdentityTable.SessionKind.WRITE, caller);
-    }
-  }
-
-  private void propagate(Operation operation, OperationResult.Value value) {
-    if (operation instanceof Operation.WriteFiles write && value instanceof FilesWritten written) {
-      List<SmallFiles.Change> members = write.batch().members();
-      // A repeated request id has the results of its first batch.
-      for (int i = 0; i < Math.min(members.size(), written.results().size()); i++) {
-        propagate(write, members.get(i), written.results().get(i));
-      }
-    } else if (value instanceof Opened opened) {
-      opened.chunk().ifPresent(reconfigurator::sync);
-    } else if (value instanceof Added added) {
-      reconfigurator.sync(added.chunk());
-      ChunkEntry entry = metadata.chunk(added.chunk());
-      if (entry != null && added.index() > 0) {
-        metadata
-            .read(view -> view.file(entry.spec().file()))
-            .map(FileEntry::chunks)
-            .filter(chunks -> chunks.size() >= added.index())
-            .ifPresent(chunks -> reconfigurator.sync(chunks.get(added.index() - 1)));
-      }
-    } else if (operation instanceof Operation.AttachSpare refused) {
-      reconfigurator.sync(refused.spare());
-    } else if (value instanceof OperationResult.Touched touched) {
-      metadata
-          .read(view -> view.file(touched.file()))
-          .map(FileEntry::chunks)
-          .filter(chunks -> !chunks.isEmpty())
-          .ifPresent(chunks -> fileChanged(operation, chunks));
-    }
-  }
-
-  private void propagate(
-      Operation.WriteFiles write, SmallFiles.Change change, OperationResult result) {
-    Optional<SmallFiles.Content> content = change.content();
-    if (content.isPresent()) {
-      chunkUpdates.announceRoutine(content.get().chunk());
-    } else if (change instanceof PathChange.At at && result.isApplied()) {
-      propagate(
-          new Operation.ChangePath(write.call(), at.path(), at.change(), write.wallMillis()),
-          result.valueOrThrow());
-    } else if (change instanceof SmallFiles.Close close) {
-      // Another writer may have left an open chunk behind.
-      metadata
-          .read(view -> view.file(close.file()))
-          .map(FileEntry::chunks)
-          .filter(chunks -> !chunks.isEmpty())
-          .ifPresent(chunks -> closer.closeIfUnused(chunks.getLast()));
-    }
-  }
-
-  private void fileChanged(Operation operation, List<ChunkHandle> chunks) {
-    if (operation instanceof Operation.ChangePath) {
-      reconfigurator.syncAfterPathChange(chunks.getLast());
-    } else {
-      reconfigurator.sync(chunks.getLast());
-    }
-    closer.closeIfUnused(chunks.getLast());
-    if (operation instanceof Operation.CloseFile close) {
-      edits.fileChanged(close.file());
-    }
-    if (operation instanceof Operation.Concat) {
-      // The entries just before it may have sealed these chunks, and found their files gone.
-      chunks.forEach(reconfigurator::syncIfTracked);
-    } else if ((operation instanceof CopyTree copy && copy.kind() == CopyTree.Kind.CLONE_INTO_EMPTY)
-        || (operation instanceof Operation.ChangePath one
-            && one.change() instanceof PathChange.SetAttributes set
-            && set.replication().isPresent())) {
-      chunks.forEach(chunkUpdates::announce);
     }
   }
 }

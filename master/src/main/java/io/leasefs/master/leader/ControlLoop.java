@@ -16,6 +16,7 @@ import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.heartbeat.HeartbeatStreams;
 import io.leasefs.master.lease.CacheLeaseTable;
 import io.leasefs.master.lease.LeaderLease;
+import io.leasefs.master.log.Effects;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.OperationLog.Role;
@@ -149,12 +150,16 @@ public final class ControlLoop {
     return reply;
   }
 
-  /** The timers that have to be told of changes to the logged state, also on a follower. */
-  public OutageTimers outages() {
-    return leadership.outages();
+  /** Updates the timers that outlast terms. Runs under the state's write lock, on followers too. */
+  public void updateTimers(StateView state, Effects effects) {
+    if (effects.has(Effects.Table.SERVER_SESSIONS)) {
+      leadership.outages().update(state);
+    }
+    if (effects.has(Effects.Table.MIRRORS)) {
+      mirrorTimers.update(state);
+    }
   }
 
-  /** Like {@link #outages}, for the site leases. */
   public MirrorTimers mirrorTimers() {
     return mirrorTimers;
   }
@@ -322,7 +327,7 @@ public final class ControlLoop {
         queue,
         streams,
         mirrorTimers,
-        (operation, result) -> leader.committedLate(operation, result),
+        (operation, committed) -> leader.committedLate(operation, committed),
         this::replaceLeaderState);
   }
 

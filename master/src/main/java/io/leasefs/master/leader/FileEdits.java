@@ -14,19 +14,15 @@ import io.leasefs.master.restore.Origins;
 import io.leasefs.master.snapshot.CopyOnWrite;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
-import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
-import io.leasefs.master.term.TermTasks;
 import io.leasefs.master.term.WritePauses;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,15 +45,12 @@ public final class FileEdits {
    */
   private static final long IDLE_NANOS = 3_000_000_000L;
 
-  private static final int SLICE_CHUNKS = 1_000;
-
   private final Map<ChunkHandle, Long> lastWrite = new HashMap<>();
   private final Map<FileId, Integer> truncations = new HashMap<>();
   private final Set<ChunkHandle> watched = new HashSet<>();
   private final Clock clock;
   private final Term term;
   private final StateReads metadata;
-  private final TermTasks tasks;
   private final WritePauses writePauses;
   private final Reconfigurator reconfigurator;
   private final ChunkCloser closer;
@@ -69,7 +62,6 @@ public final class FileEdits {
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
-      ChunkUpdates chunkUpdates,
       WritePauses writePauses,
       Origins origins,
       Reconfigurator reconfigurator,
@@ -78,13 +70,11 @@ public final class FileEdits {
     this.clock = context.clock();
     this.term = context.term();
     this.metadata = context.metadata();
-    this.tasks = context.tasks();
     this.writePauses = writePauses;
     this.reconfigurator = reconfigurator;
     this.closer = closer;
     this.copies =
-        new CopyOnWrite(
-            context, log, servers, replicas, outbox, chunkUpdates, origins, reconfigurator, placer);
+        new CopyOnWrite(context, log, servers, replicas, outbox, origins, reconfigurator, placer);
   }
 
   /** Calls back when the chunk at the offset is writable or cannot be, or at the deadline. */
@@ -162,22 +152,6 @@ public final class FileEdits {
 
   public boolean isTruncating(FileId file) {
     return truncations.containsKey(file);
-  }
-
-  /** The chunks that a truncation to this length could shorten or remove. */
-  public List<ChunkHandle> chunksFrom(FileId file, long length) {
-    return metadata.read(view -> view.chunksFrom(file, length));
-  }
-
-  /** Passes on the changes that an edit has made to these chunks, in slices if there are many. */
-  public void chunksChanged(Iterator<ChunkHandle> chunks) {
-    Slice slice = new Slice(clock, SLICE_CHUNKS);
-    while (chunks.hasNext() && slice.take()) {
-      reconfigurator.sync(chunks.next());
-    }
-    if (chunks.hasNext()) {
-      tasks.background(() -> chunksChanged(chunks));
-    }
   }
 
   /**
@@ -287,8 +261,8 @@ public final class FileEdits {
     return all;
   }
 
-  /** Called after a file was truncated or closed. */
-  public void fileChanged(FileId file) {
+  /** Trims or seals the chunks that a truncation or a writer has left with a fixed length. */
+  void settleFixedChunks(FileId file) {
     fixedChunks(file).forEach(this::settle);
   }
 

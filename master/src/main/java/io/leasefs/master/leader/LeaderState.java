@@ -25,6 +25,7 @@ import io.leasefs.master.heartbeat.HeartbeatStreams;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.lock.LockManager;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.mirror.ChunkLeaseFence;
 import io.leasefs.master.mirror.MirrorMonitor;
@@ -119,6 +120,7 @@ public final class LeaderState {
   private final TrashCollector trash;
   private final ClientCollector endedClients;
   private final SessionMonitor sessions;
+  private final EffectsDispatcher dispatcher;
   private final ClientMutations mutations;
   private final ServerRegistrar registrar;
   private final RollbackGuard rollbackGuard;
@@ -138,7 +140,7 @@ public final class LeaderState {
       ControlQueue queue,
       HeartbeatStreams streams,
       MirrorTimers mirrorTimers,
-      BiConsumer<Operation, OperationResult> onLateCommit,
+      BiConsumer<Operation, Committed> onLateCommit,
       Runnable onServingChanged) {
     // What the components share.
     settings = environment.settings();
@@ -211,7 +213,6 @@ public final class LeaderState {
             servers,
             replicas,
             outbox,
-            chunkUpdates,
             writePauses,
             origins,
             reconfigurator,
@@ -262,6 +263,8 @@ public final class LeaderState {
                 metadata, servers, replicas, replicaFacts, verifier, deleter, reconfigurator),
             deleter);
     orphans = new OrphanCollector(context, servers, replicas, replicaFacts, removals);
+    dispatcher = new EffectsDispatcher(context, servers, reconfigurator, closer, edits, orphans);
+    log.setDispatcher(dispatcher::dispatch);
     mutations =
         new ClientMutations(
             context,
@@ -269,15 +272,13 @@ public final class LeaderState {
             leaderCheck,
             features,
             heap,
-            chunkUpdates,
             writePauses,
             new LateReplies(sites),
             caches,
             reconfigurator,
             closer,
             edits,
-            sessions,
-            orphans);
+            sessions);
     trash =
         new TrashCollector(context, expiry, log, servers, reconfigurator, closer, orphans, deleter);
     mirrorMonitor = new MirrorMonitor(context, log, sites, caches, closer);
@@ -311,13 +312,11 @@ public final class LeaderState {
             servers,
             replicas,
             outbox,
-            chunkUpdates,
             copyPolicy,
             origins,
             reconfigurator,
             placer,
             replication.health(),
-            orphans,
             replication::repairComesFirst);
     copies =
         new TreeCopies(
@@ -368,21 +367,23 @@ public final class LeaderState {
     schedules.close();
   }
 
-  /** Takes over the effects of a proposal of an earlier term, which may be logged in this one. */
-  void committedLate(Operation operation, OperationResult result) {
+  /**
+   * Takes over the result and effects of a proposal of an earlier term, which may be logged in this
+   * one.
+   */
+  void committedLate(Operation operation, Committed committed) {
     if (!term.serving()) {
       return;
     }
-    if (result instanceof OperationResult.Applied(OperationResult.Registered(SessionId session))) {
+    if (committed.result()
+        instanceof OperationResult.Applied(OperationResult.Registered(SessionId session))) {
       if (operation instanceof Operation.RegisterServer registration) {
         registrar.adopt(registration, session);
       } else if (operation instanceof Operation.OpenLockSession) {
         locks.adopt(session);
       }
     }
-    servers.sync();
-    reconfigurator.syncAll();
-    replication.recheckAll();
+    dispatcher.dispatchChanges(committed.effects());
   }
 
   /** Time-critical work: lease expiry, failover, retransmission. */

@@ -188,6 +188,7 @@ final class ServerRegistrar {
     log.propose(
         operation,
         answer,
+        value -> registered(operation, ((Registered) value).session(), older, held),
         (committed, failure) -> {
           if (committed == null) {
             answer.completeExceptionally(failure);
@@ -198,7 +199,6 @@ final class ServerRegistrar {
             return;
           }
           SessionId session = ((Registered) committed.result().valueOrThrow()).session();
-          registered(operation, session, older, held);
           answer.complete(
               new Registration.Response(
                   cluster,

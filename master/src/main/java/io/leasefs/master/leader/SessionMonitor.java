@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -126,15 +127,8 @@ final class SessionMonitor {
     }
     log.propose(
         new EndSessions(term.number(), sessions, clock.wallMillis()),
-        (committed, failure) -> {
-          if (committed == null || !committed.result().isApplied()) {
-            logger.warn(
-                "end of sessions not logged sessions={} reason=\"{}\"",
-                sessions,
-                failure == null ? "rejected" : Causes.describe(failure));
-            retryEnd(sessions);
-            return;
-          }
+        new CompletableFuture<>(),
+        _ -> {
           for (SessionId session : sessions) {
             leaseTable.ended(session);
             clientSessions.inverse().remove(session);
@@ -144,6 +138,15 @@ final class SessionMonitor {
             }
           }
           closer.writerLeft(openFiles);
+        },
+        (committed, failure) -> {
+          if (committed == null || !committed.result().isApplied()) {
+            logger.warn(
+                "end of sessions not logged sessions={} reason=\"{}\"",
+                sessions,
+                failure == null ? "rejected" : Causes.describe(failure));
+            retryEnd(sessions);
+          }
         });
   }
 

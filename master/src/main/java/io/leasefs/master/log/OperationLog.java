@@ -1,9 +1,7 @@
 package io.leasefs.master.log;
 
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerId;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -22,18 +20,8 @@ public interface OperationLog extends AutoCloseable {
    */
   CompletableFuture<Committed> append(Operation operation);
 
-  /**
-   * An applied entry.
-   *
-   * @param freed the chunks that lost their last reference in it
-   * @param toSeal the open chunks whose reservations made a quota reject it, or a part of it
-   */
-  record Committed(
-      long ordinal,
-      long term,
-      OperationResult result,
-      List<ChunkHandle> freed,
-      List<ChunkHandle> toSeal) {}
+  /** An applied entry. */
+  record Committed(long ordinal, long term, OperationResult result, Effects effects) {}
 
   /**
    * Completes once a quorum has confirmed, after this call, that this master is the leader, so that

@@ -59,7 +59,8 @@ public final class ChunkCloser {
     fileChecks.addAll(files);
   }
 
-  private void closeLastChunk(FileId id) {
+  /** Like {@link #closeIfUnused}, for the only chunk of a file that can grow. */
+  public void closeLastChunk(FileId id) {
     metadata
         .read(view -> view.file(id))
         .filter(file -> !file.chunks().isEmpty())

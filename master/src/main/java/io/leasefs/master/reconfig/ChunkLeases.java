@@ -150,7 +150,6 @@ public final class ChunkLeases {
           new RevokeLease(new LeaseId(chunk, lease.version(), lease.session())),
           (_, _) -> {
             revoking.remove(chunk);
-            sync.accept(chunk);
             requests.want(chunk, ReconfigurationReason.CLOSE, true, true, Set.of());
           });
     }
@@ -325,7 +324,6 @@ public final class ChunkLeases {
         (committed, failure) -> {
           for (LeaseId lease : ended) {
             ending.remove(lease.chunk());
-            sync.accept(lease.chunk());
             if (releasedLease(lease.chunk()) != null) {
               unlogged.add(lease.chunk());
             }
@@ -395,10 +393,6 @@ public final class ChunkLeases {
   public long leaseVersion(ChunkHandle chunk) {
     Lease lease = known.get(chunk);
     return lease == null ? 0 : lease.version();
-  }
-
-  Set<ChunkHandle> chunks() {
-    return known.keySet();
   }
 
   void forget(ChunkHandle chunk) {

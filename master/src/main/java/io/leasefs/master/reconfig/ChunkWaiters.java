@@ -53,7 +53,8 @@ public final class ChunkWaiters {
     }
   }
 
-  void chunkChanged(ChunkHandle chunk) {
+  /** Releases the waiters whose condition now holds. */
+  public void chunkChanged(ChunkHandle chunk) {
     if (waiters.containsKey(chunk)) {
       ChunkEntry entry = metadata.chunk(chunk);
       release(chunk, waiter -> entry == null || waiter.usable.test(entry), entry != null);

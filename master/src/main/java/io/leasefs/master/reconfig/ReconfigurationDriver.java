@@ -478,10 +478,6 @@ public final class ReconfigurationDriver {
     awaited.set(chunk, List.of());
   }
 
-  List<ChunkHandle> chunks() {
-    return List.copyOf(moving.keySet());
-  }
-
   int count() {
     return moving.size();
   }

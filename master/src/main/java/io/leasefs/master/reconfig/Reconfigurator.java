@@ -10,7 +10,6 @@ import io.leasefs.master.cluster.WriteStreams;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.restore.RestoredChunks;
-import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.Spare;
@@ -24,7 +23,6 @@ import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,14 +51,12 @@ public final class Reconfigurator {
   private final ChunkLeases leases;
   private final ChunkWaiters waiters;
   private final Backlog<ChunkHandle> adoptions;
-  private final Backlog<ChunkHandle> syncs;
   private final Backlog<LostLease> lostLeases;
 
   /** The leases of earlier terms, until their holder's first heartbeat. */
   private final ListMultimap<SessionId, ChunkHandle> inherited =
       MultimapBuilder.linkedHashKeys().arrayListValues().build();
 
-  private boolean syncAllAgain;
   private long nextDeadline = Long.MAX_VALUE;
 
   public Reconfigurator(
@@ -79,8 +75,7 @@ public final class Reconfigurator {
     this.outbox = outbox;
     this.chunkUpdates = chunkUpdates;
     this.proposals = new ChunkProposals(context.clock(), log, servers, this::sync);
-    this.restored =
-        new RestoredChunks(context, servers, replicas, outbox, chunkUpdates, proposals, this::sync);
+    this.restored = new RestoredChunks(context, servers, replicas, outbox, chunkUpdates, proposals);
     this.seals = new SealTracker(context, replicas, outbox, proposals);
     ReconfigurationSlots slots = new ReconfigurationSlots(ControlSettings.MOVES_PER_SERVER);
     this.driver =
@@ -106,7 +101,6 @@ public final class Reconfigurator {
             this::sync);
     this.waiters = new ChunkWaiters(context);
     this.adoptions = new Backlog<>(context.clock(), context.tasks()::urgent, this::adopt);
-    this.syncs = new Backlog<>(context.clock(), context.tasks()::urgent, this::sync);
     this.lostLeases = new Backlog<>(context.clock(), context.tasks()::urgent, this::replacePrimary);
   }
 
@@ -151,38 +145,24 @@ public final class Reconfigurator {
     waiters.releaseAll();
   }
 
-  /** Synchronizes every chunk that has, or had, a lease or a pending reconfiguration. */
-  public void syncAll() {
-    syncAllAgain = !syncs.isEmpty();
-    if (syncAllAgain) {
-      return;
-    }
-    List<ChunkHandle> chunks = new ArrayList<>(leases.chunks());
-    chunks.addAll(driver.chunks());
-    chunks.addAll(metadata.read(StateView::spares));
-    metadata.read(
-        view -> {
-          chunks.addAll(view.leases());
-          chunks.addAll(view.pendingReconfigurations());
-          return chunks;
-        });
-    syncs.addAll(chunks);
-  }
-
   /** Called after a log entry has changed the chunk. */
   public void sync(ChunkHandle chunk) {
     syncAndAnnounce(chunk, chunkUpdates::announce);
   }
 
-  /** Like {@link #sync}, after the name or the attributes of the chunk's file have changed. */
-  public void syncAfterPathChange(ChunkHandle chunk) {
-    syncAndAnnounce(chunk, chunkUpdates::announceRoutine);
+  /** Like {@link #sync}, for a routine change. It reads no state unless the chunk is in use. */
+  public void syncRoutine(ChunkHandle chunk) {
+    if (leases.leaseVersion(chunk) != 0
+        || driver.moving(chunk).isPresent()
+        || requests.isQueued(chunk)) {
+      syncAndAnnounce(chunk, chunkUpdates::announceRoutine);
+    } else {
+      chunkUpdates.announceRoutine(chunk);
+    }
   }
 
   private void syncAndAnnounce(ChunkHandle chunk, Consumer<ChunkHandle> announce) {
-    if (chunk.isHole()) {
-      return;
-    }
+
     adoptions.handleNow(chunk);
     requests.chunkChanged(chunk);
     // Read first, because a spare may become a chunk at any moment.
@@ -214,18 +194,6 @@ public final class Reconfigurator {
     waiters.chunkChanged(chunk);
     announce.accept(chunk);
     requests.beginQueued();
-  }
-
-  /**
-   * Like {@link #sync}, but takes constant time for a chunk that had no lease or pending
-   * reconfiguration.
-   */
-  public void syncIfTracked(ChunkHandle chunk) {
-    if (leases.leaseVersion(chunk) != 0 || driver.moving(chunk).isPresent()) {
-      sync(chunk);
-    } else {
-      chunkUpdates.announce(chunk);
-    }
   }
 
   /** Finds new primaries for the chunks that a server's ended session held. */
@@ -267,9 +235,7 @@ public final class Reconfigurator {
 
   /** Does everything that is due by time. */
   public void tick(long now) {
-    if (syncAllAgain) {
-      syncAll();
-    }
+
     long next = leases.beginForUnresponsiveHolders(now);
     driver.tick(now);
     leases.endReleased();
@@ -282,7 +248,7 @@ public final class Reconfigurator {
 
   /** When the next tick is needed. */
   public long nextDeadline(long now) {
-    if (requests.canBegin() || (syncAllAgain && syncs.isEmpty())) {
+    if (requests.canBegin()) {
       return now;
     }
     long next = Math.min(nextDeadline, Math.min(driver.nextDeadline(), waiters.nextDeadline()));

@@ -1,8 +1,8 @@
 package io.leasefs.master.replicated;
 
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.master.log.Effects;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.log.OperationResult;
@@ -12,10 +12,10 @@ import io.leasefs.master.state.format.StateSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
@@ -27,44 +27,19 @@ import java.util.function.Function;
  */
 public class ReplicatedState {
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
-  private final List<ApplyListener> listeners = new CopyOnWriteArrayList<>();
-  private Consumer<StateView> serverObserver = _ -> {};
-  private Consumer<StateView> mirrorObserver = _ -> {};
+  private final List<BiConsumer<StateView, Effects>> observers = new ArrayList<>();
   private MetadataState state = new MetadataState();
 
-  /** Called after each entry is applied, on the apply thread and without the lock. */
-  public interface ApplyListener {
-    /** An entry was applied. Must not block, or wait for an append. */
-    void applied(long ordinal, long term, Operation operation, OperationResult result);
-
-    /** A checkpoint replaced the whole state, so anything derived from the old one is invalid. */
-    default void replaced() {}
-  }
-
-  public void listen(ApplyListener listener) {
-    listeners.add(listener);
-  }
-
   /**
-   * Shows the state to the observer now, and whenever a chunkserver may have come or gone. It runs
-   * under the write lock, so no reader sees such a change before it has. It must not block.
+   * Shows the observer the effects of each entry, on every master. It runs under the write lock, so
+   * no reader sees a change before it has, and it must be short. It gets {@link Effects#ALL_TABLES}
+   * now, and whenever a checkpoint has replaced the state.
    */
-  public void observeServers(Consumer<StateView> observer) {
+  public void observe(BiConsumer<StateView, Effects> observer) {
     lock.writeLock().lock();
     try {
-      serverObserver = observer;
-      observer.accept(state);
-    } finally {
-      lock.writeLock().unlock();
-    }
-  }
-
-  /** Like {@link #observeServers}, for changes to the records of mirrored directories. */
-  public void observeMirrors(Consumer<StateView> observer) {
-    lock.writeLock().lock();
-    try {
-      mirrorObserver = observer;
-      observer.accept(state);
+      observers.add(observer);
+      observer.accept(state, Effects.ALL_TABLES);
     } finally {
       lock.writeLock().unlock();
     }
@@ -86,42 +61,25 @@ public class ReplicatedState {
   }
 
   /**
-   * For log implementations: applies the entry at this index and notifies the listeners. The
+   * For log implementations: applies the entry at this index and notifies the observers. The
    * entry's ordinal uses the generation in effect before it is applied.
    */
   public Committed apply(long index, long term, Operation operation) {
-    long ordinal;
-    OperationResult result;
-    List<ChunkHandle> freed;
-    List<ChunkHandle> toSeal;
     lock.writeLock().lock();
     try {
-      ordinal = state.nextOrdinal(index);
-      result = state.apply(ordinal, term, operation);
-      freed = state.freedChunks();
-      toSeal = state.chunksToSeal();
-      if (affectsServers(operation)) {
-        serverObserver.accept(state);
-      }
-      if (operation instanceof Operation.MirrorOperation
-          || operation instanceof Operation.RaiseGeneration) {
-        mirrorObserver.accept(state);
-      }
+      long ordinal = state.nextOrdinal(index);
+      OperationResult result = state.apply(ordinal, term, operation);
+      notifyObservers(state.effects());
+      return new Committed(ordinal, term, result, state.effects());
     } finally {
       lock.writeLock().unlock();
     }
-    for (ApplyListener listener : listeners) {
-      listener.applied(ordinal, term, operation, result);
-    }
-    return new Committed(ordinal, term, result, freed, toSeal);
   }
 
-  private static boolean affectsServers(Operation operation) {
-    return operation instanceof Operation.RegisterServer
-        || operation instanceof Operation.RecordStop
-        || operation instanceof Operation.EndSessions
-        || operation instanceof Operation.RemoveServer
-        || operation instanceof Operation.RaiseGeneration;
+  private void notifyObservers(Effects effects) {
+    for (BiConsumer<StateView, Effects> observer : observers) {
+      observer.accept(state, effects);
+    }
   }
 
   /** For log implementations: advances past an entry that has no operation. */
@@ -201,13 +159,9 @@ public class ReplicatedState {
     try {
       state = new MetadataState();
       state = first != null ? first : Checkpoint.read(in);
-      serverObserver.accept(state);
-      mirrorObserver.accept(state);
+      notifyObservers(Effects.ALL_TABLES);
     } finally {
       lock.writeLock().unlock();
-    }
-    for (ApplyListener listener : listeners) {
-      listener.replaced();
     }
   }
 

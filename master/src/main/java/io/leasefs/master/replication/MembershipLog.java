@@ -14,7 +14,6 @@ import io.leasefs.master.log.Operation.JoinReplica;
 import io.leasefs.master.log.Operation.OrderReplica;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.Operation.RemoveReplica;
-import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Learner;
 import io.leasefs.master.term.ChunkUpdates;
@@ -48,22 +47,15 @@ final class MembershipLog {
   private final TermTasks tasks;
   private final EventSink events;
   private final ChunkUpdates chunkUpdates;
-  private final Reconfigurator reconfigurator;
   private final RemovalGate gate;
 
-  MembershipLog(
-      TermContext context,
-      Proposer log,
-      ChunkUpdates chunkUpdates,
-      Reconfigurator reconfigurator,
-      RemovalGate gate) {
+  MembershipLog(TermContext context, Proposer log, ChunkUpdates chunkUpdates, RemovalGate gate) {
     this.term = context.term();
     this.metadata = context.metadata();
     this.log = log;
     this.tasks = context.tasks();
     this.events = context.events();
     this.chunkUpdates = chunkUpdates;
-    this.reconfigurator = reconfigurator;
     this.gate = gate;
   }
 
@@ -149,9 +141,8 @@ final class MembershipLog {
                 0,
                 Map.of("why", "readmitted"));
           }
-          busy.remove(chunk);
+          release(chunk);
           whenDecided.run();
-          reconfigurator.sync(chunk);
         });
   }
 
@@ -191,17 +182,17 @@ final class MembershipLog {
             onApplied.run();
           }
           if (applied && !thenPause) {
-            busy.remove(chunk);
+            release(chunk);
           } else {
-            tasks.after(
-                RETRY_NANOS,
-                () -> {
-                  busy.remove(chunk);
-                  chunkUpdates.announce(chunk);
-                });
+            tasks.after(RETRY_NANOS, () -> release(chunk));
           }
-          reconfigurator.sync(chunk);
         });
+  }
+
+  /** Lets the chunk's repair take its next step. */
+  private void release(ChunkHandle chunk) {
+    busy.remove(chunk);
+    chunkUpdates.announce(chunk);
   }
 
   /** Returns the action that undoes the count. */

@@ -122,7 +122,7 @@ public final class ReplicationMonitor {
     health =
         new ReplicaHealth(
             context, servers, replicas, replicaFacts, reconfigurator, watcher, blockRepair);
-    membership = new MembershipLog(context, log, chunkUpdates, reconfigurator, gate);
+    membership = new MembershipLog(context, log, chunkUpdates, gate);
     misplacement =
         new Misplacement(
             context.settings(), metadata, servers, registry, replicas, placer, health, watcher);

@@ -4,7 +4,6 @@ import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Feature;
-import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
@@ -12,7 +11,6 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.AdoptReplicas;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
-import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Outbox;
@@ -24,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,7 +37,6 @@ final class LostChunks {
   private final ServerView servers;
   private final ReplicaMap replicas;
   private final ChunkProposals proposals;
-  private final Consumer<ChunkHandle> sync;
   private final OriginIndex index;
   private final LostStripes stripes;
 
@@ -50,13 +46,11 @@ final class LostChunks {
       ReplicaMap replicas,
       Outbox outbox,
       ChunkUpdates chunkUpdates,
-      ChunkProposals proposals,
-      Consumer<ChunkHandle> sync) {
+      ChunkProposals proposals) {
     this.metadata = context.metadata();
     this.servers = servers;
     this.replicas = replicas;
     this.proposals = proposals;
-    this.sync = sync;
     this.index = new OriginIndex(metadata, replicas);
     this.stripes = new LostStripes(context, servers, replicas, outbox, chunkUpdates, index);
   }
@@ -151,26 +145,17 @@ final class LostChunks {
   }
 
   private void propose(Operation.AdoptReplacement operation) {
-    List<ChunkHandle> before = chunksOf(operation.file());
+
     ChunkHandle adopted = operation.replicas().chunk();
     proposals.propose(
         operation.lost(),
         operation,
-        () -> {
-          logger.info(
-              "restored chunk was replaced after the backup chunk={} replacement={} file={}",
-              operation.lost(),
-              adopted,
-              operation.file());
-          sync.accept(adopted);
-          before
-              .subList(Math.min(before.size(), chunksOf(operation.file()).size()), before.size())
-              .forEach(sync);
-        });
-  }
-
-  private List<ChunkHandle> chunksOf(FileId file) {
-    return metadata.read(view -> view.file(file)).map(FileEntry::chunks).orElse(List.of());
+        () ->
+            logger.info(
+                "restored chunk was replaced after the backup chunk={} replacement={} file={}",
+                operation.lost(),
+                adopted,
+                operation.file()));
   }
 
   private boolean isReconstructible(ChunkEntry entry) {

@@ -1,6 +1,5 @@
 package io.leasefs.master.restore;
 
-import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.SealAnswer;
 import io.leasefs.common.edge.Clock;
@@ -17,7 +16,6 @@ import io.leasefs.master.log.Operation.AdoptReplicas;
 import io.leasefs.master.log.Operation.DisownReplicas;
 import io.leasefs.master.log.Operation.RestoreOperation;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.ChunkUpdates;
@@ -26,11 +24,9 @@ import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,9 +41,8 @@ public final class RestoredChunks {
   private final StateReads metadata;
   private final ServerView servers;
   private final ReplicaMap replicas;
-  private final ChunkUpdates chunkUpdates;
+
   private final ChunkProposals proposals;
-  private final Consumer<ChunkHandle> sync;
   private final ReportWait reports;
   private final LostChunks lost;
 
@@ -57,17 +52,15 @@ public final class RestoredChunks {
       ReplicaMap replicas,
       Outbox outbox,
       ChunkUpdates chunkUpdates,
-      ChunkProposals proposals,
-      Consumer<ChunkHandle> sync) {
+      ChunkProposals proposals) {
     this.clock = context.clock();
     this.metadata = context.metadata();
     this.servers = servers;
     this.replicas = replicas;
-    this.chunkUpdates = chunkUpdates;
+
     this.proposals = proposals;
-    this.sync = sync;
     this.reports = new ReportWait(context.settings(), metadata, servers);
-    this.lost = new LostChunks(context, servers, replicas, outbox, chunkUpdates, proposals, sync);
+    this.lost = new LostChunks(context, servers, replicas, outbox, chunkUpdates, proposals);
   }
 
   /** Returns true once, when the chunks that had to wait for reports should be checked again. */
@@ -249,29 +242,7 @@ public final class RestoredChunks {
   }
 
   private void propose(ChunkEntry entry, FileEntry file, RestoreOperation operation) {
-    ChunkReference sharer =
-        Iterables.getLast(metadata.read(view -> view.references().of(entry)), entry.owner());
-    proposals.propose(
-        entry.handle(),
-        operation,
-        () -> {
-          report(entry, file, operation);
-          // Other files with the chunk may have been given one without replicas.
-          metadata
-              .read(view -> view.file(sharer.file()))
-              .flatMap(other -> other.chunks().stream().skip(sharer.index()).findFirst())
-              .ifPresent(chunkUpdates::announce);
-          List<ChunkHandle> chunks = file.chunks();
-          int next = entry.index() + 1;
-          int left =
-              metadata
-                  .read(view -> view.file(file.file()))
-                  .map(now -> now.chunks().size())
-                  .orElse(0);
-          if (next < chunks.size() && left < chunks.size()) {
-            chunks.subList(next, chunks.size()).forEach(sync);
-          }
-        });
+    proposals.propose(entry.handle(), operation, () -> report(entry, file, operation));
   }
 
   private void report(ChunkEntry before, FileEntry file, RestoreOperation operation) {

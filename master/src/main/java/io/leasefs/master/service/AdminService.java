@@ -159,14 +159,7 @@ public final class AdminService implements AdminApi {
                   servers.stream().distinct().toList(),
                   leader.expiry().majorityMillis().orElseGet(leader.clock()::wallMillis),
                   durationMillis);
-          propose(
-              leader.log(),
-              operation,
-              reply,
-              () -> {
-                leader.servers().sync();
-                leader.decommissioner().handOverLeases();
-              });
+          propose(leader.log(), operation, reply, leader.decommissioner()::handOverLeases);
         });
   }
 
@@ -200,14 +193,7 @@ public final class AdminService implements AdminApi {
     return loop.later(
         (leader, reply) -> {
           requireKnown(leader.servers(), List.of(server));
-          propose(
-              leader.log(),
-              operation,
-              reply,
-              () -> {
-                leader.servers().sync();
-                onApplied.accept(leader);
-              });
+          propose(leader.log(), operation, reply, () -> onApplied.accept(leader));
         });
   }
 

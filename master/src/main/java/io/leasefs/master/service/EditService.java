@@ -1,11 +1,9 @@
 package io.leasefs.master.service;
 
-import com.google.common.collect.Iterables;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
@@ -22,13 +20,10 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.session.ClientEntry;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -112,8 +107,7 @@ final class EditService {
         new Edit(
             file,
             (leader, then) -> leader.edits().prepareTruncate(file, length, deadline(leader), then),
-            (leader, call) -> truncation(leader, call, file, length),
-            leader -> leader.edits().chunksFrom(file, length)));
+            (leader, call) -> truncation(leader, call, file, length)));
   }
 
   private static Operation truncation(
@@ -142,21 +136,18 @@ final class EditService {
                 leader.heap().requireRoom();
               }
               return new Operation.MakeHole(call, file, change, leader.clock().wallMillis());
-            },
-            _ -> List.of()));
+            }));
   }
 
   /**
    * A change of a file's list of chunks.
    *
    * @param prepare seals the chunks that are in its way, and then calls back
-   * @param changed the chunks that it may change without freeing them
    */
   private record Edit(
       FileId file,
       BiConsumer<LeaderState, Runnable> prepare,
-      BiFunction<LeaderState, Operation.ClientCall, Operation> operation,
-      Function<LeaderState, List<ChunkHandle>> changed) {}
+      BiFunction<LeaderState, Operation.ClientCall, Operation> operation) {}
 
   private CompletableFuture<Void> edit(RequestId id, Edit edit) {
     Optional<Identity> caller = Caller.current();
@@ -193,22 +184,9 @@ final class EditService {
       Edit edit,
       CompletableFuture<Void> reply,
       Runnable whenDone) {
-    List<List<ChunkHandle>> affected = new ArrayList<>();
+
     var _ =
-        loop.mutate(
-                id,
-                caller,
-                (current, call) -> {
-                  affected.add(edit.changed().apply(current));
-                  return edit.operation().apply(current, call);
-                },
-                (current, done) -> {
-                  if (current.term().serving()) {
-                    current.edits().chunksChanged(Iterables.concat(affected).iterator());
-                    current.edits().fileChanged(edit.file());
-                  }
-                  return done;
-                })
+        loop.mutate(id, caller, edit.operation(), (_, done) -> done)
             .whenComplete(
                 (_, failure) -> {
                   whenDone.run();

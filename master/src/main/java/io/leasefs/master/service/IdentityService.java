@@ -7,6 +7,7 @@ import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.log.Effects;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.ReplicatedState;
@@ -29,23 +30,12 @@ public final class IdentityService implements IdentityApi {
 
   /** Keeps a master's access control in step with its log. Call it before the log is opened. */
   public static void enforceRevocations(ReplicatedState state, AccessControl access) {
-    ReplicatedState.ApplyListener listener =
-        new ReplicatedState.ApplyListener() {
-          @Override
-          public void applied(
-              long ordinal, long term, Operation operation, OperationResult result) {
-            if (operation instanceof Operation.SetRevoked) {
-              replaced();
-            }
+    state.observe(
+        (view, effects) -> {
+          if (effects.has(Effects.Table.REVOKED_IDENTITIES)) {
+            access.setRevoked(view.identities().revoked(0).names());
           }
-
-          @Override
-          public void replaced() {
-            access.setRevoked(state.read(view -> view.identities().revoked(0).names()));
-          }
-        };
-    listener.replaced();
-    state.listen(listener);
+        });
   }
 
   @Override

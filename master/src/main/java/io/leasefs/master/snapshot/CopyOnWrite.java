@@ -30,7 +30,6 @@ import io.leasefs.master.state.Truncation;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.namespace.FileEntry;
-import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
@@ -163,7 +162,6 @@ public final class CopyOnWrite {
   private final ServerView servers;
   private final ReplicaMap replicas;
   private final Outbox outbox;
-  private final ChunkUpdates chunkUpdates;
   private final Origins origins;
   private final Reconfigurator reconfigurator;
 
@@ -173,7 +171,6 @@ public final class CopyOnWrite {
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
-      ChunkUpdates chunkUpdates,
       Origins origins,
       Reconfigurator reconfigurator,
       ReplicaPlacer placer) {
@@ -186,7 +183,6 @@ public final class CopyOnWrite {
     this.servers = servers;
     this.replicas = replicas;
     this.outbox = outbox;
-    this.chunkUpdates = chunkUpdates;
     this.origins = origins;
     this.reconfigurator = reconfigurator;
     replicas.listen(
@@ -291,7 +287,7 @@ public final class CopyOnWrite {
     for (ChunkHandle handle : metadata.read(StateView::reservedCopies)) {
       // An earlier leader's copy would keep its replicas for as long as the writer's session lasts.
       if (handle.value() <= term.startOrdinal()) {
-        log.propose(new AbandonCopy(handle), (_, _) -> chunkUpdates.announce(handle));
+        log.propose(new AbandonCopy(handle), (_, _) -> {});
       }
     }
   }
@@ -462,23 +458,17 @@ public final class CopyOnWrite {
                   source.handle().toString(),
                   "tookNanos",
                   Long.toString(clock.nanos() - copy.begunNanos)));
-          reconfigurator.sync(handle);
           end(copy);
         });
   }
 
   private void abandon(Copy copy, ChunkHandle handle) {
-    log.propose(
-        new AbandonCopy(handle),
-        (_, _) -> {
-          chunkUpdates.announce(handle);
-          end(copy);
-        });
+    log.propose(new AbandonCopy(handle), (_, _) -> end(copy));
   }
 
   private void end(Copy copy) {
     running.remove(copy.source.owner());
-    reconfigurator.sync(copy.source.handle());
+    reconfigurator.waiters().chunkChanged(copy.source.handle());
     releaseHoleWaiters();
   }
 

@@ -686,7 +686,7 @@ final class ChunkApplier {
    * Moves all chunks to a new generation, because lost entries may have allocated more versions.
    */
   void raise(int generation) {
-    chunks.forEach(chunk -> chunks.put(chunk.inGeneration(generation)));
+    chunks.enterGeneration(generation);
   }
 
   // ---------------------------------------------------------------- common

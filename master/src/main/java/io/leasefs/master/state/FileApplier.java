@@ -83,10 +83,20 @@ final class FileApplier {
 
   /** Decides the reply now, because a later operation may move or remove the inode. */
   Touched touched(Inode inode) {
+    if (inode.named() instanceof Inode.File file && !file.chunks.isEmpty()) {
+      chunks.effects().routine(file.chunks.getLast());
+      reportIfInUse(new FileId(file.id));
+    }
     FileStatus status = reads.status(namespace.pathOf(inode), inode);
     return new Touched(
         new FileId(inode.named().id),
         Optional.of(status.withDetails(status.details().forReplyToChange())));
+  }
+
+  private void reportIfInUse(FileId file) {
+    if (!chunks.inUse(file).isEmpty()) {
+      chunks.effects().file(file);
+    }
   }
 
   // ---------------------------------------------------------------- writing
@@ -164,6 +174,9 @@ final class FileApplier {
       namespace.writers().checkNoWriter(operation.path(), id);
     }
     checkToken(file, operation.token());
+    if (operation.token() > namespace.writers().fenceFloor(id)) {
+      chunks.inUse(id).forEach(chunks.effects()::changed);
+    }
     namespace.writers().open(file, new Opening(session, ordinal, operation.token(), false));
     namespace.newContentVersion(file, ordinal);
     return new Opened(id, session, ordinal, lastChunk(file), false, Optional.empty());
@@ -282,6 +295,7 @@ final class FileApplier {
     Inode.File file = requireOpen(operation.file(), session);
     checkNotDeleted(file);
     Truncation.apply(namespace, chunks, file, operation, ordinal);
+    reportIfInUse(operation.file());
     return Done.DONE;
   }
 
@@ -289,6 +303,7 @@ final class FileApplier {
     Inode.File file = requireOpen(operation.file(), session);
     checkNotDeleted(file);
     new Holes(namespace, chunks, file).apply(operation.change(), ordinal, operation.wallMillis());
+    reportIfInUse(operation.file());
     return Done.DONE;
   }
 

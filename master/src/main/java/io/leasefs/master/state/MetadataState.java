@@ -11,6 +11,8 @@ import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Effects;
+import io.leasefs.master.log.Effects.Table;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.AbandonCopy;
 import io.leasefs.master.log.Operation.Barrier;
@@ -58,6 +60,7 @@ import io.leasefs.master.state.snapshot.SnapshotGuard;
 import io.leasefs.master.state.snapshot.SnapshotLockApplier;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -68,8 +71,7 @@ public final class MetadataState extends StateView {
   /** More than a cluster issues on average, and few enough to last beyond the year 2100. */
   private static final long ORDINALS_PER_MILLI = 32;
 
-  private List<ChunkHandle> freedChunks = List.of();
-  private List<ChunkHandle> chunksToSeal = List.of();
+  private Effects effects = Effects.NONE;
   private final SessionApplier sessionApplier;
   private final CacheSessionApplier cacheSessionApplier;
   private final FileApplier fileApplier;
@@ -95,6 +97,8 @@ public final class MetadataState extends StateView {
   private MetadataState(
       Namespace namespace, ChunkTable chunks, SessionTable sessions, RequestHistory history) {
     super(namespace, chunks, sessions, history);
+    sessions.spares().onChange(chunks.effects()::changed);
+    sessions.reservations().onCopyEnded(chunks.effects()::changed);
     sessionApplier =
         new SessionApplier(sessions, history, identities, namespace, chunks, chunkApplier);
     cacheSessionApplier = new CacheSessionApplier(cacheSessions, history, identities, namespace);
@@ -148,19 +152,26 @@ public final class MetadataState extends StateView {
     } catch (LeaseFsException e) {
       return new Rejected(e);
     } finally {
-      freedChunks = chunks.takeFreed();
-      chunksToSeal = namespace.quotas().endEntry();
+      effects = chunks.effects().take(namespace.quotas().endEntry(), tablesOf(operation));
     }
   }
 
-  /** The open chunks whose reservations made a quota reject the latest entry, or a part of it. */
-  public List<ChunkHandle> chunksToSeal() {
-    return chunksToSeal;
+  /** The effects of the latest entry. They are not part of the state. */
+  public Effects effects() {
+    return effects;
   }
 
-  /** The chunks that the latest entry has freed. They are not part of the state. */
-  public List<ChunkHandle> freedChunks() {
-    return freedChunks;
+  private static Set<Table> tablesOf(Operation operation) {
+    return switch (operation) {
+      case RegisterServer _, Operation.RecordStop _, EndSessions _ -> Set.of(Table.SERVER_SESSIONS);
+      case DrainServer _, Operation.SetMaintenance _ -> Set.of(Table.SERVER_MODES);
+      case RemoveServer _ -> Set.of(Table.SERVER_SESSIONS, Table.SERVER_MODES);
+      case Operation.MirrorOperation _ -> Set.of(Table.MIRRORS);
+      case Operation.SetRevoked _ -> Set.of(Table.REVOKED_IDENTITIES);
+      case FoundCluster _, Operation.RaiseFeatureLevel _ -> Set.of(Table.FEATURE_LEVEL);
+      case RaiseGeneration _ -> Effects.ALL_TABLES.tables();
+      default -> Set.of();
+    };
   }
 
   /**
@@ -505,6 +516,7 @@ public final class MetadataState extends StateView {
       namespace.removals().readPartlyPurged(source);
       state.mirrors().read(source);
     }
+    var _ = chunks.effects().take(List.of(), Set.of()); // Old formats are read with put.
     return state;
   }
 

@@ -215,7 +215,7 @@ final class SmallFileApplier {
     for (Placement place : reservation.placements()) {
       members.add(new Member(place.server(), place.disk(), replica));
     }
-    chunks.put(
+    chunks.addSmall(
         ChunkEntry.sealed(
             new ChunkSpec(
                 content.chunk(), new FileId(file.id), file.chunkBytes(), file.durability()),

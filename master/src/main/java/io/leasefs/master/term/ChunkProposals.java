@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,35 +55,41 @@ public final class ChunkProposals {
     this.sync = sync;
   }
 
-  /** Proposes unless an entry is in flight or the chunk is paused; synchronizes it afterwards. */
+  /** Proposes unless an entry is in flight or the chunk is paused. */
   public void propose(ChunkHandle chunk, Operation operation, Runnable applied) {
     if (isPaused(chunk) || !inFlight.add(chunk)) {
       return;
     }
     log.propose(
         operation,
-        (committed, failure) -> {
+        new CompletableFuture<>(),
+        _ -> {
           inFlight.remove(chunk);
-          long pause = FIRST_PAUSE_NANOS;
+          rejections.remove(chunk);
+          applied.run();
+        },
+        (committed, failure) -> {
           if (failure != null) {
             logger.warn(
                 "not logged chunk={} op={} reason=\"{}\"",
                 chunk,
                 operation,
                 Causes.describe(failure));
+            pause(chunk, FIRST_PAUSE_NANOS);
           } else if (committed != null && committed.result() instanceof Rejected rejected) {
-            pause = rejected(chunk, operation, rejected);
-          } else {
-            rejections.remove(chunk);
-            applied.run();
-            sync.accept(chunk);
-            return;
+            pause(chunk, rejected(chunk, operation, rejected));
+          } else if (committed != null && !committed.effects().changed().contains(chunk)) {
+            sync.accept(chunk); // Its next step may have waited for this entry.
           }
-          // The decision was based on stale state.
-          serverSyncNanos = Math.min(serverSyncNanos, clock.nanos() + FIRST_PAUSE_NANOS);
-          pausedUntil.set(chunk, clock.nanos() + pause);
-          sync.accept(chunk);
         });
+  }
+
+  /** Backs off, because the decision was based on stale state. */
+  private void pause(ChunkHandle chunk, long nanos) {
+    inFlight.remove(chunk);
+    serverSyncNanos = Math.min(serverSyncNanos, clock.nanos() + FIRST_PAUSE_NANOS);
+    pausedUntil.set(chunk, clock.nanos() + nanos);
+    sync.accept(chunk);
   }
 
   /** Returns the pause before the next attempt. Logs only until the pause is at its maximum. */

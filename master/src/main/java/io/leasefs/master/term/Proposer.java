@@ -2,6 +2,7 @@ package io.leasefs.master.term;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.master.log.Effects;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.log.OperationLog.Committed;
@@ -10,18 +11,21 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Appends to the log for one term, and delivers the results on the control loop while the term
- * lasts. Control loop only.
+ * lasts. The effects of an entry go to the dispatcher first, so a handler deals only with its own
+ * result. Control loop only.
  */
 public final class Proposer {
   private final Term term;
   private final Leadership leadership;
   private final OperationLog log;
   private final ControlQueue queue;
-  private final BiConsumer<Operation, OperationResult> onLateCommit;
+  private final BiConsumer<Operation, Committed> onLateCommit;
+  private BiConsumer<Operation, Effects> dispatcher = (_, _) -> {};
   private ProposalGate gate = (operation, append) -> append.apply(operation);
 
   /**
@@ -32,7 +36,7 @@ public final class Proposer {
       Leadership leadership,
       OperationLog log,
       ControlQueue queue,
-      BiConsumer<Operation, OperationResult> onLateCommit) {
+      BiConsumer<Operation, Committed> onLateCommit) {
     this.term = term;
     this.leadership = leadership;
     this.log = log;
@@ -50,6 +54,11 @@ public final class Proposer {
     this.gate = gate;
   }
 
+  /** Hands the effects of every later proposal to this dispatcher. */
+  public void setDispatcher(BiConsumer<Operation, Effects> dispatcher) {
+    this.dispatcher = dispatcher;
+  }
+
   /** Appends to the log. If the term lasts, the handler gets either the result or the failure. */
   public void propose(
       Operation operation, BiConsumer<@Nullable Committed, @Nullable Throwable> handler) {
@@ -61,17 +70,40 @@ public final class Proposer {
       Operation operation,
       CompletableFuture<?> caller,
       BiConsumer<@Nullable Committed, @Nullable Throwable> handler) {
+    propose(operation, caller, _ -> {}, handler);
+  }
+
+  /**
+   * As above, for a proposer whose own records must be current when the components see the effects.
+   *
+   * @param beforeEffects gets the value of the result, unless the entry was rejected or has failed
+   */
+  public void propose(
+      Operation operation,
+      CompletableFuture<?> caller,
+      Consumer<OperationResult.Value> beforeEffects,
+      BiConsumer<@Nullable Committed, @Nullable Throwable> handler) {
     onCompletion(
         gate.pass(operation, log::append),
         queue::urgentDirectly,
         (committed, failure) -> {
-          if (term.serving()) {
-            handler.accept(committed, failure);
+          if (!term.serving()) {
+            caller.completeExceptionally(failure != null ? failure : outcomeUnknown());
+            if (committed != null) {
+              onLateCommit.accept(operation, committed);
+            }
             return;
           }
-          caller.completeExceptionally(failure != null ? failure : outcomeUnknown());
-          if (committed != null) {
-            onLateCommit.accept(operation, committed.result());
+          try {
+            if (committed != null) {
+              if (committed.result() instanceof OperationResult.Applied applied) {
+                beforeEffects.accept(applied.value());
+              }
+              dispatcher.accept(operation, committed.effects());
+            }
+          } finally {
+            // A fault in another component must not leave the proposer waiting for the whole term.
+            handler.accept(committed, failure);
           }
         });
   }

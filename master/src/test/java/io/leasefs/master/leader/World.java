@@ -53,6 +53,7 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Effects;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.log.OperationLog.Committed;
@@ -398,9 +399,10 @@ final class World {
           () -> {
             long ordinal = state.nextOrdinal(++index);
             OperationResult result = state.apply(ordinal, term, operation);
-            loop.mirrorTimers().update(state);
-            done.complete(
-                new Committed(ordinal, term, result, state.freedChunks(), state.chunksToSeal()));
+            if (state.effects().has(Effects.Table.MIRRORS)) {
+              loop.updateTimers(state, state.effects());
+            }
+            done.complete(new Committed(ordinal, term, result, state.effects()));
           };
       if (quorum) {
         commit.run();
@@ -455,11 +457,7 @@ final class World {
 
     private Committed committedBarrier() {
       return new Committed(
-          index,
-          term,
-          new OperationResult.Applied(OperationResult.Done.DONE),
-          List.of(),
-          List.of());
+          index, term, new OperationResult.Applied(OperationResult.Done.DONE), Effects.NONE);
     }
 
     @Override

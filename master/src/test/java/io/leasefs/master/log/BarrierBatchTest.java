@@ -21,9 +21,7 @@ class BarrierBatchTest {
           });
 
   private void commit(int which) {
-    appended
-        .get(which)
-        .complete(new Committed(which + 1, 1, new Applied(Done.DONE), List.of(), List.of()));
+    appended.get(which).complete(new Committed(which + 1, 1, new Applied(Done.DONE), Effects.NONE));
   }
 
   @Test

@@ -46,8 +46,7 @@ class GroupCommitTest {
         .extracting(batch -> LogEntryCodec.decode(batch.encode()))
         .containsExactly(List.of(operation(1)), List.of(operation(2), operation(3)));
     Committed second =
-        new Committed(
-            2, 1, new OperationResult.Applied(OperationResult.Done.DONE), List.of(), List.of());
+        new Committed(2, 1, new OperationResult.Applied(OperationResult.Done.DONE), Effects.NONE);
     sent.getLast().applied(0, second);
     assertThat(results.get(1)).isCompletedWithValue(second);
     assertThat(results.get(2)).isNotDone();

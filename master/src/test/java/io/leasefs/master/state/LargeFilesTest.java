@@ -40,7 +40,7 @@ class LargeFilesTest {
           new SmallFileLoad(
               operation -> {
                 var committed = state.apply(1, 0, operation);
-                mostFreed = Math.max(mostFreed, committed.freed().size());
+                mostFreed = Math.max(mostFreed, committed.effects().freed().size());
                 return committed.result();
               });
       load.apply(new Operation.RaiseFeatureLevel(level));

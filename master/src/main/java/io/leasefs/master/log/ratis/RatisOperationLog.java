@@ -8,6 +8,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.security.Role;
 import io.leasefs.master.log.BarrierBatch;
+import io.leasefs.master.log.Effects;
 import io.leasefs.master.log.GroupCommit;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationCodec;
@@ -363,8 +364,7 @@ public final class RatisOperationLog implements OperationLog {
                     state.lastApplied(),
                     term,
                     new OperationResult.Applied(OperationResult.Done.DONE),
-                    List.of(),
-                    List.of()));
+                    Effects.NONE));
   }
 
   public MasterGroup group() {

@@ -58,7 +58,7 @@ public final class ChunkTable {
   /** The length at which each reopened chunk was last sealed. Its file counts it meanwhile. */
   private final SortedMap<ChunkHandle, Long> reopenedLengths = new TreeMap<>();
 
-  private List<ChunkHandle> freed = new ArrayList<>();
+  private final EffectsRecorder effects = new EffectsRecorder();
 
   private UsageListener usageListener = (_, _, _) -> {};
   private ObjLongConsumer<FileId> reservationListener = (file, change) -> {};
@@ -78,6 +78,11 @@ public final class ChunkTable {
   /** Reports each change of {@link #reservedBytes}, also while a checkpoint is read. */
   public void onReservationChange(ObjLongConsumer<FileId> listener) {
     reservationListener = listener;
+  }
+
+  /** This table reports every change of a chunk there. */
+  public EffectsRecorder effects() {
+    return effects;
   }
 
   public @Nullable ChunkEntry find(ChunkHandle handle) {
@@ -101,7 +106,23 @@ public final class ChunkTable {
   }
 
   /** Adds or replaces. The chunk's file must exist. */
-  public void put(ChunkEntry changed) {
+  public void put(ChunkEntry entry) {
+    effects.changed(entry.handle());
+    store(entry);
+  }
+
+  /** Adds the sealed chunk of a small file. */
+  public void addSmall(ChunkEntry entry) {
+    effects.routine(entry.handle());
+    store(entry);
+  }
+
+  /** Changes every chunk without reporting it, because a new generation gets a new leader state. */
+  public void enterGeneration(int generation) {
+    forEach(chunk -> store(chunk.inGeneration(generation)));
+  }
+
+  private void store(ChunkEntry changed) {
     ChunkEntry entry = changed.normalized();
     ChunkEntry old = find(entry.handle());
     Usage before = old == null ? NO_USAGE : usage(old);
@@ -129,6 +150,7 @@ public final class ChunkTable {
 
   public void remove(ChunkHandle handle) {
     ChunkEntry old = get(handle);
+    effects.changed(handle);
     if (active.remove(handle) == null) {
       packed.remove(handle.value());
     }
@@ -212,6 +234,7 @@ public final class ChunkTable {
 
   /** Adds a reference besides that of the chunk's owner, the file that its entry names. */
   public void share(ChunkHandle handle, ChunkReference reference) {
+    effects.routine(handle);
     if (!handle.isHole()) {
       shared.add(handle, reference);
     }
@@ -223,6 +246,7 @@ public final class ChunkTable {
    * is the owner's, the newest of the other files becomes the owner.
    */
   public void release(ChunkHandle handle, ChunkReference reference) {
+    effects.changed(handle);
     if (!isOwner(handle, reference)) {
       if (!handle.isHole()) {
         shared.remove(handle, reference);
@@ -233,7 +257,7 @@ public final class ChunkTable {
     Optional<ChunkReference> next = shared.newest(handle);
     if (next.isEmpty() && stripes.of(handle).isEmpty()) {
       remove(handle);
-      freed.add(handle);
+      effects.freed(handle);
       return;
     }
     ChunkEntry entry = get(handle);
@@ -241,16 +265,6 @@ public final class ChunkTable {
     remove(handle);
     // The former owner's writers may still name this handle, so it is never written again.
     put(entry.at(next.orElse(Stripe.NO_FILE)).withContent(entry.content(), true));
-  }
-
-  /** Returns the chunks that have lost their last reference since the previous call. */
-  public List<ChunkHandle> takeFreed() {
-    if (freed.isEmpty()) {
-      return List.of();
-    }
-    List<ChunkHandle> taken = freed;
-    freed = new ArrayList<>();
-    return taken;
   }
 
   public boolean isShared(ChunkHandle handle) {
@@ -303,6 +317,9 @@ public final class ChunkTable {
    */
   public void detach(long[] handles) {
     detached.add(handles);
+    for (long handle : handles) {
+      effects.changed(new ChunkHandle(handle));
+    }
   }
 
   public boolean hasDetached() {
@@ -356,6 +373,7 @@ public final class ChunkTable {
   private void changeParityShares(Stripe stripe, Runnable change) {
     List<Usage> before = stripe.data().stream().map(this::usage).toList();
     change.run();
+    stripe.members().forEach(effects::changed);
     for (int i = 0; i < before.size(); i++) {
       ChunkEntry entry = get(stripe.data().get(i));
       reportUsage(entry, before.get(i), usage(entry));

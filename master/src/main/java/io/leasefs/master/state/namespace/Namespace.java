@@ -20,6 +20,7 @@ import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.chunk.EffectsRecorder;
 import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
@@ -50,6 +51,7 @@ public final class Namespace {
 
   public final SharedSnapshots shared = new SharedSnapshots(this);
   public final InodeTable inodes = new InodeTable(shared::changed);
+  private final EffectsRecorder effects;
   private final Trash trash = new Trash();
   private final WriterTable writers = new WriterTable();
   final HoldTable holds = new HoldTable();
@@ -71,6 +73,7 @@ public final class Namespace {
 
   /** An empty namespace. */
   public Namespace(ChunkTable chunks) {
+    effects = chunks.effects();
     tree = new InodeTree(inodes, chunks, shared);
     snapshots = new SnapshotTable(tree.links, shared);
     links = new HardLinks(this);
@@ -85,6 +88,7 @@ public final class Namespace {
 
   /** Reads what {@link #capture} wrote. Call {@link #readOrigins} once the chunks are read. */
   public Namespace(ChunkTable chunks, StateSource source) {
+    effects = chunks.effects();
     tree = new InodeTree(inodes, chunks, shared);
     snapshots = new SnapshotTable(tree.links, shared);
     links = new HardLinks(this);
@@ -464,6 +468,7 @@ public final class Namespace {
 
   public void setReplication(Inode.File file, int replication) {
     edit(file).attributes = inodes.share(file.attributes.withReplication(replication));
+    file.chunks.forEach(effects::changed);
   }
 
   /**

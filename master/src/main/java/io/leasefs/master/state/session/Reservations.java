@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /** The ranges of chunk handles that client sessions have reserved for small files. */
 public final class Reservations {
@@ -47,7 +48,14 @@ public final class Reservations {
   private final NavigableMap<Long, Reserved> ended = new TreeMap<>();
   private final Map<SessionId, TreeSet<Long>> bySession = new HashMap<>();
 
+  private Consumer<ChunkHandle> onCopyEnded = _ -> {};
+
   Reservations() {}
+
+  /** Reports the handle of each reservation {@link #FOR_COPY} that ends. */
+  public void onCopyEnded(Consumer<ChunkHandle> listener) {
+    onCopyEnded = listener;
+  }
 
   public void add(Reserved reservation) {
     active.put(reservation.firstChunk(), reservation);
@@ -67,7 +75,11 @@ public final class Reservations {
     if (owned.isEmpty()) {
       bySession.remove(session);
     }
-    addEnded(Objects.requireNonNull(active.remove(firstChunk)));
+    Reserved released = Objects.requireNonNull(active.remove(firstChunk));
+    addEnded(released);
+    if (released.firstFile() == FOR_COPY) {
+      onCopyEnded.accept(new ChunkHandle(firstChunk));
+    }
   }
 
   /** Whether the handle is in a reservation that is known to have ended. */

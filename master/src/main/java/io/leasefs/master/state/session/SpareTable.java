@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** The spare chunks. Each stays here until it is added to its file or its lease ends. */
 public final class SpareTable {
@@ -24,9 +25,15 @@ public final class SpareTable {
   private final SetMultimap<SessionId, ChunkHandle> byHolder = TreeMultimap.create();
   private final Multiset<SessionId> writers = HashMultiset.create();
   private final Reservations reservations;
+  private Consumer<ChunkHandle> onChange = _ -> {};
 
   SpareTable(Reservations reservations) {
     this.reservations = reservations;
+  }
+
+  /** Reports each later change of a spare. */
+  public void onChange(Consumer<ChunkHandle> listener) {
+    onChange = listener;
   }
 
   public Optional<Spare> find(ChunkHandle chunk) {
@@ -43,6 +50,7 @@ public final class SpareTable {
 
   /** Adds or replaces a spare. */
   public void put(Spare spare) {
+    onChange.accept(spare.chunk().handle());
     if (spares.put(spare.chunk().handle(), spare) == null) {
       byHolder.put(spare.lease().session(), spare.chunk().handle());
       writers.add(spare.writer());
@@ -51,6 +59,7 @@ public final class SpareTable {
 
   /** Removes a spare that has been added to its file. */
   public void remove(Spare spare) {
+    onChange.accept(spare.chunk().handle());
     spares.remove(spare.chunk().handle());
     byHolder.remove(spare.lease().session(), spare.chunk().handle());
     writers.remove(spare.writer());

@@ -15,6 +15,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
 import java.io.IOException;
@@ -279,13 +280,13 @@ class RatisGroupTest {
     awaitThreeVoters();
     lead("a");
     RatisOperationLog slow = log("c");
-    ReplicatedState state = (ReplicatedState) field(slow, "state");
+    SlowState state = (SlowState) field(slow, "state");
     CountDownLatch done = new CountDownLatch(1);
     // The master makes progress, so its disk does not seem to hang.
-    state.listen(
-        (_, _, _, _) -> {
+    state.afterApply =
+        () -> {
           var _ = Uninterruptibles.awaitUninterruptibly(done, Duration.ofMillis(400));
-        });
+        };
     try {
       int made = 1;
       long last = 0;
@@ -404,8 +405,20 @@ class RatisGroupTest {
         .withElectionTimeout(electionTimeout);
   }
 
+  /** Can hold up the apply thread without holding the state's lock. */
+  private static final class SlowState extends ReplicatedState {
+    volatile Runnable afterApply = () -> {};
+
+    @Override
+    public OperationLog.Committed apply(long index, long term, Operation operation) {
+      OperationLog.Committed committed = super.apply(index, term, operation);
+      afterApply.run();
+      return committed;
+    }
+  }
+
   private ReplicatedState open(String name) {
-    ReplicatedState state = new ReplicatedState();
+    ReplicatedState state = new SlowState();
     logs.add(
         RatisOperationLog.open(settings(name), founding, state, (line, cause) -> fatal.add(line)));
     return state;

@@ -16,11 +16,11 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.security.Role;
 import io.leasefs.master.Master;
+import io.leasefs.master.log.Effects;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.ReplicatedState;
-import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
@@ -48,22 +48,12 @@ final class InMemoryGroup {
   /** As on a master with the heap of {@link CacheLimits#DEFAULT}. */
   private static final int MAX_PENDING = CacheLimits.DEFAULT.sessions() / 2;
 
-  /** Has one observer for each master, where a master's own state has only one. */
-  private static final class SharedState extends ReplicatedState {
-    private Consumer<StateView> observers = _ -> {};
-
-    @Override
-    public void observeServers(Consumer<StateView> observer) {
-      observers = observers.andThen(observer);
-      super.observeServers(observers);
-    }
-  }
-
   private final Timeline time;
   private final int size;
   private final Consumer<ClusterEvent> events;
-  private final ReplicatedState state = new SharedState();
+  private final ReplicatedState state = new ReplicatedState();
   private final List<Node> nodes = new ArrayList<>();
+  private Consumer<Operation> onApplied = _ -> {};
   private int leader;
   private long term;
   private long index;
@@ -80,6 +70,10 @@ final class InMemoryGroup {
 
   ReplicatedState state() {
     return state;
+  }
+
+  void onApplied(Consumer<Operation> listener) {
+    onApplied = listener;
   }
 
   long term() {
@@ -118,7 +112,9 @@ final class InMemoryGroup {
 
   /** Applies an operation as the next entry of the log. */
   OperationLog.Committed apply(Operation operation) {
-    return state.apply(++index, term, operation);
+    OperationLog.Committed committed = state.apply(++index, term, operation);
+    onApplied.accept(operation);
+    return committed;
   }
 
   private static ControlSettings settings(ServerId id) {
@@ -190,8 +186,7 @@ final class InMemoryGroup {
     public CompletableFuture<Committed> barrier() {
       var done = new OperationResult.Applied(OperationResult.Done.DONE);
       return asLeader(
-          2 * Timeline.LATENCY_NANOS,
-          () -> new Committed(lastApplied(), term, done, List.of(), List.of()));
+          2 * Timeline.LATENCY_NANOS, () -> new Committed(lastApplied(), term, done, Effects.NONE));
     }
 
     private CompletableFuture<Committed> asLeader(long delayNanos, Supplier<Committed> work) {

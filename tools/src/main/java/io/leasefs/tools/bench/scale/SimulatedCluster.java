@@ -62,7 +62,7 @@ final class SimulatedCluster {
   SimulatedCluster(int masters, int serverCount, TaskMeter meter) {
     time = new Timeline(meter);
     group = new InMemoryGroup(time, masters, this::recorded);
-    group.state().listen((_, _, operation, _) -> applied(operation));
+    group.onApplied(this::applied);
     network = new InMemoryNetwork(time, group);
     servers = new SyntheticServers(time::nanos, time, group.addresses());
     operator = newClient();
