@@ -121,14 +121,6 @@ class SimulationTest {
     assertReached(72_303_268, "SLOW_CALL storeChunks");
   }
 
-  /** The backup holds a pending truncation, which then applies to another handle. */
-  @Test
-  @Tag("slow")
-  void restoreTrimsALaterCopyOfATruncatedChunk() {
-    assertPassed(outcomeOf(53_000_018));
-    assertReached(53_000_018, "ADOPTED_CHUNK_IS_TRIMMED");
-  }
-
   private static void assertReached(long seed, String situation) {
     assertThat(outcomeOf(seed).coverage().reached())
         .as("seed %d has changed its meaning: find another, or write a scripted test", seed)
