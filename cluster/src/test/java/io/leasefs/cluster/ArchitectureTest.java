@@ -36,6 +36,7 @@ import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.FeatureGate;
@@ -282,6 +283,16 @@ class ArchitectureTest {
                   describe(
                       "give out a shared part of a leader",
                       ArchitectureTest::givesOutASharedPart)));
+
+  /** Rule 12 also holds for the parts of the reconfigurator. */
+  @ArchTest
+  static final ArchRule onlyTheLeaderStateDistributesTheReconfiguratorsParts =
+      noClasses()
+          .that()
+          .doNotBelongToAnyOf(LeaderState.class, Reconfigurator.class)
+          .should()
+          .dependOnClassesThat()
+          .belongToAnyOf(Reconfigurator.Parts.class);
 
   /** Rule 13: the master gives up a replica only in code that asks the removal gate. */
   @ArchTest

@@ -12,9 +12,9 @@ import io.leasefs.master.gc.RemovalGate;
 import io.leasefs.master.log.Operation.AddStripe;
 import io.leasefs.master.placement.StripePlanner;
 import io.leasefs.master.placer.ReplicaPlacer;
-import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.replication.ReplicaHealth;
 import io.leasefs.master.restore.Origins;
+import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.state.namespace.ErasurePolicies;
@@ -81,12 +81,12 @@ public final class StripeConverter {
   private final StateReads metadata;
   private final TermTasks tasks;
   private final ReplicaMap replicas;
-  private final Reconfigurator reconfigurator;
   private final ReplicaPlacer placer;
   private final ReplicaHealth health;
   private final BooleanSupplier mustWait;
   private final StripeEncoder encoder;
   private final StripeDissolver dissolver;
+  private final RestoredChunks restored;
 
   private boolean scheduled;
   private boolean encodesCollected;
@@ -113,16 +113,16 @@ public final class StripeConverter {
       Outbox outbox,
       CopyPolicy copyPolicy,
       Origins origins,
-      Reconfigurator reconfigurator,
       ReplicaPlacer placer,
       ReplicaHealth health,
-      BooleanSupplier mustWait) {
+      BooleanSupplier mustWait,
+      RestoredChunks restored) {
+    this.restored = restored;
     this.settings = context.settings();
     this.clock = context.clock();
     this.metadata = context.metadata();
     this.tasks = context.tasks();
     this.replicas = replicas;
-    this.reconfigurator = reconfigurator;
     this.placer = placer;
     this.health = health;
     this.mustWait = mustWait;
@@ -276,7 +276,7 @@ public final class StripeConverter {
         .filter(chunk -> chunk.isShareable() && chunk.lease().isEmpty())
         .filter(chunk -> chunk.loggedLength().orElseThrow() == cold.lengthBytes())
         .filter(chunk -> health.isHealthy(chunk, replicas.of(cold.chunk())))
-        .filter(reconfigurator.restored()::reconcile);
+        .filter(restored::reconcile);
   }
 
   private static boolean isDue(

@@ -5,7 +5,8 @@ import io.leasefs.common.api.Heartbeat.SealAnswer;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.gc.Removal.OfReplica;
-import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.reconfig.ReconfigurationDriver;
+import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
 import java.util.Optional;
@@ -14,19 +15,25 @@ import java.util.Optional;
  * The proofs for a chunk that is being written, and so has no seal to compare replicas with. A
  * replica may go only if the member from which the chunk will recover has everything of value.
  */
-final class RecoverySources {
+public final class RecoverySources {
   private final ServerView servers;
   private final ReplicaFacts facts;
-  private final Reconfigurator reconfigurator;
+  private final RestoredChunks restored;
+  private final ReconfigurationDriver driver;
 
-  RecoverySources(ServerView servers, ReplicaFacts facts, Reconfigurator reconfigurator) {
+  public RecoverySources(
+      ServerView servers,
+      ReplicaFacts facts,
+      RestoredChunks restored,
+      ReconfigurationDriver driver) {
+    this.driver = driver;
+    this.restored = restored;
     this.servers = servers;
     this.facts = facts;
-    this.reconfigurator = reconfigurator;
   }
 
   int minReplicas(ChunkEntry entry) {
-    return reconfigurator.driver().settings(entry).minReplicas();
+    return driver.settings(entry).minReplicas();
   }
 
   /** Whether a copy may overwrite this member. */
@@ -58,7 +65,7 @@ final class RecoverySources {
     ChunkEntry entry = one.entry();
     Optional<Member> authority =
         entry.pending().isPresent()
-            ? reconfigurator.driver().loneSeed(entry)
+            ? driver.loneSeed(entry)
             : entry
                 .lease()
                 .filter(lease -> !lease.revoked() && lease.version() == entry.active().version())
@@ -69,8 +76,7 @@ final class RecoverySources {
   /** Copying to a member that has no data destroys nothing, so an uncertain source is enough. */
   private boolean isEmpty(OfReplica one) {
     Member member = one.entry().active().memberAt(one.server()).orElseThrow();
-    return reconfigurator
-        .driver()
+    return driver
         .moving(one.chunk())
         .filter(reconfiguration -> reconfiguration.canRefill(member, servers))
         .isPresent();
@@ -97,7 +103,7 @@ final class RecoverySources {
   private boolean isSuperseded(OfReplica one, ReplicaReport orphan) {
     ChunkEntry entry = one.entry();
     boolean stale = facts.accepted(one.server(), orphan) < entry.active().version();
-    return (stale || !reconfigurator.restored().isRestored(entry))
+    return (stale || !restored.isRestored(entry))
         && waitingSeed(one)
             .filter(seed -> !entry.isSealed() || seed.lastSerial() >= entry.committedSerial())
             .isPresent();
@@ -105,8 +111,7 @@ final class RecoverySources {
 
   /** The promise of a seed that lacks only replicas. */
   private Optional<SealAnswer> waitingSeed(OfReplica one) {
-    return reconfigurator
-        .driver()
+    return driver
         .moving(one.chunk())
         .flatMap(reconfiguration -> reconfiguration.waitingSeed(seed -> isSource(one, seed)));
   }

@@ -16,7 +16,6 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.gc.Removal.OfReplica;
 import io.leasefs.master.log.Operation.AddStripe;
-import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
@@ -47,14 +46,14 @@ public final class RemovalProofs {
       ReplicaFacts facts,
       ReplicaVerifier verifier,
       ReplicaDeleter deleter,
-      Reconfigurator reconfigurator) {
+      RecoverySources sources) {
     this.metadata = metadata;
     this.servers = servers;
     this.replicas = replicas;
     this.facts = facts;
     this.verifier = verifier;
     this.deleter = deleter;
-    this.sources = new RecoverySources(servers, facts, reconfigurator);
+    this.sources = sources;
   }
 
   Verdict judge(Removal removal) {

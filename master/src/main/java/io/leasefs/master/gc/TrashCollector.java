@@ -9,6 +9,7 @@ import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Counted;
 import io.leasefs.master.reconfig.ChunkCloser;
+import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
@@ -49,6 +50,7 @@ public final class TrashCollector {
   private final ReplicaDeleter deleter;
   private final RetentionPolicy retention;
   private final VersionEvictor evictor;
+  private final ReconfigurationRequests requests;
 
   public TrashCollector(
       TermContext context,
@@ -58,7 +60,9 @@ public final class TrashCollector {
       Reconfigurator reconfigurator,
       ChunkCloser closer,
       OrphanCollector orphans,
-      ReplicaDeleter deleter) {
+      ReplicaDeleter deleter,
+      ReconfigurationRequests requests) {
+    this.requests = requests;
     this.settings = context.settings();
     this.expiry = expiry;
     this.metadata = context.metadata();
@@ -120,7 +124,7 @@ public final class TrashCollector {
       if (entry.pending().isPresent() && entry.seal().isPresent()) {
         reconfigurator.sync(chunk); // abandons the reopening
       } else if (entry.pending().isPresent()) {
-        reconfigurator.requests().want(chunk, ReconfigurationReason.DELETE, true, true, Set.of());
+        requests.want(chunk, ReconfigurationReason.DELETE, true, true, Set.of());
       } else {
         closer.sealUnused(entry, ReconfigurationReason.DELETE);
       }

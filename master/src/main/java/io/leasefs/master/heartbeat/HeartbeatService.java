@@ -1,14 +1,9 @@
 package io.leasefs.master.heartbeat;
 
 import io.leasefs.common.api.Heartbeat.Command;
-import io.leasefs.common.api.Heartbeat.FailedMember;
-import io.leasefs.common.api.Heartbeat.HeldLease;
-import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.Request;
 import io.leasefs.common.api.Heartbeat.Response;
-import io.leasefs.common.api.Heartbeat.SealAnswer;
 import io.leasefs.common.api.Heartbeat.Status;
-import io.leasefs.common.api.Heartbeat.VersionStarted;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.LeaseGrant;
@@ -18,11 +13,8 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cluster.CopyPolicy;
 import io.leasefs.master.cluster.ProbeRing;
-import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.ServerRegistry.Server;
-import io.leasefs.master.cluster.SlowServers;
-import io.leasefs.master.gc.ReplicaVerifier;
 import io.leasefs.master.heartbeat.HeartbeatStreams.Accepted;
 import io.leasefs.master.heartbeat.HeartbeatStreams.Stream;
 import io.leasefs.master.lease.LeaseTable;
@@ -37,7 +29,6 @@ import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.ControlSettings;
-import io.leasefs.master.term.Leadership;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
@@ -66,28 +57,25 @@ public final class HeartbeatService {
   private final ControlSettings settings;
   private final Clock clock;
   private final Term term;
-  private final Leadership leadership;
   private final StateReads metadata;
   private final Proposer log;
   private final ServerView servers;
   private final ServerRegistry registry;
-  private final SlowServers slowServers;
   private final LeaseTable leaseTable;
   private final EndedSessions endedSessions;
-  private final ReplicaMap replicas;
   private final Outbox outbox;
   private final CopyPolicy copyPolicy;
-  private final ReplicaVerifier verifier;
   private final HeartbeatStreams connections;
   private final Map<ServerId, Stream> streams;
   private final Reconfigurator reconfigurator;
   private final ChunkLeaseFence fence;
   private final Runnable onRollback;
-  private final ReportProcessor reports;
+
   private final ProbeRing probes;
   private final Backlog<Stream> replies;
   private final Backlog<ServerId> updates;
   private final Backlog<ServerId> repeats;
+  private final ReportProcessor reports;
 
   /** The servers whose last response left commands, grants or revocations outstanding. */
   private final Set<ServerId> outstanding = new LinkedHashSet<>();
@@ -103,35 +91,29 @@ public final class HeartbeatService {
    */
   public HeartbeatService(
       TermContext context,
-      Leadership leadership,
       Proposer log,
       ServerView servers,
       ServerRegistry registry,
-      SlowServers slowServers,
       LeaseTable leaseTable,
-      ReplicaMap replicas,
       Outbox outbox,
       CopyPolicy copyPolicy,
-      ReplicaVerifier verifier,
       HeartbeatStreams connections,
       Reconfigurator reconfigurator,
       ChunkLeaseFence fence,
-      Runnable onRollback) {
+      Runnable onRollback,
+      ReportProcessor reports) {
+    this.reports = reports;
     this.settings = context.settings();
     this.clock = context.clock();
     this.term = context.term();
-    this.leadership = leadership;
     this.metadata = context.metadata();
     this.log = log;
     this.servers = servers;
     this.registry = registry;
-    this.slowServers = slowServers;
     this.leaseTable = leaseTable;
     this.endedSessions = new EndedSessions(metadata);
-    this.replicas = replicas;
     this.outbox = outbox;
     this.copyPolicy = copyPolicy;
-    this.verifier = verifier;
     this.connections = connections;
     this.streams = connections.byServer;
     this.reconfigurator = reconfigurator;
@@ -141,7 +123,7 @@ public final class HeartbeatService {
     this.replies = new Backlog<>(clock, context.tasks()::urgent, this::answer);
     this.updates = new Backlog<>(clock, context.tasks()::urgent, this::sendUpdates);
     this.repeats = new Backlog<>(clock, context.tasks()::urgent, this::sendAgain);
-    this.reports = new ReportProcessor(context, registry, replicas, this::answerServer);
+    reports.onPageRequest(this::answerServer);
   }
 
   /** Adopts the open streams. Requests received in earlier terms renew nothing. */
@@ -164,7 +146,7 @@ public final class HeartbeatService {
     if (server != null && streams.remove(server, stream)) {
       servers.disconnected(server);
       if (term.serving()) {
-        reconfigurator.driver().serverChanged(server);
+        reconfigurator.serverChanged(server);
       }
     }
   }
@@ -241,12 +223,14 @@ public final class HeartbeatService {
       unbacked.put(stream, request);
     }
     connections.accepted.put(id, new Accepted(request.session(), request.sequence()));
-    applyReports(server, request);
+    probes.reported(server, request.observations());
+    copyPolicy.reported(request.copies().rate());
+    reports.apply(server, request);
     if (request.stopping() && server.stoppedMillis().isEmpty()) {
       recordStop(server);
     }
     if (before != stream || wasSilent) {
-      reconfigurator.driver().serverChanged(id);
+      reconfigurator.serverChanged(id);
     }
     pumpBarrier();
   }
@@ -267,7 +251,7 @@ public final class HeartbeatService {
     if (!request.clusterId().equals(metadata.read(view -> view.clusterId().orElse("")))) {
       return false;
     }
-    leadership.witness.tell(request.server(), request.highestOrdinal(), request.highestTerm());
+    term.serverHasSeen(request.server(), request.highestOrdinal(), request.highestTerm());
     return term.serving()
         && (request.highestOrdinal() > metadata.read(StateView::lastApplied)
             || request.highestTerm() > term.withGeneration()
@@ -302,7 +286,7 @@ public final class HeartbeatService {
     return new Response(
         metadata.read(view -> view.clusterId().orElse("")),
         term.withGeneration(),
-        leadership.role().leader().orElse(settings.self()),
+        term.leader().orElse(settings.self()),
         ++connections.responseNumber,
         request.sequence(),
         status,
@@ -326,39 +310,6 @@ public final class HeartbeatService {
       log.propose(
           new Operation.RecordStop(server.id(), server.incarnation(), wallMillis), (_, _) -> {});
     }
-  }
-
-  private void applyReports(Server server, Request request) {
-    ServerId id = server.id();
-    registry.releaseReported(server, request.release());
-    registry.copiesReported(server, request.copies());
-    registry.clockReported(server, request.observations().wallMillis());
-    probes.reported(server, request.observations());
-    slowServers.reported(server.id(), request.copies().peerRates(), clock.nanos());
-    copyPolicy.reported(request.copies().rate());
-    List<ReplicaReport> reported = reports.apply(request);
-    reconfigurator.leases().givenBack(id, server, request.released(), false);
-    reconfigurator.leases().givenBack(id, server, request.revocationsAcknowledged(), true);
-    // A server that has not seen this term may still accept a grant of an older one.
-    if (request.heldInFull().isPresent() && request.highestTerm() == term.withGeneration()) {
-      List<HeldLease> held = request.heldInFull().get();
-      reconfigurator.leases().neverHeld(id, leaseTable.neverHeld(request.session(), held));
-    }
-    for (SealAnswer answer : request.sealAnswers()) {
-      reconfigurator.driver().sealAnswered(id, request.incarnation(), answer);
-    }
-    for (VersionStarted start : request.versionStarts()) {
-      replicas.started(id, start.chunk(), start.replica(), start.version());
-      reconfigurator.driver().versionStarted(id, request.incarnation(), start);
-    }
-    request.verifyAnswers().forEach(answer -> verifier.answered(id, answer));
-    for (FailedMember failed : request.failedMembers()) {
-      reconfigurator.failures().memberFailed(id, failed);
-    }
-    for (ReplicaReport report : reported) {
-      reconfigurator.driver().reported(id, report);
-    }
-    reconfigurator.seals().reported(id, reported);
   }
 
   /** Starts a barrier for the requests that have arrived, unless one is in flight. */

@@ -1,15 +1,28 @@
 package io.leasefs.master.heartbeat;
 
+import io.leasefs.common.api.Heartbeat.FailedMember;
+import io.leasefs.common.api.Heartbeat.HeldLease;
 import io.leasefs.common.api.Heartbeat.PageRequest;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Heartbeat.ReportPage;
 import io.leasefs.common.api.Heartbeat.Request;
+import io.leasefs.common.api.Heartbeat.SealAnswer;
+import io.leasefs.common.api.Heartbeat.VersionStarted;
+import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.FullReports;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.cluster.SlowServers;
+import io.leasefs.master.gc.ReplicaVerifier;
+import io.leasefs.master.lease.LeaseTable;
+import io.leasefs.master.reconfig.ChunkLeases;
+import io.leasefs.master.reconfig.FailureReports;
+import io.leasefs.master.reconfig.ReconfigurationDriver;
+import io.leasefs.master.reconfig.SealTracker;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.server.events.EventSink;
@@ -19,20 +32,43 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Applies the incremental and full replica reports of heartbeats to the replica map. */
-final class ReportProcessor {
+/** Hands each part of a heartbeat to the component that it concerns. */
+public final class ReportProcessor {
+  private final Clock clock;
   private final Term term;
   private final EventSink events;
   private final ServerRegistry registry;
   private final ReplicaMap replicas;
   private final FullReports fullReports;
+  private final SlowServers slowServers;
+  private final LeaseTable leaseTable;
+  private final ReplicaVerifier verifier;
+  private final SealTracker seals;
+  private final ReconfigurationDriver driver;
+  private final FailureReports failures;
+  private final ChunkLeases leases;
 
-  /** {@code respond} sends a response to a server for which there is a new page request. */
-  ReportProcessor(
+  private Consumer<ServerId> respond = _ -> {};
+
+  public ReportProcessor(
       TermContext context,
       ServerRegistry registry,
       ReplicaMap replicas,
-      Consumer<ServerId> respond) {
+      SlowServers slowServers,
+      LeaseTable leaseTable,
+      ReplicaVerifier verifier,
+      SealTracker seals,
+      ReconfigurationDriver driver,
+      FailureReports failures,
+      ChunkLeases leases) {
+    this.leases = leases;
+    this.failures = failures;
+    this.driver = driver;
+    this.seals = seals;
+    this.verifier = verifier;
+    this.leaseTable = leaseTable;
+    this.slowServers = slowServers;
+    this.clock = context.clock();
     this.term = context.term();
     this.events = context.events();
     this.registry = registry;
@@ -43,11 +79,47 @@ final class ReportProcessor {
             context.clock(),
             context.settings().terms().heartbeatNanos(),
             context.tasks()::background,
-            respond);
+            server -> respond.accept(server));
   }
 
-  /** Returns the reports that were applied. */
-  List<ReplicaReport> apply(Request request) {
+  /** The listener sends a response to a server for which there is a new page request. */
+  void onPageRequest(Consumer<ServerId> listener) {
+    respond = listener;
+  }
+
+  void apply(Server server, Request request) {
+    ServerId id = server.id();
+    registry.releaseReported(server, request.release());
+    registry.copiesReported(server, request.copies());
+    registry.clockReported(server, request.observations().wallMillis());
+    slowServers.reported(id, request.copies().peerRates(), clock.nanos());
+    List<ReplicaReport> reported = applyReplicas(request);
+    leases.givenBack(id, server, request.released(), false);
+    leases.givenBack(id, server, request.revocationsAcknowledged(), true);
+    // A server that has not seen this term may still accept a grant of an older one.
+    if (request.heldInFull().isPresent() && request.highestTerm() == term.withGeneration()) {
+      List<HeldLease> held = request.heldInFull().get();
+      leases.neverHeld(id, leaseTable.neverHeld(request.session(), held));
+    }
+    for (SealAnswer answer : request.sealAnswers()) {
+      driver.sealAnswered(id, request.incarnation(), answer);
+    }
+    for (VersionStarted start : request.versionStarts()) {
+      replicas.started(id, start.chunk(), start.replica(), start.version());
+      driver.versionStarted(id, request.incarnation(), start);
+    }
+    request.verifyAnswers().forEach(answer -> verifier.answered(id, answer));
+    for (FailedMember failed : request.failedMembers()) {
+      failures.memberFailed(id, failed);
+    }
+    for (ReplicaReport report : reported) {
+      driver.reported(id, report);
+    }
+    seals.reported(id, reported);
+  }
+
+  /** Returns the replica reports that were applied. */
+  private List<ReplicaReport> applyReplicas(Request request) {
     ServerId server = request.server();
     record(server, request.replicas());
     request.replicasGone().forEach(chunk -> replicas.remove(server, chunk));

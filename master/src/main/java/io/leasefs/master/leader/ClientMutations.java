@@ -18,7 +18,7 @@ import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.mirror.lease.LateReplies;
 import io.leasefs.master.reconfig.ChunkCloser;
-import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
@@ -33,7 +33,6 @@ import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.WritePauses;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -57,10 +56,10 @@ final class ClientMutations {
   private final WritePauses writePauses;
   private final LateReplies replies;
   private final CacheLeases caches;
-  private final Reconfigurator reconfigurator;
   private final ChunkCloser closer;
   private final FileEdits edits;
   private final SessionMonitor sessions;
+  private final RestoredChunks restored;
 
   ClientMutations(
       TermContext context,
@@ -71,10 +70,11 @@ final class ClientMutations {
       WritePauses writePauses,
       LateReplies replies,
       CacheLeases caches,
-      Reconfigurator reconfigurator,
       ChunkCloser closer,
       FileEdits edits,
-      SessionMonitor sessions) {
+      SessionMonitor sessions,
+      RestoredChunks restored) {
+    this.restored = restored;
     this.settings = context.settings();
     this.clock = context.clock();
     this.term = context.term();
@@ -86,7 +86,6 @@ final class ClientMutations {
     this.writePauses = writePauses;
     this.replies = replies;
     this.caches = caches;
-    this.reconfigurator = reconfigurator;
     this.closer = closer;
     this.edits = edits;
     this.sessions = sessions;
@@ -194,7 +193,7 @@ final class ClientMutations {
                 () ->
                     replies.complete(
                         id.client(), result, committed.result(), () -> made, committed.ordinal());
-            seal(
+            edits.sealUnused(
                 committed.effects().toSeal(),
                 () -> caches.allowances().reclaim(committed.result(), reply));
           } else {
@@ -258,35 +257,8 @@ final class ClientMutations {
           }
           List<ChunkHandle> last = metadata.read(view -> ExpiredOpenings.chunksToSeal(files, view));
           last.forEach(closer::closeIfUnused);
-          seal(last, () -> leaderCheck.answer(result, retry));
+          edits.sealUnused(last, () -> leaderCheck.answer(result, retry));
         });
-  }
-
-  /**
-   * Seals chunks, such as those whose reservations fill a quota. The reply waits briefly for that,
-   * so that the next attempt finds their real lengths.
-   */
-  private void seal(List<ChunkHandle> chunks, Runnable reply) {
-    List<CompletableFuture<Boolean>> seals = new ArrayList<>();
-    long deadline = clock.nanos() + FileEdits.WAIT_NANOS;
-    for (ChunkHandle chunk : chunks) {
-      ChunkEntry entry = metadata.chunk(chunk);
-      if (entry != null) {
-        if (entry.pending().isEmpty()) {
-          closer.sealUnused(entry, Operation.ReconfigurationReason.CLOSE);
-        }
-        CompletableFuture<Boolean> sealed = new CompletableFuture<>();
-        reconfigurator
-            .waiters()
-            .await(chunk, ChunkEntry::hasFinalLength, deadline, sealed::complete);
-        seals.add(sealed);
-      }
-    }
-    if (seals.isEmpty()) {
-      reply.run();
-    } else {
-      var _ = CompletableFuture.allOf(seals.toArray(CompletableFuture<?>[]::new)).thenRun(reply);
-    }
   }
 
   private static LeaseFsException stillLogging() {
@@ -296,10 +268,10 @@ final class ClientMutations {
 
   private void checkRestoredFiles(Operation operation) {
     if (operation instanceof Operation.FileOperation change) {
-      change.writtenFile().ifPresent(reconfigurator.restored()::checkWritable);
+      change.writtenFile().ifPresent(restored::checkWritable);
     }
     if (operation instanceof Operation.Concat concat) {
-      concat.sources().forEach(reconfigurator.restored()::checkWritable);
+      concat.sources().forEach(restored::checkWritable);
     }
   }
 

@@ -5,22 +5,22 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
-import io.leasefs.master.cluster.ReplicaMap;
+import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
-import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.reconfig.ChunkCloser;
-import io.leasefs.master.reconfig.Reconfigurator;
-import io.leasefs.master.restore.Origins;
+import io.leasefs.master.reconfig.ChunkWaiters;
+import io.leasefs.master.reconfig.FenceTable;
+import io.leasefs.master.reconfig.ReconfigurationDriver;
+import io.leasefs.master.reconfig.ReconfigurationRequests;
+import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.snapshot.CopyOnWrite;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.term.Outbox;
-import io.leasefs.master.term.Proposer;
-import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.WritePauses;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -52,29 +52,35 @@ public final class FileEdits {
   private final Term term;
   private final StateReads metadata;
   private final WritePauses writePauses;
-  private final Reconfigurator reconfigurator;
   private final ChunkCloser closer;
   private final CopyOnWrite copies;
+  private final RestoredChunks restored;
+  private final ReconfigurationDriver driver;
+  private final ReconfigurationRequests requests;
+  private final ChunkWaiters waiters;
+  private final FenceTable fences;
 
   public FileEdits(
       TermContext context,
-      Proposer log,
-      ServerView servers,
-      ReplicaMap replicas,
-      Outbox outbox,
       WritePauses writePauses,
-      Origins origins,
-      Reconfigurator reconfigurator,
       ChunkCloser closer,
-      ReplicaPlacer placer) {
+      CopyOnWrite copies,
+      RestoredChunks restored,
+      ReconfigurationDriver driver,
+      ReconfigurationRequests requests,
+      ChunkWaiters waiters,
+      FenceTable fences) {
+    this.fences = fences;
+    this.waiters = waiters;
+    this.requests = requests;
+    this.driver = driver;
+    this.restored = restored;
+    this.copies = copies;
     this.clock = context.clock();
     this.term = context.term();
     this.metadata = context.metadata();
     this.writePauses = writePauses;
-    this.reconfigurator = reconfigurator;
     this.closer = closer;
-    this.copies =
-        new CopyOnWrite(context, log, servers, replicas, outbox, origins, reconfigurator, placer);
   }
 
   /** Calls back when the chunk at the offset is writable or cannot be, or at the deadline. */
@@ -113,7 +119,7 @@ public final class FileEdits {
     }
     lastWrite.put(chunk.handle(), clock.nanos());
     if (!chunk.isSealed()) {
-      reconfigurator.requests().needPrimary(chunk.handle());
+      requests.needPrimary(chunk.handle());
       return chunk.active().primary().isEmpty() || chunk.pending().isPresent();
     }
     // If a quota keeps the chunk from growing, it is reopened at its length and gets a successor.
@@ -126,12 +132,10 @@ public final class FileEdits {
     if (chunk.pending().isPresent()) {
       return true;
     }
-    if (metadata.isDeleted(chunk) || !reconfigurator.driver().canBeReopened(chunk)) {
+    if (metadata.isDeleted(chunk) || !driver.canBeReopened(chunk)) {
       return false;
     }
-    reconfigurator
-        .requests()
-        .want(chunk.handle(), ReconfigurationReason.OVERWRITE, false, false, Set.of());
+    requests.want(chunk.handle(), ReconfigurationReason.OVERWRITE, false, false, Set.of());
     return true;
   }
 
@@ -222,10 +226,7 @@ public final class FileEdits {
   public boolean canTrim(FileId file, long length) {
     return shortenedChunk(file, length)
         // A restored chunk without replicas has nothing to trim.
-        .map(
-            chunk ->
-                reconfigurator.driver().canBeReopened(chunk)
-                    || reconfigurator.restored().isMissing(chunk))
+        .map(chunk -> driver.canBeReopened(chunk) || restored.isMissing(chunk))
         .orElse(true);
   }
 
@@ -248,14 +249,12 @@ public final class FileEdits {
     CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
     for (ChunkHandle chunk : token == 0 ? List.<ChunkHandle>of() : fixedChunks(file)) {
       CompletableFuture<Boolean> fenced = new CompletableFuture<>();
-      reconfigurator.requests().fence(chunk, token);
-      reconfigurator
-          .waiters()
-          .await(
-              chunk,
-              now -> reconfigurator.fences().isFenced(now, token),
-              clock.nanos() + 3 * WAIT_NANOS,
-              fenced::complete);
+      requests.fence(chunk, token);
+      waiters.await(
+          chunk,
+          now -> fences.isFenced(now, token),
+          clock.nanos() + 3 * WAIT_NANOS,
+          fenced::complete);
       all = all.thenCombine(fenced, Boolean::logicalAnd);
     }
     return all;
@@ -302,12 +301,35 @@ public final class FileEdits {
   }
 
   private void afterChange(ChunkEntry chunk, long deadline, Runnable changed, Runnable otherwise) {
-    reconfigurator
-        .waiters()
-        .await(
-            chunk.handle(),
-            now -> !now.equals(chunk),
-            deadline,
-            done -> (done ? changed : otherwise).run());
+    waiters.await(
+        chunk.handle(),
+        now -> !now.equals(chunk),
+        deadline,
+        done -> (done ? changed : otherwise).run());
+  }
+
+  /**
+   * Seals chunks, such as those whose reservations fill a quota. The reply waits briefly for that,
+   * so that the next attempt finds their real lengths.
+   */
+  void sealUnused(List<ChunkHandle> chunks, Runnable reply) {
+    List<CompletableFuture<Boolean>> seals = new ArrayList<>();
+    long deadline = clock.nanos() + WAIT_NANOS;
+    for (ChunkHandle chunk : chunks) {
+      ChunkEntry entry = metadata.chunk(chunk);
+      if (entry != null) {
+        if (entry.pending().isEmpty()) {
+          closer.sealUnused(entry, Operation.ReconfigurationReason.CLOSE);
+        }
+        CompletableFuture<Boolean> sealed = new CompletableFuture<>();
+        waiters.await(chunk, ChunkEntry::hasFinalLength, deadline, sealed::complete);
+        seals.add(sealed);
+      }
+    }
+    if (seals.isEmpty()) {
+      reply.run();
+    } else {
+      var _ = CompletableFuture.allOf(seals.toArray(CompletableFuture<?>[]::new)).thenRun(reply);
+    }
   }
 }

@@ -13,6 +13,7 @@ import io.leasefs.master.cluster.WriteStreams;
 import io.leasefs.master.erasure.StripeConverter;
 import io.leasefs.master.gc.ClientCollector;
 import io.leasefs.master.gc.OrphanCollector;
+import io.leasefs.master.gc.RecoverySources;
 import io.leasefs.master.gc.RemovalGate;
 import io.leasefs.master.gc.RemovalProofs;
 import io.leasefs.master.gc.ReplicaDeleter;
@@ -22,6 +23,7 @@ import io.leasefs.master.gc.RetentionPolicy;
 import io.leasefs.master.gc.TrashCollector;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.heartbeat.HeartbeatStreams;
+import io.leasefs.master.heartbeat.ReportProcessor;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.lock.LockManager;
 import io.leasefs.master.log.Operation;
@@ -36,11 +38,33 @@ import io.leasefs.master.mirror.lease.SiteLeases;
 import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.ChunkOpener;
+import io.leasefs.master.reconfig.ChunkWaiters;
+import io.leasefs.master.reconfig.FailureReports;
+import io.leasefs.master.reconfig.ReconfigurationDriver;
+import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.replication.BlockRepair;
+import io.leasefs.master.replication.BlockedWrites;
+import io.leasefs.master.replication.CheckQueue;
+import io.leasefs.master.replication.ChunkCheck;
+import io.leasefs.master.replication.ChunkRepair;
 import io.leasefs.master.replication.Decommissioner;
+import io.leasefs.master.replication.LearnerTracker;
+import io.leasefs.master.replication.MembershipLog;
+import io.leasefs.master.replication.Misplacement;
+import io.leasefs.master.replication.OccupiedTargets;
+import io.leasefs.master.replication.Readmission;
+import io.leasefs.master.replication.RebalanceLog;
+import io.leasefs.master.replication.Rebalancer;
+import io.leasefs.master.replication.RepairExplainer;
+import io.leasefs.master.replication.RepairFacts;
+import io.leasefs.master.replication.RepairScheduler;
+import io.leasefs.master.replication.ReplicaHealth;
 import io.leasefs.master.replication.ReplicationMonitor;
+import io.leasefs.master.replication.ServerWatcher;
 import io.leasefs.master.restore.Origins;
 import io.leasefs.master.restore.RollbackGuard;
+import io.leasefs.master.snapshot.CopyOnWrite;
 import io.leasefs.master.snapshot.SnapshotLockTimer;
 import io.leasefs.master.snapshot.SnapshotScheduler;
 import io.leasefs.master.snapshot.TreeCopies;
@@ -105,10 +129,13 @@ public final class LeaderState {
 
   private final CacheLeases caches;
   private final Reconfigurator reconfigurator;
+  private final Reconfigurator.Parts parts;
   private final ReplicaPlacer placer;
   private final ChunkOpener opener;
   private final HeartbeatService heartbeats;
   private final ReplicationMonitor replication;
+  private final RepairExplainer repairExplainer;
+  private final RebalanceLog rebalance;
   private final ToleranceMonitor tolerance;
   private final StripeConverter stripes;
   private final ChunkCloser closer;
@@ -177,7 +204,7 @@ public final class LeaderState {
     replicaFacts = new ReplicaFacts(metadata, servers, replicas);
     Origins origins = new Origins(metadata, replicas);
 
-    // The components.
+    // Leases, sessions and heartbeats.
     caches = new CacheLeases(context, log, leaderCheck, features, heap, pauses, sites);
     reconfigurator =
         new Reconfigurator(
@@ -190,6 +217,7 @@ public final class LeaderState {
             outbox,
             chunkUpdates,
             writeStreams);
+    parts = reconfigurator.parts();
     locks = new LockManager(context, log, leaderCheck, heap, pauses);
     placer =
         new ReplicaPlacer(
@@ -202,30 +230,47 @@ public final class LeaderState {
             writeStreams,
             environment.placement(),
             environment.random());
-    closer = new ChunkCloser(context, servers, outbox, reconfigurator);
+    closer = new ChunkCloser(context, servers, outbox, parts.requests());
     slowServerMonitor =
         new SlowServerMonitor(clock, metadata, servers, slowServers, writeStreams, placer, closer);
-    opener = new ChunkOpener(context, writePauses, reconfigurator, closer);
+    opener =
+        new ChunkOpener(
+            context,
+            writePauses,
+            closer,
+            parts.driver(),
+            parts.requests(),
+            parts.waiters(),
+            parts.fences());
     edits =
         new FileEdits(
             context,
-            log,
-            servers,
-            replicas,
-            outbox,
             writePauses,
-            origins,
-            reconfigurator,
             closer,
-            placer);
+            new CopyOnWrite(
+                context, log, servers, replicas, outbox, origins, placer, parts.waiters()),
+            parts.restored(),
+            parts.driver(),
+            parts.requests(),
+            parts.waiters(),
+            parts.fences());
     sessions =
         new SessionMonitor(
-            context, log, servers, registry, pauses, leaseTable, replicas, reconfigurator, closer);
+            context,
+            log,
+            servers,
+            registry,
+            pauses,
+            leaseTable,
+            replicas,
+            reconfigurator,
+            closer,
+            parts.driver(),
+            parts.leases());
     rollbackGuard = new RollbackGuard(context, leadership, log, leaderCheck, onServingChanged);
     registrar =
         new ServerRegistrar(
             context,
-            leadership,
             log,
             features,
             servers,
@@ -239,28 +284,42 @@ public final class LeaderState {
     heartbeats =
         new HeartbeatService(
             context,
-            leadership,
             log,
             servers,
             registry,
-            slowServers,
             leaseTable,
-            replicas,
             outbox,
             copyPolicy,
-            verifier,
             streams,
             reconfigurator,
-            new ChunkLeaseFence(context, leaseTable, sites, reconfigurator),
-            rollbackGuard::detect);
+            new ChunkLeaseFence(context, leaseTable, sites, parts.leases()),
+            rollbackGuard::detect,
+            new ReportProcessor(
+                context,
+                registry,
+                replicas,
+                slowServers,
+                leaseTable,
+                verifier,
+                parts.seals(),
+                parts.driver(),
+                parts.failures(),
+                parts.leases()));
 
+    // Removal of replicas, and changes by clients.
     ReplicaDeleter deleter =
         new ReplicaDeleter(clock, replicas, outbox, chunkUpdates, replicaFacts);
     removals =
         new RemovalGate(
             events,
             new RemovalProofs(
-                metadata, servers, replicas, replicaFacts, verifier, deleter, reconfigurator),
+                metadata,
+                servers,
+                replicas,
+                replicaFacts,
+                verifier,
+                deleter,
+                new RecoverySources(servers, replicaFacts, parts.restored(), parts.driver())),
             deleter);
     orphans = new OrphanCollector(context, servers, replicas, replicaFacts, removals);
     dispatcher = new EffectsDispatcher(context, servers, reconfigurator, closer, edits, orphans);
@@ -275,35 +334,171 @@ public final class LeaderState {
             writePauses,
             new LateReplies(sites),
             caches,
-            reconfigurator,
             closer,
             edits,
-            sessions);
+            sessions,
+            parts.restored());
     trash =
-        new TrashCollector(context, expiry, log, servers, reconfigurator, closer, orphans, deleter);
+        new TrashCollector(
+            context,
+            expiry,
+            log,
+            servers,
+            reconfigurator,
+            closer,
+            orphans,
+            deleter,
+            parts.requests());
     mirrorMonitor = new MirrorMonitor(context, log, sites, caches, closer);
     mirrors = new MirrorStatuses(clock, term, sites);
     endedClients = new ClientCollector(context, log, heap);
-    decommissioner = new Decommissioner(metadata, servers, reconfigurator);
+    decommissioner = new Decommissioner(metadata, servers, parts.requests());
+
+    // Repair.
+    CheckQueue checks = new CheckQueue(term, metadata, replicas);
+    ServerWatcher watcher = new ServerWatcher(context, servers, registry, checks);
+    BlockRepair blockRepair = new BlockRepair(settings, servers, replicas, outbox);
+    ReplicaHealth health =
+        new ReplicaHealth(
+            context,
+            servers,
+            replicas,
+            replicaFacts,
+            watcher,
+            blockRepair,
+            parts.restored(),
+            parts.seals(),
+            parts.driver());
+    MembershipLog membership = new MembershipLog(context, log, chunkUpdates, removals);
+    Misplacement misplacement =
+        new Misplacement(settings, metadata, servers, registry, replicas, placer, health, watcher);
+    Readmission readmission =
+        new Readmission(
+            term,
+            metadata,
+            servers,
+            verifier,
+            replicaFacts,
+            health,
+            membership,
+            deleter,
+            parts.restored());
+    BlockedWrites blockedWrites =
+        new BlockedWrites(
+            servers,
+            replicas,
+            health,
+            replicaFacts,
+            removals,
+            parts.driver(),
+            parts.requests(),
+            parts.failures());
+    LearnerTracker learners =
+        new LearnerTracker(
+            context,
+            servers,
+            replicas,
+            outbox,
+            copyPolicy,
+            replicaFacts,
+            origins,
+            health,
+            membership,
+            blockedWrites,
+            parts.driver(),
+            parts.requests());
+    RepairFacts repairFacts =
+        new RepairFacts(
+            context,
+            servers,
+            replicas,
+            replicaFacts,
+            placer,
+            health,
+            learners,
+            membership,
+            misplacement);
+    OccupiedTargets occupiedTargets =
+        new OccupiedTargets(
+            metadata, replicas, replicaFacts, health, readmission, membership, removals, deleter);
+    RepairScheduler scheduler =
+        new RepairScheduler(
+            context,
+            replicas,
+            placer,
+            health,
+            repairFacts,
+            membership,
+            blockedWrites,
+            occupiedTargets,
+            misplacement,
+            watcher,
+            checks,
+            parts.restored());
+    ChunkRepair repair =
+        new ChunkRepair(
+            context,
+            health,
+            blockRepair,
+            misplacement,
+            readmission,
+            learners,
+            scheduler,
+            orphans,
+            verifier,
+            deleter);
+    ChunkCheck check =
+        new ChunkCheck(
+            context,
+            replicas,
+            replicaFacts,
+            checks,
+            watcher,
+            health,
+            membership,
+            misplacement,
+            orphans,
+            repair);
     replication =
         new ReplicationMonitor(
             context,
-            log,
             servers,
-            registry,
             replicas,
-            outbox,
             chunkUpdates,
-            copyPolicy,
-            verifier,
+            checks,
+            watcher,
+            health,
+            membership,
+            misplacement,
+            scheduler,
+            repair,
+            check);
+    registry.onReported(_ -> replication.schedule());
+    repairExplainer =
+        new RepairExplainer(
+            clock,
+            metadata,
+            servers,
+            replicas,
             replicaFacts,
-            origins,
-            reconfigurator,
+            health,
+            scheduler,
+            watcher,
             placer,
-            orphans,
-            removals,
-            deleter);
-    tolerance = new ToleranceMonitor(context, servers, replicas, placer, replication);
+            misplacement);
+    Rebalancer rebalancer =
+        new Rebalancer(
+            context,
+            servers,
+            replicas,
+            placer,
+            health,
+            scheduler.moves(),
+            replication::repairComesFirst);
+    rebalance = new RebalanceLog(context, log, rebalancer);
+    tolerance = new ToleranceMonitor(context, servers, replicas, placer, replication, health);
+
+    // Stripes and snapshots.
     stripes =
         new StripeConverter(
             context,
@@ -314,10 +509,10 @@ public final class LeaderState {
             outbox,
             copyPolicy,
             origins,
-            reconfigurator,
             placer,
-            replication.health(),
-            replication::repairComesFirst);
+            health,
+            replication::repairComesFirst,
+            parts.restored());
     copies =
         new TreeCopies(
             context,
@@ -326,10 +521,11 @@ public final class LeaderState {
             features,
             heap,
             writePauses,
-            reconfigurator,
             closer,
             mutations::mutate,
-            replication);
+            replication,
+            parts.restored(),
+            parts.waiters());
     snapshotLocks = new SnapshotLockTimer(context, log);
     schedules =
         new SnapshotScheduler(context, expiry, log, caches.gate(), copies, environment.random());
@@ -412,12 +608,12 @@ public final class LeaderState {
     long now = clock.nanos();
     expiry.tick(now);
     expiry.majorityMillis().ifPresent(servers::confirmMaintenance);
-    if (reconfigurator.restored().tick(now)) {
+    if (parts.restored().tick(now)) {
       replication.recheckAll();
     }
     closer.closeChunks();
     slowServerMonitor.tick();
-    reconfigurator.leases().revokeUnusedSpares();
+    parts.leases().revokeUnusedSpares();
     edits.tick();
     copies.tick();
     snapshotLocks.tick();
@@ -426,6 +622,7 @@ public final class LeaderState {
     decommissioner.handOverLeases();
     endedClients.tick(clock.nanos());
     replication.tick(clock.nanos());
+    rebalance.tick();
     stripes.tick();
   }
 
@@ -509,6 +706,22 @@ public final class LeaderState {
     return reconfigurator;
   }
 
+  public ReconfigurationDriver reconfigurations() {
+    return parts.driver();
+  }
+
+  public ReconfigurationRequests reconfigurationRequests() {
+    return parts.requests();
+  }
+
+  public ChunkWaiters chunkWaiters() {
+    return parts.waiters();
+  }
+
+  public FailureReports failureReports() {
+    return parts.failures();
+  }
+
   public LockManager locks() {
     return locks;
   }
@@ -559,6 +772,14 @@ public final class LeaderState {
 
   public ReplicationMonitor replication() {
     return replication;
+  }
+
+  public RepairExplainer repairExplainer() {
+    return repairExplainer;
+  }
+
+  public RebalanceLog rebalance() {
+    return rebalance;
   }
 
   public ToleranceMonitor tolerance() {

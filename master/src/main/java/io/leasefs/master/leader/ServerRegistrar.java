@@ -25,7 +25,6 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.FeatureGate;
-import io.leasefs.master.term.Leadership;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
@@ -48,7 +47,6 @@ final class ServerRegistrar {
   private final ControlSettings settings;
   private final Clock clock;
   private final Term term;
-  private final Leadership leadership;
   private final StateReads metadata;
   private final Proposer log;
   private final EventSink events;
@@ -64,7 +62,6 @@ final class ServerRegistrar {
 
   ServerRegistrar(
       TermContext context,
-      Leadership leadership,
       Proposer log,
       FeatureGate features,
       ServerView servers,
@@ -78,7 +75,6 @@ final class ServerRegistrar {
     this.settings = context.settings();
     this.clock = context.clock();
     this.term = context.term();
-    this.leadership = leadership;
     this.metadata = context.metadata();
     this.log = log;
     this.events = context.events();
@@ -149,7 +145,7 @@ final class ServerRegistrar {
   private void recordLogPosition(Registration.Request request) {
     String cluster = metadata.read(view -> view.clusterId().orElse(""));
     if (!cluster.isEmpty() && request.clusterId().equals(cluster)) {
-      leadership.witness.tell(request.server(), request.highestOrdinal(), request.highestTerm());
+      term.serverHasSeen(request.server(), request.highestOrdinal(), request.highestTerm());
     }
   }
 
@@ -269,7 +265,7 @@ final class ServerRegistrar {
       leaseTable.ended(older.get());
       sessions.ended(older.get(), request.server(), held, "a newer incarnation registered");
     } else {
-      reconfigurator.driver().serverChanged(request.server());
+      reconfigurator.serverChanged(request.server());
     }
   }
 }

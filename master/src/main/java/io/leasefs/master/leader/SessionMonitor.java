@@ -16,6 +16,8 @@ import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.Operation.EndSessions;
 import io.leasefs.master.reconfig.ChunkCloser;
+import io.leasefs.master.reconfig.ChunkLeases;
+import io.leasefs.master.reconfig.ReconfigurationDriver;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.state.session.ServerEntry;
@@ -60,6 +62,8 @@ final class SessionMonitor {
   private final ReplicaMap replicas;
   private final Reconfigurator reconfigurator;
   private final ChunkCloser closer;
+  private final ReconfigurationDriver driver;
+  private final ChunkLeases leases;
 
   SessionMonitor(
       TermContext context,
@@ -70,7 +74,11 @@ final class SessionMonitor {
       LeaseTable leaseTable,
       ReplicaMap replicas,
       Reconfigurator reconfigurator,
-      ChunkCloser closer) {
+      ChunkCloser closer,
+      ReconfigurationDriver driver,
+      ChunkLeases leases) {
+    this.leases = leases;
+    this.driver = driver;
     this.settings = context.settings();
     this.clock = context.clock();
     this.term = context.term();
@@ -171,7 +179,7 @@ final class SessionMonitor {
           EventKind.LEASE_EXPIRED,
           Optional.of(server),
           Optional.of(chunk),
-          reconfigurator.leases().leaseVersion(chunk),
+          leases.leaseVersion(chunk),
           Map.of("why", why));
     }
     Optional<ServerEntry> entry = metadata.read(view -> view.server(server));
@@ -210,6 +218,6 @@ final class SessionMonitor {
         Optional.empty(),
         0,
         server.silence(clock.nanos()));
-    reconfigurator.driver().serverChanged(server.id());
+    driver.serverChanged(server.id());
   }
 }

@@ -5,7 +5,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.mirror.lease.SiteLeases;
-import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.reconfig.ChunkLeases;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.mirror.MirrorEntry;
@@ -25,8 +25,8 @@ public final class ChunkLeaseFence {
   private final StateReads metadata;
   private final LeaseTable leaseTable;
   private final SiteLeases sites;
-  private final Reconfigurator reconfigurator;
   private final Backlog<ChunkHandle> toRevoke;
+  private final ChunkLeases chunkLeases;
 
   /** The sessions that hold no forbidden lease. They are granted none, so one check is enough. */
   private final Map<ServerId, SessionId> checked = new HashMap<>();
@@ -35,11 +35,11 @@ public final class ChunkLeaseFence {
   private List<Long> checkedStops = List.of();
 
   public ChunkLeaseFence(
-      TermContext context, LeaseTable leaseTable, SiteLeases sites, Reconfigurator reconfigurator) {
+      TermContext context, LeaseTable leaseTable, SiteLeases sites, ChunkLeases chunkLeases) {
+    this.chunkLeases = chunkLeases;
     this.metadata = context.metadata();
     this.leaseTable = leaseTable;
     this.sites = sites;
-    this.reconfigurator = reconfigurator;
     this.toRevoke = new Backlog<>(context.clock(), context.tasks()::urgent, this::revoke);
   }
 
@@ -101,6 +101,6 @@ public final class ChunkLeaseFence {
   }
 
   private void revoke(ChunkHandle chunk) {
-    reconfigurator.leases().revokeAndSeal(chunk);
+    chunkLeases.revokeAndSeal(chunk);
   }
 }

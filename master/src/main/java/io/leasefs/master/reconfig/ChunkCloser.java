@@ -26,17 +26,17 @@ public final class ChunkCloser {
   private final StateReads metadata;
   private final ServerView servers;
   private final Outbox outbox;
-  private final Reconfigurator reconfigurator;
   private final Backlog<ChunkHandle> chunkChecks;
   private final Backlog<FileId> fileChecks;
+  private final ReconfigurationRequests requests;
   private ChunkHandle cursor = START;
 
   public ChunkCloser(
-      TermContext context, ServerView servers, Outbox outbox, Reconfigurator reconfigurator) {
+      TermContext context, ServerView servers, Outbox outbox, ReconfigurationRequests requests) {
+    this.requests = requests;
     this.metadata = context.metadata();
     this.servers = servers;
     this.outbox = outbox;
-    this.reconfigurator = reconfigurator;
     this.chunkChecks =
         new Backlog<>(context.clock(), context.tasks()::background, this::closeIfUnused);
     this.fileChecks =
@@ -99,12 +99,12 @@ public final class ChunkCloser {
       return;
     }
     if (entry.lease().isEmpty()) {
-      reconfigurator.requests().want(entry.handle(), reason, false, true, Set.of());
+      requests.want(entry.handle(), reason, false, true, Set.of());
       return;
     }
     ChunkEntry.Lease lease = entry.lease().get();
     if (!servers.status(lease.server()).isResponsive()) {
-      reconfigurator.requests().want(entry.handle(), reason, true, true, Set.of(lease.server()));
+      requests.want(entry.handle(), reason, true, true, Set.of(lease.server()));
     } else if (!lease.revoked()) {
       outbox.put(
           lease.server(),

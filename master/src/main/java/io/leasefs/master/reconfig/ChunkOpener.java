@@ -24,19 +24,28 @@ public final class ChunkOpener {
   private final Term term;
   private final StateReads metadata;
   private final WritePauses writePauses;
-  private final Reconfigurator reconfigurator;
   private final ChunkCloser closer;
+  private final ReconfigurationDriver driver;
+  private final ReconfigurationRequests requests;
+  private final ChunkWaiters waiters;
+  private final FenceTable fences;
 
   public ChunkOpener(
       TermContext context,
       WritePauses writePauses,
-      Reconfigurator reconfigurator,
-      ChunkCloser closer) {
+      ChunkCloser closer,
+      ReconfigurationDriver driver,
+      ReconfigurationRequests requests,
+      ChunkWaiters waiters,
+      FenceTable fences) {
+    this.fences = fences;
+    this.waiters = waiters;
+    this.requests = requests;
+    this.driver = driver;
     this.clock = context.clock();
     this.term = context.term();
     this.metadata = context.metadata();
     this.writePauses = writePauses;
-    this.reconfigurator = reconfigurator;
     this.closer = closer;
   }
 
@@ -54,13 +63,11 @@ public final class ChunkOpener {
     // The primary may already have sealed the chunk after a close. The writer would then add a new
     // chunk, however small this one is.
     long start = clock.nanos();
-    reconfigurator
-        .waiters()
-        .await(
-            entry.handle(),
-            now -> !closer.isSealing(now),
-            start + SEAL_NANOS,
-            _ -> prepare(entry.handle(), token, start, then));
+    waiters.await(
+        entry.handle(),
+        now -> !closer.isSealing(now),
+        start + SEAL_NANOS,
+        _ -> prepare(entry.handle(), token, start, then));
   }
 
   private void prepare(ChunkHandle chunk, long token, long start, Consumer<Boolean> then) {
@@ -70,7 +77,7 @@ public final class ChunkOpener {
       return;
     }
     if (entry.seal().isEmpty()) {
-      reconfigurator.requests().needPrimary(chunk);
+      requests.needPrimary(chunk);
       fence(chunk, token, start + FENCE_NANOS, then);
       return;
     }
@@ -80,20 +87,18 @@ public final class ChunkOpener {
             && !entry.isJustMoved()
             && metadata.read(view -> view.quotaErrorOnReopen(entry)).isEmpty()
             && entry.seal().get().lengthBytes() < entry.spec().capacityBytes() / 2
-            && (entry.pending().isPresent() || reconfigurator.driver().canBeReopened(entry));
+            && (entry.pending().isPresent() || driver.canBeReopened(entry));
     if (!reopen) {
       then.accept(true);
       return;
     }
-    reconfigurator.requests().want(chunk, ReconfigurationReason.REOPEN, false, false, Set.of());
-    reconfigurator
-        .waiters()
-        .await(
-            chunk,
-            now -> now.seal().isEmpty() || !mayReopen(now),
-            start + REOPEN_NANOS,
-            // Another client's reopening may have begun before this token was logged.
-            _ -> fence(chunk, token, start + REOPEN_AND_FENCE_NANOS, then));
+    requests.want(chunk, ReconfigurationReason.REOPEN, false, false, Set.of());
+    waiters.await(
+        chunk,
+        now -> now.seal().isEmpty() || !mayReopen(now),
+        start + REOPEN_NANOS,
+        // Another client's reopening may have begun before this token was logged.
+        _ -> fence(chunk, token, start + REOPEN_AND_FENCE_NANOS, then));
   }
 
   /** Another writer may add a chunk while an open waits, or before it is retried. */
@@ -112,13 +117,11 @@ public final class ChunkOpener {
       then.accept(true);
       return;
     }
-    reconfigurator.requests().fence(chunk, token);
-    reconfigurator
-        .waiters()
-        .await(
-            chunk,
-            now -> reconfigurator.fences().isFenced(now, token),
-            until,
-            done -> then.accept(done || metadata.chunk(chunk) == null));
+    requests.fence(chunk, token);
+    waiters.await(
+        chunk,
+        now -> fences.isFenced(now, token),
+        until,
+        done -> then.accept(done || metadata.chunk(chunk) == null));
   }
 }

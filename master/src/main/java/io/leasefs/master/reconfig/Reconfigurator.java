@@ -34,6 +34,17 @@ import java.util.function.Consumer;
  * them up to date with one chunk's log record, whatever changed it. Control loop only.
  */
 public final class Reconfigurator {
+  /** The parts that other components use directly. */
+  public record Parts(
+      RestoredChunks restored,
+      SealTracker seals,
+      ReconfigurationDriver driver,
+      ReconfigurationRequests requests,
+      FailureReports failures,
+      ChunkLeases leases,
+      ChunkWaiters waiters,
+      FenceTable fences) {}
+
   private record LostLease(ChunkHandle chunk, ServerId holder) {}
 
   private final ControlSettings settings;
@@ -196,6 +207,11 @@ public final class Reconfigurator {
     requests.beginQueued();
   }
 
+  /** A server has connected or disconnected, which may unblock a reconfiguration. */
+  public void serverChanged(ServerId server) {
+    driver.serverChanged(server);
+  }
+
   /** Finds new primaries for the chunks that a server's ended session held. */
   public void sessionEnded(List<ChunkHandle> held, ServerId server) {
     lostLeases.addAll(held.stream().map(chunk -> new LostLease(chunk, server)).toList());
@@ -256,35 +272,8 @@ public final class Reconfigurator {
     return busy ? Math.min(next, now + settings.terms().heartbeatNanos() / 10) : next;
   }
 
-  public RestoredChunks restored() {
-    return restored;
-  }
-
-  public SealTracker seals() {
-    return seals;
-  }
-
-  public ReconfigurationDriver driver() {
-    return driver;
-  }
-
-  public ReconfigurationRequests requests() {
-    return requests;
-  }
-
-  public FailureReports failures() {
-    return failures;
-  }
-
-  public ChunkLeases leases() {
-    return leases;
-  }
-
-  public ChunkWaiters waiters() {
-    return waiters;
-  }
-
-  public FenceTable fences() {
-    return fences;
+  /** For the code that builds the components, which gives each only the parts that it uses. */
+  public Parts parts() {
+    return new Parts(restored, seals, driver, requests, failures, leases, waiters, fences);
   }
 }

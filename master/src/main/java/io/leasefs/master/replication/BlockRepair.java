@@ -23,7 +23,7 @@ import java.util.Objects;
  * Tells members with corrupt blocks where to fetch or compute good ones. This works even if every
  * replica is damaged, as long as the damage is in different blocks.
  */
-final class BlockRepair {
+public final class BlockRepair {
   /** The replica is replaced if block repair makes no progress for this many lease TTLs. */
   private static final int PATIENCE_TTLS = 3;
 
@@ -37,7 +37,8 @@ final class BlockRepair {
   private final ReplicaMap replicas;
   private final Outbox outbox;
 
-  BlockRepair(ControlSettings settings, ServerView servers, ReplicaMap replicas, Outbox outbox) {
+  public BlockRepair(
+      ControlSettings settings, ServerView servers, ReplicaMap replicas, Outbox outbox) {
     this.settings = settings;
     this.servers = servers;
     this.replicas = replicas;

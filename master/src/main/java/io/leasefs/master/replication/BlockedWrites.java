@@ -1,6 +1,7 @@
 package io.leasefs.master.replication;
 
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
@@ -8,7 +9,10 @@ import io.leasefs.master.gc.Removal;
 import io.leasefs.master.gc.RemovalGate;
 import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.gc.ReplicaFacts;
-import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.log.Operation.ReconfigurationReason;
+import io.leasefs.master.reconfig.FailureReports;
+import io.leasefs.master.reconfig.ReconfigurationDriver;
+import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
 import java.util.List;
@@ -20,24 +24,31 @@ import java.util.Set;
  * Frees a server for a new replica when writes are blocked and every server already has an old one.
  * It chooses the replica, and the {@link RemovalGate} decides whether that may go.
  */
-final class BlockedWrites {
+public final class BlockedWrites {
+  private final Backoff exclusions = new Backoff();
   private final ServerView servers;
   private final ReplicaMap replicas;
-  private final Reconfigurator reconfigurator;
   private final ReplicaHealth health;
   private final ReplicaFacts facts;
   private final RemovalGate gate;
+  private final ReconfigurationDriver driver;
+  private final ReconfigurationRequests requests;
+  private final FailureReports failures;
 
-  BlockedWrites(
+  public BlockedWrites(
       ServerView servers,
       ReplicaMap replicas,
-      Reconfigurator reconfigurator,
       ReplicaHealth health,
       ReplicaFacts facts,
-      RemovalGate gate) {
+      RemovalGate gate,
+      ReconfigurationDriver driver,
+      ReconfigurationRequests requests,
+      FailureReports failures) {
+    this.failures = failures;
+    this.requests = requests;
+    this.driver = driver;
     this.servers = servers;
     this.replicas = replicas;
-    this.reconfigurator = reconfigurator;
     this.health = health;
     this.facts = facts;
     this.gate = gate;
@@ -56,12 +67,10 @@ final class BlockedWrites {
         .filter(
             member -> servers.status(member.server()).isResponsive() && !entry.isReplaced(member))
         // A reopening that waits for a missing or damaged replica is abandoned instead.
+        .filter(member -> !entry.isSealed() || driver.needsCopy(entry.handle(), member))
         .filter(
             member ->
-                !entry.isSealed() || reconfigurator.driver().needsCopy(entry.handle(), member))
-        .filter(
-            member ->
-                reconfigurator.driver().isLost(entry.handle(), member)
+                driver.isLost(entry.handle(), member)
                     || isUnrecoverable(entry, member)
                     || isOutdated(entry, member))
         .filter(
@@ -96,8 +105,7 @@ final class BlockedWrites {
    * Although it is certain, it can never be the recovery source.
    */
   private boolean isOutdated(ChunkEntry entry, Member member) {
-    return reconfigurator
-        .driver()
+    return driver
         .moving(entry.handle())
         .filter(reconfiguration -> reconfiguration.needsCopy(member))
         .flatMap(reconfiguration -> reconfiguration.answerOf(member.server()))
@@ -113,6 +121,27 @@ final class BlockedWrites {
                 (report.condemned() || facts.hasFailedDisk(member.server(), report.disk()))
                     && ReplicaFacts.isMember(entry, member.server(), report.replica()))
         .isPresent();
+  }
+
+  /** Drops a bad member of an open chunk; its primary would notice only at the next write. */
+  void exclude(ChunkEntry entry, Member bad, long now) {
+    long usable =
+        entry.active().members().stream().filter(member -> health.isUsable(entry, member)).count();
+    if (usable >= driver.settings(entry).minReplicas()) {
+      reconfigureWithout(entry, bad, now);
+    }
+  }
+
+  void reconfigureWithout(ChunkEntry entry, Member bad, long now) {
+    if (exclusions.tryAttempt(entry.handle(), now)) {
+      requests.want(
+          entry.handle(), ReconfigurationReason.MEMBER_FAILED, false, false, Set.of(bad.server()));
+    }
+  }
+
+  /** The chunk has no bad member, so the next one is excluded without delay. */
+  void resetExclusions(ChunkHandle chunk) {
+    exclusions.reset(chunk);
   }
 
   /** Deletes one orphan replica so that its server can take a new one. */
@@ -169,15 +198,15 @@ final class BlockedWrites {
   private boolean needsRoom(ChunkEntry entry) {
     boolean blocked =
         entry.pending().isPresent()
-            ? reconfigurator.driver().lacksReplicas(entry)
-            : writableMembers(entry) < reconfigurator.driver().settings(entry).minReplicas();
+            ? driver.lacksReplicas(entry)
+            : writableMembers(entry) < driver.settings(entry).minReplicas();
     return blocked
         && entry.active().members().stream().anyMatch(member -> health.isUsable(entry, member));
   }
 
   /** The number of members that the primary can write to. */
   private int writableMembers(ChunkEntry entry) {
-    Set<ServerId> blamed = reconfigurator.failures().blamed(entry);
+    Set<ServerId> blamed = failures.blamed(entry);
     int writableMembers = 0;
     for (Member member : entry.active().members()) {
       if (servers.status(member.server()).isResponsive()

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A chunk is <em>held</em> while one of its servers owes a full report. It is not checked until
  * that server has reported or died.
  */
-final class CheckQueue {
+public final class CheckQueue {
   private static final int RECHECKS_PER_TICK = 1_000;
   private static final int AUDITS_PER_TICK = 200;
   private static final int OPEN_AUDITS_PER_TICK = 32;
@@ -95,7 +95,7 @@ final class CheckQueue {
   private final StateReads metadata;
   private final ReplicaMap replicas;
 
-  CheckQueue(Term term, StateReads metadata, ReplicaMap replicas) {
+  public CheckQueue(Term term, StateReads metadata, ReplicaMap replicas) {
     this.term = term;
     this.metadata = metadata;
     this.replicas = replicas;

@@ -7,7 +7,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
-import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
@@ -20,12 +20,12 @@ import java.util.Set;
 public final class Decommissioner {
   private final StateReads metadata;
   private final ServerView servers;
-  private final Reconfigurator reconfigurator;
+  private final ReconfigurationRequests requests;
 
-  public Decommissioner(StateReads metadata, ServerView servers, Reconfigurator reconfigurator) {
+  public Decommissioner(StateReads metadata, ServerView servers, ReconfigurationRequests requests) {
+    this.requests = requests;
     this.metadata = metadata;
     this.servers = servers;
-    this.reconfigurator = reconfigurator;
   }
 
   /**
@@ -40,9 +40,7 @@ public final class Decommissioner {
       for (ChunkHandle chunk : metadata.read(view -> view.leasesOf(session))) {
         ChunkEntry entry = metadata.chunk(chunk);
         if (entry != null && entry.pending().isEmpty() && hasSuccessor(entry, server.id())) {
-          reconfigurator
-              .requests()
-              .want(chunk, ReconfigurationReason.HAND_OVER, true, false, Set.of());
+          requests.want(chunk, ReconfigurationReason.HAND_OVER, true, false, Set.of());
         }
       }
     }

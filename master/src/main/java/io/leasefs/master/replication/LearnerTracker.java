@@ -14,7 +14,8 @@ import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
-import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.reconfig.ReconfigurationDriver;
+import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.restore.Origins;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Learner;
@@ -22,6 +23,7 @@ import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,7 +36,7 @@ import java.util.TreeMap;
 /**
  * Tells learners (replicas being copied) where to copy from, and promotes them when they finish.
  */
-final class LearnerTracker {
+public final class LearnerTracker {
   /** When each learner was first seen or last made progress. */
   private final Map<ChunkHandle, Map<Learner, Long>> progress = new HashMap<>();
 
@@ -47,34 +49,36 @@ final class LearnerTracker {
   private final CopyPolicy copyPolicy;
   private final ReplicaFacts replicaFacts;
   private final Origins origins;
-  private final Reconfigurator reconfigurator;
   private final ReplicaHealth health;
   private final MembershipLog membership;
   private final BlockedWrites blockedWrites;
+  private final ReconfigurationDriver driver;
+  private final ReconfigurationRequests requests;
   private final CopySources sources = new CopySources(this::site);
 
-  LearnerTracker(
-      long copyTimeoutNanos,
-      StateReads metadata,
+  public LearnerTracker(
+      TermContext context,
       ServerView servers,
       ReplicaMap replicas,
       Outbox outbox,
       CopyPolicy copyPolicy,
       ReplicaFacts replicaFacts,
       Origins origins,
-      Reconfigurator reconfigurator,
       ReplicaHealth health,
       MembershipLog membership,
-      BlockedWrites blockedWrites) {
-    this.copyTimeoutNanos = copyTimeoutNanos;
-    this.metadata = metadata;
+      BlockedWrites blockedWrites,
+      ReconfigurationDriver driver,
+      ReconfigurationRequests requests) {
+    this.requests = requests;
+    this.driver = driver;
+    this.copyTimeoutNanos = context.settings().repairDelays().copyNanos();
+    this.metadata = context.metadata();
     this.servers = servers;
     this.replicas = replicas;
     this.outbox = outbox;
     this.copyPolicy = copyPolicy;
     this.replicaFacts = replicaFacts;
     this.origins = origins;
-    this.reconfigurator = reconfigurator;
     this.health = health;
     this.membership = membership;
     this.blockedWrites = blockedWrites;
@@ -114,7 +118,7 @@ final class LearnerTracker {
         && server.diskUsable(learner.member().disk())
         && idleNanos(entry, learner, now) < copyTimeoutNanos
         && !isUseless(entry, learner)
-        && !reconfigurator.driver().needsCopy(entry.handle(), learner.member());
+        && !driver.needsCopy(entry.handle(), learner.member());
   }
 
   void forget(ChunkHandle chunk) {
@@ -147,11 +151,9 @@ final class LearnerTracker {
     if (mayReconfigure
         && !entry.isSealed()
         && entry.pending().isEmpty()
-        && reconfigurator.driver().settings(entry).caughtUp().contains(learner.member().replica())
+        && driver.settings(entry).caughtUp().contains(learner.member().replica())
         && joins.tryAttempt(chunk, now)) {
-      reconfigurator
-          .requests()
-          .want(chunk, ReconfigurationReason.MEMBER_JOINS, false, false, Set.of());
+      requests.want(chunk, ReconfigurationReason.MEMBER_JOINS, false, false, Set.of());
     }
     List<Member> damaged = health.partialSources(entry);
     if (!damaged.isEmpty()) {

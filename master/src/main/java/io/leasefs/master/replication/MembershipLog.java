@@ -33,7 +33,7 @@ import java.util.Set;
  * Logs the addition and removal of replicas, one operation per chunk at a time. The log packs
  * concurrent operations into one entry.
  */
-final class MembershipLog {
+public final class MembershipLog {
   private static final int MAX_IN_FLIGHT = 2_000;
   private static final long RETRY_NANOS = 1_000_000_000;
 
@@ -49,7 +49,8 @@ final class MembershipLog {
   private final ChunkUpdates chunkUpdates;
   private final RemovalGate gate;
 
-  MembershipLog(TermContext context, Proposer log, ChunkUpdates chunkUpdates, RemovalGate gate) {
+  public MembershipLog(
+      TermContext context, Proposer log, ChunkUpdates chunkUpdates, RemovalGate gate) {
     this.term = context.term();
     this.metadata = context.metadata();
     this.log = log;

@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  * Finds the sealed chunks that the loss of one rack would destroy although the cluster's racks
  * allow better. A dead server counts until it is drained or removed.
  */
-final class Misplacement {
+public final class Misplacement {
   /** A server gets no moves at first, because the rest of its rack may bring the replicas back. */
   private static final int SETTLING_TTLS = 3;
 
@@ -40,7 +40,7 @@ final class Misplacement {
   private final ServerWatcher watcher;
   private long registryVersion = -1;
 
-  Misplacement(
+  public Misplacement(
       ControlSettings settings,
       StateReads metadata,
       ServerView servers,

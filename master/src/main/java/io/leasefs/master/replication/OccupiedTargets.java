@@ -22,7 +22,7 @@ import java.util.function.Predicate;
  * <p>A former replica is readmitted if possible. Otherwise one replica is discarded, which the
  * {@link RemovalGate} admits once the remaining member has verified all its blocks.
  */
-final class OccupiedTargets {
+public final class OccupiedTargets {
   private final StateReads metadata;
   private final ReplicaMap replicas;
   private final ReplicaFacts facts;
@@ -33,7 +33,7 @@ final class OccupiedTargets {
   private final RemovalGate gate;
   private final ReplicaDeleter deleter;
 
-  OccupiedTargets(
+  public OccupiedTargets(
       StateReads metadata,
       ReplicaMap replicas,
       ReplicaFacts facts,

@@ -13,7 +13,7 @@ import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.gc.ReplicaVerifier;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.Participant;
-import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
@@ -34,7 +34,7 @@ import java.util.Map;
  * <p>A chunk's readmissions are finished before its excess is removed, so that a removed replica is
  * not taken for one that has returned.
  */
-final class Readmission {
+public final class Readmission {
   /** Chunks in the full report of a new session that have not been examined yet. */
   private final ChunkSet returned = new ChunkSet();
 
@@ -46,27 +46,27 @@ final class Readmission {
   private final ServerView servers;
   private final ReplicaVerifier verifier;
   private final ReplicaFacts replicaFacts;
-  private final Reconfigurator reconfigurator;
   private final ReplicaHealth health;
   private final MembershipLog membership;
   private final ReplicaDeleter deleter;
+  private final RestoredChunks restored;
 
-  Readmission(
+  public Readmission(
       Term term,
       StateReads metadata,
       ServerView servers,
       ReplicaVerifier verifier,
       ReplicaFacts replicaFacts,
-      Reconfigurator reconfigurator,
       ReplicaHealth health,
       MembershipLog membership,
-      ReplicaDeleter deleter) {
+      ReplicaDeleter deleter,
+      RestoredChunks restored) {
+    this.restored = restored;
     this.term = term;
     this.metadata = metadata;
     this.servers = servers;
     this.verifier = verifier;
     this.replicaFacts = replicaFacts;
-    this.reconfigurator = reconfigurator;
     this.health = health;
     this.membership = membership;
     this.deleter = deleter;
@@ -152,7 +152,7 @@ final class Readmission {
         && ((health.goal(entry) > 1 && (misplaced || lacksReplicas(entry)))
             || replicaFacts.reliesOnDegradedStripe(entry.handle())
             || !replicaFacts.isHeldWhole(entry))
-        && reconfigurator.restored().reconcile(entry);
+        && restored.reconcile(entry);
   }
 
   private boolean isIntact(ChunkEntry entry, ServerId server, ReplicaReport report) {

@@ -39,7 +39,7 @@ public final class RebalanceLog {
   private Optional<Rebalance.Settings> proposed = Optional.empty();
   private CompletableFuture<Void> proposal = CompletableFuture.completedFuture(null);
 
-  RebalanceLog(TermContext context, Proposer log, Rebalancer rebalancer) {
+  public RebalanceLog(TermContext context, Proposer log, Rebalancer rebalancer) {
     this.clock = context.clock();
     this.term = context.term();
     this.metadata = context.metadata();
@@ -58,7 +58,7 @@ public final class RebalanceLog {
     return new Answer(report, proposal);
   }
 
-  void tick() {
+  public void tick() {
     resume();
     record();
   }

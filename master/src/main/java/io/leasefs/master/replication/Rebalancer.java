@@ -41,7 +41,7 @@ import java.util.function.Predicate;
  * BalancePlan} chooses, at a limited rate, until the servers are balanced or a whole pass moves
  * nothing. {@link RebalanceLog} carries a run over to the next term. Control loop only.
  */
-final class Rebalancer {
+public final class Rebalancer {
   private static final int SLICE = 256;
   private static final long POLL_NANOS = 50_000_000;
 
@@ -79,7 +79,7 @@ final class Rebalancer {
   private long movedReplicas;
   private long movedBytes;
 
-  Rebalancer(
+  public Rebalancer(
       TermContext context,
       ServerView servers,
       ReplicaMap replicas,

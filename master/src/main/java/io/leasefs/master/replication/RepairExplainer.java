@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Explains why a chunk lacks replicas, is misplaced or is still on a draining server. */
-final class RepairExplainer {
+public final class RepairExplainer {
   private final Clock clock;
   private final StateReads metadata;
   private final ServerView servers;
@@ -34,7 +34,7 @@ final class RepairExplainer {
   private final ReplicaPlacer placer;
   private final Misplacement misplacement;
 
-  RepairExplainer(
+  public RepairExplainer(
       Clock clock,
       StateReads metadata,
       ServerView servers,
@@ -57,7 +57,8 @@ final class RepairExplainer {
     this.placer = placer;
   }
 
-  Optional<Wait> explain(ChunkEntry entry) {
+  /** Why the chunk's replicas are not where they should be; empty if they are. */
+  public Optional<Wait> explain(ChunkEntry entry) {
     return metadata
         .stripe(entry.handle())
         .flatMap(stripe -> explainStripe(entry, stripe))

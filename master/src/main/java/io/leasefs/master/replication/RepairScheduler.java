@@ -1,6 +1,5 @@
 package io.leasefs.master.replication;
 
-import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
@@ -8,13 +7,8 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.gc.RemovalReason;
-import io.leasefs.master.gc.ReplicaFacts;
-import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
-import io.leasefs.master.placement.RackSizes;
-import io.leasefs.master.placement.SpaceNeed;
 import io.leasefs.master.placer.ReplicaPlacer;
-import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.replication.ReplicationPlanner.AddCopy;
 import io.leasefs.master.replication.ReplicationPlanner.Copy;
 import io.leasefs.master.replication.ReplicationPlanner.DropCopy;
@@ -22,25 +16,17 @@ import io.leasefs.master.replication.ReplicationPlanner.Facts;
 import io.leasefs.master.replication.ReplicationPlanner.Health;
 import io.leasefs.master.replication.ReplicationPlanner.LeaveOut;
 import io.leasefs.master.replication.ReplicationPlanner.Step;
+import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkEntry.Learner;
-import io.leasefs.master.term.ControlSettings;
-import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashSet;
+import io.leasefs.master.term.TermContext;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.BiPredicate;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -48,7 +34,7 @@ import java.util.function.Predicate;
  * start in priority order, each as soon as an earlier one frees its share of the {@link
  * CopyBudget}.
  */
-final class RepairScheduler {
+public final class RepairScheduler {
   private static final int DISPATCH_SLICE = 64;
 
   /** Bounds the work of one request. A drain gives up any number. */
@@ -71,64 +57,53 @@ final class RepairScheduler {
   /** Chunks that keep a member on a dead server only for the blocks that all others lack. */
   private final ChunkSet replacedInPart = new ChunkSet();
 
-  private final Backoff exclusions = new Backoff();
+  private final ReplicaMoves moves;
   private final Clock clock;
   private final StateReads metadata;
-  private final ServerView servers;
   private final ReplicaMap replicas;
-  private final ReplicaFacts replicaFacts;
-  private final Reconfigurator reconfigurator;
   private final ReplicaPlacer placer;
   private final ReplicaHealth health;
-  private final LearnerTracker learners;
+  private final RepairFacts repairFacts;
   private final MembershipLog membership;
   private final BlockedWrites blockedWrites;
   private final OccupiedTargets occupiedTargets;
-  private final ReplicaMoves moves;
   private final Misplacement misplacement;
   private final ServerWatcher watcher;
-  private final Consumer<ChunkHandle> whenWithoutTarget;
+  private final CheckQueue queue;
+  private final RestoredChunks restored;
 
-  /**
-   * @param whenWithoutTarget called for a chunk that no server can take at the moment
-   */
-  RepairScheduler(
-      Clock clock,
-      StateReads metadata,
-      ServerView servers,
+  public RepairScheduler(
+      TermContext context,
       ReplicaMap replicas,
-      ReplicaFacts replicaFacts,
-      Reconfigurator reconfigurator,
       ReplicaPlacer placer,
       ReplicaHealth health,
-      LearnerTracker learners,
+      RepairFacts repairFacts,
       MembershipLog membership,
       BlockedWrites blockedWrites,
       OccupiedTargets occupiedTargets,
       Misplacement misplacement,
       ServerWatcher watcher,
-      Consumer<ChunkHandle> whenWithoutTarget) {
-    this.watcher = watcher;
-    this.whenWithoutTarget = whenWithoutTarget;
-    this.misplacement = misplacement;
-    this.clock = clock;
-    this.metadata = metadata;
-    this.servers = servers;
+      CheckQueue queue,
+      RestoredChunks restored) {
+    this.restored = restored;
+    this.clock = context.clock();
+    this.metadata = context.metadata();
     this.replicas = replicas;
-    this.replicaFacts = replicaFacts;
-    this.reconfigurator = reconfigurator;
     this.placer = placer;
     this.health = health;
-    this.learners = learners;
+    this.repairFacts = repairFacts;
     this.membership = membership;
     this.blockedWrites = blockedWrites;
     this.occupiedTargets = occupiedTargets;
+    this.misplacement = misplacement;
+    this.watcher = watcher;
+    this.queue = queue;
     this.budget = new CopyBudget(watcher::targetCount, this::onlySource);
     this.urgentBudget = new CopyBudget(watcher::targetCount, this::onlySource);
     this.moves = new ReplicaMoves(metadata, membership, budget);
   }
 
-  ReplicaMoves moves() {
+  public ReplicaMoves moves() {
     return moves;
   }
 
@@ -145,12 +120,12 @@ final class RepairScheduler {
       return;
     }
     charge(entry, Optional.empty());
-    if (!reconfigurator.restored().reconcile(entry) || metadata.isDeleted(entry)) {
+    if (!restored.reconcile(entry) || metadata.isDeleted(entry)) {
       return;
     }
     Facts facts = facts(entry, now);
     if (facts.members().stream().noneMatch(copy -> isBad(copy.health()))) {
-      exclusions.reset(chunk);
+      blockedWrites.resetExclusions(chunk);
     }
     replacedInPart.set(chunk, !ReplicationPlanner.replacedInPart(facts).isEmpty());
     for (Step step : planner.plan(facts)) {
@@ -158,7 +133,7 @@ final class RepairScheduler {
         case AddCopy add -> ready.add(chunk, priority(entry, facts, add));
 
         case DropCopy drop -> membership.remove(entry, drop.member(), drop.reason());
-        case LeaveOut out -> exclude(entry, out.member(), now);
+        case LeaveOut out -> blockedWrites.exclude(entry, out.member(), now);
       }
     }
   }
@@ -251,120 +226,11 @@ final class RepairScheduler {
     ready.remove(chunk);
     budget.release(chunk);
     urgentBudget.release(chunk);
-    exclusions.reset(chunk);
+    blockedWrites.resetExclusions(chunk);
   }
 
   Facts facts(ChunkEntry entry, long now) {
-    List<Copy> members = new ArrayList<>();
-    for (Member member : entry.active().members()) {
-      members.add(
-          new Copy(
-              member, health.of(entry, member, now), servers.status(member.server()).isDraining()));
-    }
-    List<Copy> copying = new ArrayList<>();
-    for (Learner learner : entry.learners()) {
-      copying.add(
-          new Copy(
-              learner.member(),
-              learners.isViable(entry, learner, now) ? Health.GOOD : Health.LOST));
-    }
-    // Listing servers is costly, and the planner needs them only to dispose of a damaged member.
-    boolean damaged = members.stream().anyMatch(copy -> copy.health() == Health.DAMAGED);
-    int goal = Math.max(1, health.goal(entry));
-    moves.markSource(entry, members, copying);
-    if (entry.isSealed() && members.size() > goal) {
-      sortForRemoval(entry, goal, members);
-    }
-    return new Facts(
-        entry.handle(),
-        needsAnotherRack(entry, goal, members, copying, now) ? goal + 1 : goal,
-        ControlSettings.minReplicas(goal),
-        entry.isSealed(),
-        entry.pending().isPresent(),
-        members,
-        copying,
-        damaged ? takers(entry) : Set.of(),
-        replicaFacts.spareMembers(entry.handle()),
-        health.allowsPartialCopies());
-  }
-
-  /**
-   * A misplaced chunk gets one more replica on a better rack, and then loses its excess. Members of
-   * a stripe move one at a time, so that each move is an improvement.
-   */
-  private boolean needsAnotherRack(
-      ChunkEntry entry, int goal, List<Copy> members, List<Copy> copying, long now) {
-    if (members.size() != goal
-        || !members.stream().allMatch(RepairScheduler::isGood)
-        || misplacement.rackToLeave(entry).isEmpty()) {
-      return false;
-    }
-    if (!copying.isEmpty()) {
-      return copying.stream()
-          .filter(RepairScheduler::isGood)
-          .map(this::rack)
-          .anyMatch(misplacement.betterRacks(entry));
-    }
-    return misplacement.group(entry).stream().allMatch(this::isAtRest)
-        && misplacement.hasTarget(entry, now);
-  }
-
-  private boolean isAtRest(ChunkEntry entry) {
-    List<Member> members = entry.active().members();
-    return !ReplicaHealth.isActive(entry)
-        && !moves.isBusy(entry.handle())
-        && members.size() == health.goal(entry)
-        && members.stream().allMatch(member -> health.isUsable(entry, member));
-  }
-
-  /**
-   * Puts last a member that is unconfirmed, else one on the rack that has most of the chunk and its
-   * stripe for its size, else a readmitted one, else the fullest. A member that was away may have
-   * unknown bad blocks, so a stripe keeps the newest one of each member on any rack.
-   */
-  private void sortForRemoval(ChunkEntry entry, int goal, List<Copy> members) {
-    record Rank(
-        Copy copy,
-        boolean unconfirmed,
-        boolean superseded,
-        int onRack,
-        boolean readmitted,
-        double load) {}
-    boolean coded = metadata.stripe(entry.handle()).isPresent() && health.goal(entry) == 1;
-    List<String> racks = new ArrayList<>(misplacement.racksOfOtherMembers(entry));
-    members.stream().filter(RepairScheduler::isGood).map(this::rack).forEach(racks::add);
-    RackSizes sizes = placer.rackSizes(entry);
-    List<Rank> ranks = new ArrayList<>();
-    for (Copy copy : members) {
-      ServerId server = copy.member().server();
-      // The log appends a readmitted replica, so it follows the one that replaced it.
-      boolean readmitted = hasNewer(members.subList(0, ranks.size()), copy);
-      ranks.add(
-          new Rank(
-              copy,
-              !health.isUsable(entry, copy.member()),
-              coded && hasNewer(members, copy),
-              sizes.crowding(rack(copy), Collections.frequency(racks, rack(copy)), goal),
-              readmitted,
-              placer.load(server, -membership.leavingBytes(server))));
-    }
-    ranks.sort(
-        Comparator.comparing(Rank::unconfirmed)
-            .thenComparing(Rank::superseded)
-            .thenComparingInt(Rank::onRack)
-            .thenComparing(Rank::readmitted)
-            .thenComparingDouble(Rank::load));
-    members.clear();
-    ranks.forEach(rank -> members.add(rank.copy()));
-  }
-
-  private static boolean hasNewer(List<Copy> others, Copy copy) {
-    return others.stream()
-        .anyMatch(other -> other.member().replica().value() > copy.member().replica().value());
-  }
-
-  private String rack(Copy copy) {
-    return placer.rack(copy.member().server());
+    return repairFacts.of(entry, moves, now);
   }
 
   Optional<AddCopy> addition(Facts facts) {
@@ -389,7 +255,7 @@ final class RepairScheduler {
       addLearner(entry, target.get());
       return;
     }
-    whenWithoutTarget.accept(chunk);
+    queue.dependOnAll(chunk);
     if (target.isPresent()) {
       parked.computeIfAbsent(target.get().server(), _ -> new RepairQueue()).add(chunk, priority);
     } else if (add.good() == 0) {
@@ -406,7 +272,7 @@ final class RepairScheduler {
       List<Candidate> idle = misplacement.targets(entry, hasBudget, clock.nanos());
       return idle.isEmpty() ? misplacement.targets(entry, _ -> true, clock.nanos()) : idle;
     }
-    Predicate<ServerId> isFree = Predicate.not(occupied(entry)::contains);
+    Predicate<ServerId> isFree = Predicate.not(repairFacts.occupied(entry)::contains);
     List<Candidate> idle = placer.candidatesFor(entry, isFree.and(hasBudget));
     List<Candidate> idleAndSafe = onSafeRacks(entry, priority, idle);
     if (!idleAndSafe.isEmpty()) {
@@ -423,28 +289,21 @@ final class RepairScheduler {
     return idle.isEmpty() ? any : idle;
   }
 
-  /** The servers that have a replica of the chunk, according to the log or to their reports. */
-  private Set<ServerId> occupied(ChunkEntry entry) {
-    Set<ServerId> occupied = new TreeSet<>(ServerWatcher.loggedServers(entry));
-    occupied.addAll(replicas.of(entry.handle()).keySet());
-    return occupied;
-  }
-
   /** Replaces a useless replica, because no server without one has room. */
   private void useOccupiedServer(ChunkEntry entry, AddCopy add) {
     List<Candidate> candidates =
-        occupied(entry).stream()
+        repairFacts.occupied(entry).stream()
             .flatMap(server -> placer.candidateFor(entry, server).stream())
             .toList();
-    blockedWrites.deleteSpareOrphan(entry, servers(candidates));
+    blockedWrites.deleteSpareOrphan(entry, RepairFacts.servers(candidates));
     occupiedTargets.resolve(
         entry, server -> chooseOnly(server, entry, candidates).isPresent(), clock.nanos());
     blockedWrites
         .onFailedDisk(entry)
         .filter(member -> chooseOnly(member.server(), entry, candidates).isPresent())
-        .ifPresent(member -> reconfigureWithout(entry, member, clock.nanos()));
+        .ifPresent(member -> blockedWrites.reconfigureWithout(entry, member, clock.nanos()));
     blockedWrites
-        .toReplace(entry, servers(candidates))
+        .toReplace(entry, RepairFacts.servers(candidates))
         .flatMap(member -> chooseOnly(member.server(), entry, candidates))
         .ifPresentOrElse(
             same -> replace(entry, same, RemovalReason.MEMBER_BLOCKS_WRITES),
@@ -512,61 +371,6 @@ final class RepairScheduler {
     }
   }
 
-  /** Drops a bad member of an open chunk; its primary would notice only at the next write. */
-  private void exclude(ChunkEntry entry, Member bad, long now) {
-    long usable =
-        entry.active().members().stream().filter(member -> health.isUsable(entry, member)).count();
-    if (usable >= reconfigurator.driver().settings(entry).minReplicas()) {
-      reconfigureWithout(entry, bad, now);
-    }
-  }
-
-  private void reconfigureWithout(ChunkEntry entry, Member bad, long now) {
-    if (exclusions.tryAttempt(entry.handle(), now)) {
-      reconfigurator
-          .requests()
-          .want(
-              entry.handle(),
-              ReconfigurationReason.MEMBER_FAILED,
-              false,
-              false,
-              Set.of(bad.server()));
-    }
-  }
-
-  /**
-   * The chunk's own servers that have room, and at least one other if there is one. Leaves out
-   * those where an orphan must be deleted first.
-   */
-  private Set<ServerId> takers(ChunkEntry entry) {
-    if (entry.active().members().stream().noneMatch(member -> canSend(entry, member))) {
-      return Set.of(); // no replica makes room for a copy that cannot be made
-    }
-    Set<ServerId> occupied = occupied(entry);
-    Set<ServerId> takers = servers(placer.sample(occupied.size() + 1, SpaceNeed.NONE));
-    occupied.stream().filter(server -> placer.candidate(server).isPresent()).forEach(takers::add);
-    replicas
-        .of(entry.handle())
-        .forEach(
-            (server, report) -> {
-              // A replica that only a full disk has stopped is intact, and must not make room for a
-              // copy. One on a failed disk may never resume.
-              boolean resumes =
-                  report.state() == Heartbeat.ReplicaState.DAMAGED
-                      && !report.condemned()
-                      && !report.mendable()
-                      && !replicaFacts.hasFailedDisk(server, report.disk());
-              if (resumes || entry.active().memberAt(server).isEmpty()) {
-                takers.remove(server);
-              }
-            });
-    return takers;
-  }
-
-  private boolean canSend(ChunkEntry entry, Member member) {
-    return health.isUsable(entry, member) && !servers.status(member.server()).isUnreachable();
-  }
-
   /** A server that still owes its report may have a replica of the chunk already. */
   private boolean mayReceive(ServerId server, boolean urgent) {
     return budget(urgent).mayReceive(server) && !watcher.owesReport(server);
@@ -594,12 +398,6 @@ final class RepairScheduler {
     }
   }
 
-  private static Set<ServerId> servers(List<Candidate> candidates) {
-    Set<ServerId> servers = new HashSet<>();
-    candidates.forEach(candidate -> servers.add(candidate.server()));
-    return servers;
-  }
-
   /** The number of further losses that would destroy the chunk, unless it blocks writes. */
   private int priority(ChunkEntry entry, Facts facts, AddCopy add) {
     if (facts.goal() > Math.max(1, health.goal(entry))) {
@@ -609,10 +407,6 @@ final class RepairScheduler {
       return Math.max(RepairQueue.ENDANGERED + 1, Math.max(add.good(), facts.spareMembers() + 1));
     }
     return facts.sealed() ? RepairQueue.ENDANGERED : RepairQueue.WRITES_BLOCKED;
-  }
-
-  private static boolean isGood(Copy copy) {
-    return copy.health() == Health.GOOD;
   }
 
   private static boolean isBad(Health health) {

@@ -12,8 +12,10 @@ import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.gc.ReplicaFacts;
-import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.reconfig.ReconfigurationDriver;
+import io.leasefs.master.reconfig.SealTracker;
 import io.leasefs.master.replication.ReplicationPlanner.Health;
+import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
@@ -45,18 +47,25 @@ public final class ReplicaHealth {
   private final ServerView servers;
   private final ReplicaMap replicas;
   private final ReplicaFacts replicaFacts;
-  private final Reconfigurator reconfigurator;
   private final ServerWatcher watcher;
   private final BlockRepair blockRepair;
+  private final RestoredChunks restored;
+  private final SealTracker seals;
+  private final ReconfigurationDriver driver;
 
-  ReplicaHealth(
+  public ReplicaHealth(
       TermContext context,
       ServerView servers,
       ReplicaMap replicas,
       ReplicaFacts replicaFacts,
-      Reconfigurator reconfigurator,
       ServerWatcher watcher,
-      BlockRepair blockRepair) {
+      BlockRepair blockRepair,
+      RestoredChunks restored,
+      SealTracker seals,
+      ReconfigurationDriver driver) {
+    this.driver = driver;
+    this.seals = seals;
+    this.restored = restored;
     this.settings = context.settings();
     this.clock = context.clock();
     this.term = context.term();
@@ -64,7 +73,6 @@ public final class ReplicaHealth {
     this.servers = servers;
     this.replicas = replicas;
     this.replicaFacts = replicaFacts;
-    this.reconfigurator = reconfigurator;
     this.watcher = watcher;
     this.blockRepair = blockRepair;
   }
@@ -168,7 +176,7 @@ public final class ReplicaHealth {
         && entry.learners().isEmpty()
         && members.size() == count.goal()
         && count.stale() == 0
-        && !reconfigurator.restored().isRestored(entry)
+        && !restored.isRestored(entry)
         && !awaitsConfirmation(entry.handle())
         && members.stream().allMatch(member -> of(entry, member, now) == Health.GOOD);
   }
@@ -180,7 +188,7 @@ public final class ReplicaHealth {
       if (lag >= settings.terms().heartbeatNanos()
           && lag <= settings.terms().ttlNanos()
           && report(entry, member).isPresent()) {
-        reconfigurator.seals().settleAgain(entry, member.server());
+        seals.settleAgain(entry, member.server());
       }
     }
   }
@@ -208,8 +216,8 @@ public final class ReplicaHealth {
     boolean damaged =
         memberReport.isPresent()
             ? memberReport.get().state() == ReplicaState.DAMAGED
-                || reconfigurator.driver().needsCopy(entry.handle(), member)
-            : reconfigurator.driver().lacks(entry.handle(), member);
+                || driver.needsCopy(entry.handle(), member)
+            : driver.lacks(entry.handle(), member);
     if (damaged) {
       if (!blockRepair.isRepairable(entry, member)) {
         return Health.DAMAGED;
@@ -284,7 +292,7 @@ public final class ReplicaHealth {
         good++;
       }
     }
-    if (reconfigurator.driver().lacksSource(entry)) {
+    if (driver.lacksSource(entry)) {
       good = 0;
     }
     int stale = 0;
@@ -344,7 +352,7 @@ public final class ReplicaHealth {
     return server != null
         && server.stoppedMillis().isPresent()
         && servers.status(id).isFailing()
-        && reconfigurator.driver().loneSeed(entry).isPresent();
+        && driver.loneSeed(entry).isPresent();
   }
 
   /** Whether peers cannot reach the server, so that a copy should go to another one. */

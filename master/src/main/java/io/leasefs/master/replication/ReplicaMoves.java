@@ -23,13 +23,13 @@ import java.util.stream.Stream;
  * {@link ReplicationPlanner} removes the source only once the goal is met without it. A move that
  * is forgotten leaves at most an excess replica.
  */
-final class ReplicaMoves {
+public final class ReplicaMoves {
   private final Map<ChunkHandle, Move> moves = new TreeMap<>();
   private final StateReads metadata;
   private final MembershipLog membership;
   private final CopyBudget budget;
 
-  ReplicaMoves(StateReads metadata, MembershipLog membership, CopyBudget budget) {
+  public ReplicaMoves(StateReads metadata, MembershipLog membership, CopyBudget budget) {
     this.metadata = metadata;
     this.membership = membership;
     this.budget = budget;

@@ -25,7 +25,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** Queues the affected chunks when a server goes down, returns, drains, or is declared lost. */
-final class ServerWatcher {
+public final class ServerWatcher {
   /**
    * A server without a session.
    *
@@ -57,7 +57,7 @@ final class ServerWatcher {
   private final ServerView servers;
   private final CheckQueue queue;
 
-  ServerWatcher(
+  public ServerWatcher(
       TermContext context, ServerView servers, ServerRegistry registry, CheckQueue queue) {
     this.settings = context.settings();
     this.term = context.term();

@@ -122,7 +122,7 @@ public final class AdminService implements AdminApi {
         server,
         new DrainServer(server, undo),
         leader -> {
-          leader.reconfigurator().driver().awaitedServers().drainChanged(server);
+          leader.reconfigurations().awaitedServers().drainChanged(server);
           if (!undo) {
             leader
                 .events()
@@ -276,7 +276,7 @@ public final class AdminService implements AdminApi {
           LeaseMover.move(
               leader.metadata(),
               leader.servers(),
-              leader.reconfigurator().requests(),
+              leader.reconfigurationRequests(),
               chunk,
               version,
               to);
@@ -325,7 +325,7 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
-    return query(leader -> leader.replication().rebalance().handle(request))
+    return query(leader -> leader.rebalance().handle(request))
         .thenCompose(answer -> answer.logged().thenApply(_ -> answer.report()));
   }
 

@@ -217,10 +217,7 @@ final class ChangeService {
     }
     CompletableFuture<Boolean> sealed = new CompletableFuture<>();
     long deadline = leader.clock().nanos() + FileEdits.WAIT_NANOS;
-    leader
-        .reconfigurator()
-        .waiters()
-        .await(chunk, ChunkEntry::isSealed, deadline, sealed::complete);
+    leader.chunkWaiters().await(chunk, ChunkEntry::isSealed, deadline, sealed::complete);
     return sealed;
   }
 

@@ -78,9 +78,8 @@ final class ChunkInspector {
         .explainCopy(chunk)
         .ifPresent(what -> waits.add(new Wait(chunk, what, Optional.empty(), -1)));
     if (leader.replication().count(entry).readable()) {
-      leader.replication().explain(entry).ifPresent(waits::add);
-    } else if (entry.isSealed()
-        || leader.reconfigurator().driver().deadServerWait(chunk).isEmpty()) {
+      leader.repairExplainer().explain(entry).ifPresent(waits::add);
+    } else if (entry.isSealed() || leader.reconfigurations().deadServerWait(chunk).isEmpty()) {
       waits.add(
           new Wait(
               chunk,
@@ -175,8 +174,7 @@ final class ChunkInspector {
   private static PendingChange pending(LeaderState leader, ChunkEntry entry, Pending pending) {
     long since =
         leader
-            .reconfigurator()
-            .driver()
+            .reconfigurations()
             .moving(entry.handle())
             .map(Reconfiguration::begunNanos)
             .orElse(leader.clock().nanos());
@@ -283,7 +281,7 @@ final class ChunkInspector {
               Optional.of(lease.server()),
               left));
     }
-    Optional<Waiting> on = leader.reconfigurator().driver().waiting(chunk);
+    Optional<Waiting> on = leader.reconfigurations().waiting(chunk);
     if (entry.pending().isPresent()) {
       String step = entry.pending().get().step().name().toLowerCase(Locale.ROOT);
       waits.add(

@@ -113,7 +113,7 @@ final class ClusterSummary {
 
   private static List<Problem> problems(LeaderState leader, ServerProblems ofServers) {
     List<Problem> problems = new ArrayList<>(ofServers.all());
-    for (var awaited : leader.reconfigurator().driver().awaitedServers().all()) {
+    for (var awaited : leader.reconfigurations().awaitedServers().all()) {
       problems.add(
           new Problem(
               Problem.Kind.CHUNKS_WAIT_FOR_SERVER,

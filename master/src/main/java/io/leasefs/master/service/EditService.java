@@ -230,8 +230,7 @@ final class EditService {
                 .ifPresentOrElse(
                     last ->
                         leader
-                            .reconfigurator()
-                            .waiters()
+                            .chunkWaiters()
                             .await(
                                 last.handle(),
                                 now -> now.loggedLength().isPresent(),

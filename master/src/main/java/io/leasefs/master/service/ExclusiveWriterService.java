@@ -95,8 +95,7 @@ final class ExclusiveWriterService {
         .ifPresentOrElse(
             last ->
                 leader
-                    .reconfigurator()
-                    .waiters()
+                    .chunkWaiters()
                     .await(
                         last.handle(),
                         ChunkEntry::hasFinalLength,

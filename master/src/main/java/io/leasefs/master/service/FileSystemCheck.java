@@ -315,7 +315,7 @@ final class FileSystemCheck {
 
   private void checkChunk(ChunkEntry entry, BiConsumer<Severity, String> found) {
     ReplicaCount replicas = leader.replication().count(entry);
-    Optional<String> deadServer = leader.reconfigurator().driver().deadServerWait(entry.handle());
+    Optional<String> deadServer = leader.reconfigurations().deadServerWait(entry.handle());
     if (deadServer.isPresent()) {
       found.accept(entry.isSealed() ? Severity.PENDING : Severity.UNAVAILABLE, deadServer.get());
       if (!entry.isSealed()) {
@@ -335,7 +335,7 @@ final class FileSystemCheck {
           "every replica has corrupt blocks; reads and repair combine the intact ones");
     } else {
       leader
-          .replication()
+          .repairExplainer()
           .explain(entry)
           .ifPresent(wait -> found.accept(Severity.PENDING, wait.what()));
     }

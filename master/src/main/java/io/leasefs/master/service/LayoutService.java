@@ -87,7 +87,7 @@ final class LayoutService {
               var _ =
                   loop.ask(
                       leader -> {
-                        leader.reconfigurator().requests().needPrimary(last.handle());
+                        leader.reconfigurationRequests().needPrimary(last.handle());
                         return true;
                       });
             }
@@ -110,10 +110,9 @@ final class LayoutService {
               answer,
               () -> {
                 leader.retention().used(find(leader, chunk, caller));
-                leader.reconfigurator().requests().needPrimary(chunk);
+                leader.reconfigurationRequests().needPrimary(chunk);
                 leader
-                    .reconfigurator()
-                    .waiters()
+                    .chunkWaiters()
                     .await(
                         chunk,
                         entry ->
@@ -177,7 +176,7 @@ final class LayoutService {
                 throw new LeaseFsException(
                     ErrorCode.PERMISSION, "only a writer may report the primary of chunk " + chunk);
               }
-              leader.reconfigurator().failures().writerSilent(chunk, version, connectionReset);
+              leader.failureReports().writerSilent(chunk, version, connectionReset);
               return true;
             })
         .thenAccept(done -> {});

@@ -23,7 +23,6 @@ import io.leasefs.master.log.Operation.ReserveCopy;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.reconfig.ChunkWaiters;
-import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.restore.Origins;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.Truncation;
@@ -163,7 +162,7 @@ public final class CopyOnWrite {
   private final ReplicaMap replicas;
   private final Outbox outbox;
   private final Origins origins;
-  private final Reconfigurator reconfigurator;
+  private final ChunkWaiters waiters;
 
   public CopyOnWrite(
       TermContext context,
@@ -172,8 +171,9 @@ public final class CopyOnWrite {
       ReplicaMap replicas,
       Outbox outbox,
       Origins origins,
-      Reconfigurator reconfigurator,
-      ReplicaPlacer placer) {
+      ReplicaPlacer placer,
+      ChunkWaiters waiters) {
+    this.waiters = waiters;
     this.placer = new CopyPlacer(servers, replicas, placer);
     this.clock = context.clock();
     this.term = context.term();
@@ -184,7 +184,6 @@ public final class CopyOnWrite {
     this.replicas = replicas;
     this.outbox = outbox;
     this.origins = origins;
-    this.reconfigurator = reconfigurator;
     replicas.listen(
         (_, chunk) -> {
           if (ordered.containsKey(chunk)) {
@@ -203,24 +202,20 @@ public final class CopyOnWrite {
       fill(source, deadline, then);
       return;
     }
-    reconfigurator
-        .waiters()
-        .await(
-            source.handle(),
-            Truncation::isQuiescent,
-            deadline,
-            quiescent -> {
-              if (quiescent && !running.contains(source.owner())) {
-                start(source);
-              }
-              reconfigurator
-                  .waiters()
-                  .await(
-                      source.handle(),
-                      _ -> !running.contains(source.owner()),
-                      deadline,
-                      _ -> then.accept(!isInPlace(source)));
-            });
+    waiters.await(
+        source.handle(),
+        Truncation::isQuiescent,
+        deadline,
+        quiescent -> {
+          if (quiescent && !running.contains(source.owner())) {
+            start(source);
+          }
+          waiters.await(
+              source.handle(),
+              _ -> !running.contains(source.owner()),
+              deadline,
+              _ -> then.accept(!isInPlace(source)));
+        });
   }
 
   private void fill(ChunkEntry hole, long deadline, Consumer<Boolean> then) {
@@ -468,7 +463,7 @@ public final class CopyOnWrite {
 
   private void end(Copy copy) {
     running.remove(copy.source.owner());
-    reconfigurator.waiters().chunkChanged(copy.source.handle());
+    waiters.chunkChanged(copy.source.handle());
     releaseHoleWaiters();
   }
 

@@ -18,8 +18,9 @@ import io.leasefs.master.log.Operation.DropStagedCopy;
 import io.leasefs.master.log.Operation.StageCopy;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.reconfig.ChunkCloser;
-import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.reconfig.ChunkWaiters;
 import io.leasefs.master.replication.ReplicationMonitor;
+import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.FeatureGate;
@@ -109,10 +110,11 @@ public final class TreeCopies {
   private final FeatureGate features;
   private final HeapGuard heap;
   private final WritePauses writePauses;
-  private final Reconfigurator reconfigurator;
   private final ChunkCloser closer;
   private final Mutations mutations;
   private final ReplicationMonitor replication;
+  private final RestoredChunks restored;
+  private final ChunkWaiters waiters;
 
   /** The job that may copy in slices. The log has room for one. */
   private @Nullable Job staging;
@@ -126,10 +128,13 @@ public final class TreeCopies {
       FeatureGate features,
       HeapGuard heap,
       WritePauses writePauses,
-      Reconfigurator reconfigurator,
       ChunkCloser closer,
       Mutations mutations,
-      ReplicationMonitor replication) {
+      ReplicationMonitor replication,
+      RestoredChunks restored,
+      ChunkWaiters waiters) {
+    this.waiters = waiters;
+    this.restored = restored;
     this.settings = context.settings();
     this.clock = context.clock();
     this.term = context.term();
@@ -141,7 +146,6 @@ public final class TreeCopies {
     this.features = features;
     this.heap = heap;
     this.writePauses = writePauses;
-    this.reconfigurator = reconfigurator;
     this.closer = closer;
     this.mutations = mutations;
     this.replication = replication;
@@ -194,7 +198,7 @@ public final class TreeCopies {
     reconciled =
         reconciled
             || !metadata.read(view -> view.restores().hasResumed())
-            || (reconfigurator.restored().hasReports() && replication.hasCheckedAll());
+            || (restored.hasReports() && replication.hasCheckedAll());
     if (!reconciled) {
       throw new LeaseFsException(
           ErrorCode.STARTING,
@@ -282,19 +286,17 @@ public final class TreeCopies {
         closer.sealUnused(chunk, Operation.ReconfigurationReason.CLOSE);
       }
     }
-    reconfigurator
-        .waiters()
-        .await(
-            last,
-            ChunkEntry::isShareable,
-            clock.nanos() + RESEAL_NANOS,
-            done -> {
-              if (done) {
-                tasks.background(() -> step(job));
-              } else {
-                tasks.after(RETRY_NANOS, () -> step(job));
-              }
-            });
+    waiters.await(
+        last,
+        ChunkEntry::isShareable,
+        clock.nanos() + RESEAL_NANOS,
+        done -> {
+          if (done) {
+            tasks.background(() -> step(job));
+          } else {
+            tasks.after(RETRY_NANOS, () -> step(job));
+          }
+        });
   }
 
   /** Whatever ends the slices, the last operation finds it again and has the log store it. */

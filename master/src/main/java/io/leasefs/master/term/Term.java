@@ -3,6 +3,7 @@ package io.leasefs.master.term;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.LogWitness.Heard;
 import io.leasefs.master.cluster.OutageTimers;
 import io.leasefs.master.state.StateView;
@@ -64,6 +65,16 @@ public final class Term {
   /** The error for a request that arrives while this master is not serving. */
   public LeaseFsException notServing() {
     return leadership.notServing();
+  }
+
+  /** The master that this one takes for the leader. */
+  public Optional<ServerId> leader() {
+    return leadership.role().leader();
+  }
+
+  /** Notes how far a chunkserver has seen the log. */
+  public void serverHasSeen(ServerId server, long ordinal, long term) {
+    leadership.witness.tell(server, ordinal, term);
   }
 
   /** A server that has seen entries which this log lacks. Conclusive only after a barrier. */

@@ -10,6 +10,7 @@ import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.cluster.ToleranceTable;
 import io.leasefs.master.placer.ReplicaPlacer;
+import io.leasefs.master.replication.ReplicaHealth;
 import io.leasefs.master.replication.ReplicationMonitor;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
@@ -51,7 +52,8 @@ public final class ToleranceMonitor {
       ServerView servers,
       ReplicaMap replicas,
       ReplicaPlacer placer,
-      ReplicationMonitor replication) {
+      ReplicationMonitor replication,
+      ReplicaHealth health) {
     this.settings = context.settings();
     this.placer = placer;
     this.metadata = context.metadata();
@@ -59,7 +61,7 @@ public final class ToleranceMonitor {
     this.servers = servers;
     this.replicas = replicas;
     this.replication = replication;
-    holders = new Holders(context.clock(), metadata, servers, replicas, replication.health());
+    holders = new Holders(context.clock(), metadata, servers, replicas, health);
     replication.setListener(this::checked);
   }
 

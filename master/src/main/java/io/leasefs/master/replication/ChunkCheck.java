@@ -1,0 +1,281 @@
+package io.leasefs.master.replication;
+
+import com.google.common.base.Suppliers;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ChunkSet;
+import io.leasefs.master.cluster.ReplicaMap;
+import io.leasefs.master.gc.OrphanCollector;
+import io.leasefs.master.gc.ReplicaFacts;
+import io.leasefs.master.replication.CheckQueue.Watch;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.namespace.FileEntry.Place;
+import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One check of one chunk, as a chain of steps. Each step either ends the check or passes the chunk
+ * on.
+ *
+ * <p>For example, a server that held one of three replicas has died. The first checks stop at
+ * {@link #assess} or plan nothing, while the server may still return. Once it counts as lost,
+ * {@link ChunkRepair#addOrRemoveReplicas} queues a copy. The copy's log entry causes the next
+ * check, in which {@link ChunkRepair#advanceCopies} sends the command, and the server's report
+ * causes another, which promotes the learner. A last one drops the dead member.
+ */
+public final class ChunkCheck {
+  /** Whether the following steps should run. */
+  enum Next {
+    CONTINUE,
+    STOP;
+
+    static Next stopIf(boolean condition) {
+      return condition ? STOP : CONTINUE;
+    }
+  }
+
+  /**
+   * The chunk that is being checked.
+   *
+   * @param entry null if the chunk is not in the log
+   * @param periodic whether the tick has queued it, and not an event
+   * @param reportsIn whether every live server has sent its full report
+   */
+  record Subject(
+      ChunkHandle chunk,
+      @Nullable ChunkEntry entry,
+      Supplier<Map<ServerId, ReplicaReport>> lookUp,
+      boolean periodic,
+      Supplier<Boolean> reportsIn,
+      long now) {
+    Map<ServerId, ReplicaReport> reports() {
+      return lookUp.get();
+    }
+  }
+
+  private final List<Function<Subject, Next>> steps;
+  private final HealthCounts counts = new HealthCounts();
+  private final ChunkSet suspectsInTrash = new ChunkSet();
+
+  /** Chunks that were counted while the log was busy. */
+  private ChunkSet deferred = new ChunkSet();
+
+  /** Chunks that wait until every live server has reported. */
+  private ChunkSet awaitingAllReports = new ChunkSet();
+
+  private ReplicationMonitor.CheckListener listener = (_, _, _) -> {};
+  private final StateReads metadata;
+  private final ReplicaMap replicas;
+  private final ReplicaFacts replicaFacts;
+  private final CheckQueue queue;
+  private final ServerWatcher watcher;
+  private final ReplicaHealth health;
+  private final MembershipLog membership;
+  private final Misplacement misplacement;
+  private final OrphanCollector orphans;
+  private final ChunkRepair repair;
+
+  public ChunkCheck(
+      TermContext context,
+      ReplicaMap replicas,
+      ReplicaFacts replicaFacts,
+      CheckQueue queue,
+      ServerWatcher watcher,
+      ReplicaHealth health,
+      MembershipLog membership,
+      Misplacement misplacement,
+      OrphanCollector orphans,
+      ChunkRepair repair) {
+    this.metadata = context.metadata();
+    this.replicas = replicas;
+    this.replicaFacts = replicaFacts;
+    this.queue = queue;
+    this.watcher = watcher;
+    this.health = health;
+    this.membership = membership;
+    this.misplacement = misplacement;
+    this.orphans = orphans;
+    this.repair = repair;
+    this.steps =
+        List.of(
+            this::awaitReportsOfItsServers,
+            this::assess,
+            this::awaitReportsOfAllServers,
+            this::awaitRoomInLog,
+            repair::advanceCopies,
+            repair::readmitReplicas,
+            repair::awaitTickIfOpen,
+            repair::repairBlocks,
+            repair::addOrRemoveReplicas,
+            repair::collectOrphans);
+  }
+
+  void run(ChunkHandle chunk, Supplier<Boolean> reportsIn, long now) {
+    Subject subject =
+        new Subject(
+            chunk,
+            metadata.chunk(chunk),
+            Suppliers.memoize(() -> replicas.of(chunk)),
+            queue.takePeriodic(chunk),
+            reportsIn,
+            now);
+    for (Function<Subject, Next> step : steps) {
+      if (step.apply(subject) == Next.STOP) {
+        return;
+      }
+    }
+  }
+
+  /** No replica is added or deleted while one of the chunk's servers owes a full report. */
+  private Next awaitReportsOfItsServers(Subject subject) {
+    ChunkEntry entry = subject.entry();
+    return Next.stopIf(
+        (entry != null && watcher.holdForReport(entry))
+            || watcher.holdForReport(subject.chunk(), subject.reports().keySet()));
+  }
+
+  /** Nearly every check ends here, because the chunk is healthy. */
+  private Next assess(Subject subject) {
+    return Next.stopIf(!assess(subject.chunk(), subject.entry(), subject.reports(), subject.now()));
+  }
+
+  private Next awaitReportsOfAllServers(Subject subject) {
+    return postponeIf(
+        needsAllReports(subject.entry()) && !subject.reportsIn().get(),
+        subject,
+        awaitingAllReports);
+  }
+
+  private Next awaitRoomInLog(Subject subject) {
+    return postponeIf(membership.isFull(), subject, deferred);
+  }
+
+  private static Next postponeIf(boolean condition, Subject subject, ChunkSet waiting) {
+    if (condition) {
+      waiting.add(subject.chunk());
+    }
+    return Next.stopIf(condition);
+  }
+
+  /** Updates what is known of the chunk, and returns whether it needs attention. */
+  boolean assess(
+      ChunkHandle chunk,
+      @Nullable ChunkEntry entry,
+      Map<ServerId, ReplicaReport> reports,
+      long now) {
+    listener.checked(chunk, entry, reports);
+    boolean misplaced = entry != null && isMisplaced(entry);
+    if (entry == null ? reports.isEmpty() : !misplaced && health.isHealthy(entry, reports)) {
+      repair.becameHealthy(chunk);
+      if (queue.unwatch(chunk)) {
+        orphans.updateQuarantine(chunk, entry, reports);
+        forget(chunk);
+      }
+      return false;
+    }
+    orphans.updateQuarantine(chunk, entry, reports);
+    if (entry == null) {
+      queue.watch(chunk, Watch.DEGRADED);
+      forget(chunk);
+      return true;
+    }
+    health.observe(entry, reports, now).ifPresent(queue::replicaChanged);
+    ReplicaCount count = health.count(entry, reports, now);
+    updateCounts(entry, count);
+    counts.setMisplaced(chunk, metadata.stripe(chunk), misplaced);
+    queue.watch(chunk, watchFor(entry, count, now));
+    for (ServerId server : ServerWatcher.loggedServers(entry)) {
+      if (!reports.containsKey(server)) {
+        queue.dependOn(chunk, server);
+      }
+    }
+    // With so few servers, the goal depends on their number.
+    if (misplaced || count.requested() >= watcher.targetCount()) {
+      queue.dependOnAll(chunk);
+    }
+    return true;
+  }
+
+  private Watch watchFor(ChunkEntry entry, ReplicaCount count, long now) {
+    if (ReplicaHealth.isActive(entry)) {
+      return health.isComplete(entry, count, now) && !repair.isCharged(entry.handle())
+          ? Watch.OPEN
+          : Watch.ACTIVE;
+    }
+    return count.damaged() > 0 || health.awaitsConfirmation(entry.handle())
+        ? Watch.TIMED
+        : Watch.DEGRADED;
+  }
+
+  private boolean isMisplaced(ChunkEntry entry) {
+    return misplacement.rackToLeave(entry).isPresent();
+  }
+
+  /**
+   * Whether a server that the log does not name may have what the chunk needs: content from after a
+   * backup, or the last whole replica.
+   */
+  private boolean needsAllReports(@Nullable ChunkEntry entry) {
+    if (entry == null) {
+      return metadata.read(view -> view.restores().hasResumed());
+    }
+    return metadata.read(view -> view.restores().isRestored(entry))
+        || (entry.isSealed()
+            && !replicaFacts.isHeldWhole(entry)
+            && replicaFacts.spareMembers(entry.handle()) < 0);
+  }
+
+  /** The chunks of a permanently deleted file are neither repaired nor counted. */
+  private void updateCounts(ChunkEntry entry, ReplicaCount count) {
+    Place place = metadata.file(entry).map(FileEntry::place).orElse(Place.DELETING);
+    suspectsInTrash.set(entry.handle(), place == Place.TRASH);
+    if (place == Place.DELETING) {
+      counts.remove(entry.handle());
+    } else {
+      counts.set(entry.handle(), count);
+      counts.updateStripe(entry.handle(), metadata.stripe(entry.handle()));
+    }
+  }
+
+  void resumeWaiting() {
+    if (!deferred.isEmpty() && !membership.isFull()) {
+      queue.addWatched(deferred);
+      deferred = new ChunkSet();
+    }
+    if (!awaitingAllReports.isEmpty() && watcher.reportsIn()) {
+      queue.addWatched(awaitingAllReports);
+      awaitingAllReports = new ChunkSet();
+    }
+  }
+
+  private void forget(ChunkHandle chunk) {
+    counts.remove(chunk);
+    counts.updateStripe(chunk, metadata.stripe(chunk));
+    counts.setMisplaced(chunk, metadata.stripe(chunk), false);
+    suspectsInTrash.remove(chunk);
+    repair.forget(chunk);
+  }
+
+  void setListener(ReplicationMonitor.CheckListener listener) {
+    this.listener = listener;
+  }
+
+  boolean hasDeferred() {
+    return !deferred.isEmpty();
+  }
+
+  HealthCounts counts() {
+    return counts;
+  }
+
+  ChunkSet suspectsInTrash() {
+    return suspectsInTrash.copy();
+  }
+}
