@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A chunk is <em>held</em> while one of its servers owes a full report. It is not checked until
  * that server has reported or died.
+ *
+ * <p>A new leader searches all chunks, while all servers send their reports. Checking a chunk at each of its reports would cost three or four checks instead of one. The first search therefore waits while very many chunks are held, and it stands in for the checks that the reports cause.
  */
 public final class CheckQueue {
   private static final int RECHECKS_PER_TICK = 1_000;
@@ -35,6 +37,9 @@ public final class CheckQueue {
 
   /** More waiting checks than this take longer than about a second. */
   private static final int LARGE_BACKLOG = 30_000;
+
+  /** After this time, a server that does not finish its report delays only its own chunks. */
+  private static final long FIRST_SEARCH_PATIENCE_NANOS = 120_000_000_000L;
 
   /** A larger set would take too long to build in one task. */
   private static final int MAX_SUSPECTS = 100_000;
@@ -90,6 +95,8 @@ public final class CheckQueue {
   private final List<Scan> watchedRechecks = new ArrayList<>();
   private final Scan dependOnAllRecheck = rechecks.of(dependOnAll.chunks::after);
   private final Scan fullSearch;
+  private boolean inFirstSearch = true;
+  private boolean patient = true;
   private ChunkHandle audit = ChunkScans.START;
   private final Term term;
   private final StateReads metadata;
@@ -204,6 +211,7 @@ public final class CheckQueue {
 
   /** Adds some watched chunks, and a few of the others as a safeguard against missed events. */
   void tick(long now) {
+ patient = now - term.startNanos() < FIRST_SEARCH_PATIENCE_NANOS;
     rotation(Watch.OPEN).next(OPEN_AUDITS_PER_TICK).forEach(this::addPeriodic);
     rotation(Watch.ACTIVE).next(RECHECKS_PER_TICK).forEach(this::addPeriodic);
     rotation(Watch.TIMED).next(RECHECKS_PER_TICK).forEach(prompt::add);
@@ -220,7 +228,10 @@ public final class CheckQueue {
   /** Advances the scans by a page, if their last page has been checked. */
   void refill() {
     if (scanned.isEmpty()) {
-      searches.advance();
+      inFirstSearch &= fullSearch.isRunning();
+ if (!searchWaits()) {
+ searches.advance();
+ }
       rechecks.advance();
     }
   }
@@ -229,13 +240,26 @@ public final class CheckQueue {
   @Nullable ChunkHandle poll() {
     for (int tried = 0; tried < due.size(); tried++) {
       turn = (turn + 1) % due.size();
-      if (!due.get(turn).isEmpty()) {
+      if (isReady(due.get(turn))) {
         ChunkHandle chunk = due.get(turn).first();
         due.forEach(chunks -> chunks.remove(chunk));
         return chunk;
       }
     }
     return null;
+  }
+
+  /** Whether {@link #refill} or {@link #poll} would make progress now. */
+  boolean hasWork() {
+    return due.stream().anyMatch(this::isReady) || rechecks.isRunning() || (searches.isRunning() && !searchWaits()) || (inFirstSearch && !fullSearch.isRunning() && isFarBehind());
+  }
+
+  private boolean isReady(ChunkSet chunks) {
+    return !chunks.isEmpty() && !(inFirstSearch && chunks.equals(ordinary) && isFarBehind());
+  }
+
+  private boolean searchWaits() {
+    return inFirstSearch && patient && held.chunks.size() > LARGE_BACKLOG;
   }
 
   boolean isHeld(ChunkHandle chunk) {

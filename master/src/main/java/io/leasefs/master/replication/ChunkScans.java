@@ -36,7 +36,11 @@ final class ChunkScans {
       }
     }
 
-    /** Visits the next page, and returns its size. */
+    boolean isRunning() {
+ return running;
+ }
+
+ /** Visits the next page, and returns its size. */
     private int advance(int limit) {
       List<ChunkHandle> page = source.after(cursor, limit);
       page.forEach(visitor);

@@ -118,7 +118,7 @@ public final class ReplicationMonitor {
     boolean reportsIn = watcher.reportsIn();
     updateServers(now);
     check.resumeWaiting();
-    for (int i = 0; i < REFRESH_SLICES && !queue.isEmpty(); i++) {
+    for (int i = 0; i < REFRESH_SLICES && queue.hasWork(); i++) {
       checkSlice(now);
     }
     countSomeHeld(now);
@@ -208,7 +208,7 @@ public final class ReplicationMonitor {
     repair.refill();
     // A copy costs as much as dozens of checks, and an unchecked chunk may need one more urgently.
     int maxOrdinary = queue.isFarBehind() ? 1 : Integer.MAX_VALUE;
-    return scheduler.dispatch(now, maxOrdinary) || !queue.isEmpty();
+    return scheduler.dispatch(now, maxOrdinary) || queue.hasWork();
   }
 
   private void checkSlice(long now) {

@@ -33,17 +33,44 @@ class CheckQueueTest {
     replicas.forget(new ServerId("a"));
   }
 
+  private void endFirstSearch() {
+    queue.refill();
+    queue.refill();
+  }
+
   private List<ChunkHandle> poll(int count) {
     return Stream.generate(queue::poll).limit(count).toList();
   }
 
   @Test
   void chunkWithOneReplicaLeftDoesNotWaitForTheOthers() {
+endFirstSearch();
     assertThat(poll(2)).containsExactlyInAnyOrder(new ChunkHandle(1), new ChunkHandle(CHUNKS));
   }
 
   @Test
+  void firstSearchWaitsWhileManyChunksAreHeld() {
+    ServerId late = new ServerId("late");
+    LongStream.rangeClosed(1, CHUNKS).forEach(i -> queue.hold(new ChunkHandle(CHUNKS + i), late));
+    endFirstSearch();
+
+    assertThat(poll(2)).as("only the endangered one").containsExactly(new ChunkHandle(CHUNKS), null);
+    assertThat(queue.hasWork()).isFalse();
+    assertThat(queue.isEmpty()).isFalse();
+
+    queue.serverChanged(late);
+    int checks = 0;
+    while (queue.hasWork()) {
+      queue.refill();
+      checks += queue.poll() == null ? 0 : 1;
+    }
+    assertThat(checks).isEqualTo(2 * CHUNKS - 1);
+    assertThat(queue.isEmpty()).isTrue();
+  }
+
+  @Test
   void isFarBehindOnlyUntilTheBacklogHasShrunk() {
+    endFirstSearch();
     assertThat(queue.isFarBehind()).isTrue();
 
     assertThat(poll(CHUNKS / 2)).doesNotContainNull();
