@@ -26,7 +26,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A chunk is <em>held</em> while one of its servers owes a full report. It is not checked until
  * that server has reported or died.
  *
- * <p>A new leader searches all chunks, while all servers send their reports. Checking a chunk at each of its reports would cost three or four checks instead of one. The first search therefore waits while very many chunks are held, and it stands in for the checks that the reports cause.
+ * <p>A new leader searches all chunks, while all servers send their reports. Checking a chunk at
+ * each of its reports would cost three or four checks instead of one. The first search therefore
+ * waits while very many chunks are held, and it stands in for the checks that the reports cause.
  */
 public final class CheckQueue {
   private static final int RECHECKS_PER_TICK = 1_000;
@@ -211,7 +213,7 @@ public final class CheckQueue {
 
   /** Adds some watched chunks, and a few of the others as a safeguard against missed events. */
   void tick(long now) {
- patient = now - term.startNanos() < FIRST_SEARCH_PATIENCE_NANOS;
+    patient = now - term.startNanos() < FIRST_SEARCH_PATIENCE_NANOS;
     rotation(Watch.OPEN).next(OPEN_AUDITS_PER_TICK).forEach(this::addPeriodic);
     rotation(Watch.ACTIVE).next(RECHECKS_PER_TICK).forEach(this::addPeriodic);
     rotation(Watch.TIMED).next(RECHECKS_PER_TICK).forEach(prompt::add);
@@ -229,9 +231,9 @@ public final class CheckQueue {
   void refill() {
     if (scanned.isEmpty()) {
       inFirstSearch &= fullSearch.isRunning();
- if (!searchWaits()) {
- searches.advance();
- }
+      if (!searchWaits()) {
+        searches.advance();
+      }
       rechecks.advance();
     }
   }
@@ -251,7 +253,10 @@ public final class CheckQueue {
 
   /** Whether {@link #refill} or {@link #poll} would make progress now. */
   boolean hasWork() {
-    return due.stream().anyMatch(this::isReady) || rechecks.isRunning() || (searches.isRunning() && !searchWaits()) || (inFirstSearch && !fullSearch.isRunning() && isFarBehind());
+    return due.stream().anyMatch(this::isReady)
+        || rechecks.isRunning()
+        || (searches.isRunning() && !searchWaits())
+        || (inFirstSearch && !fullSearch.isRunning() && isFarBehind());
   }
 
   private boolean isReady(ChunkSet chunks) {

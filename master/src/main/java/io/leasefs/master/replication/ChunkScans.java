@@ -37,10 +37,10 @@ final class ChunkScans {
     }
 
     boolean isRunning() {
- return running;
- }
+      return running;
+    }
 
- /** Visits the next page, and returns its size. */
+    /** Visits the next page, and returns its size. */
     private int advance(int limit) {
       List<ChunkHandle> page = source.after(cursor, limit);
       page.forEach(visitor);

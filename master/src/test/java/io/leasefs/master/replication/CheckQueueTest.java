@@ -44,7 +44,7 @@ class CheckQueueTest {
 
   @Test
   void chunkWithOneReplicaLeftDoesNotWaitForTheOthers() {
-endFirstSearch();
+    endFirstSearch();
     assertThat(poll(2)).containsExactlyInAnyOrder(new ChunkHandle(1), new ChunkHandle(CHUNKS));
   }
 
@@ -54,7 +54,9 @@ endFirstSearch();
     LongStream.rangeClosed(1, CHUNKS).forEach(i -> queue.hold(new ChunkHandle(CHUNKS + i), late));
     endFirstSearch();
 
-    assertThat(poll(2)).as("only the endangered one").containsExactly(new ChunkHandle(CHUNKS), null);
+    assertThat(poll(2))
+        .as("only the endangered one")
+        .containsExactly(new ChunkHandle(CHUNKS), null);
     assertThat(queue.hasWork()).isFalse();
     assertThat(queue.isEmpty()).isFalse();
 
