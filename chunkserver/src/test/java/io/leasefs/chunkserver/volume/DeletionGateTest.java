@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /** The replica to delete has the id 5, and is sealed at serial 9 in version 2. */
 class DeletionGateTest {
   private static final ChunkSpec SPEC =
-      new ChunkSpec(new ChunkHandle(3), new FileId(1), 1 << 20, Durability.values()[0]);
+      new ChunkSpec(new ChunkHandle(3), new FileId(1), 1 << 20, Durability.REPLICATED);
   private static final DiskId DISK = new DiskId("d");
   private static final ReplicaReport REPLICA = sealed(2, 9);
 
