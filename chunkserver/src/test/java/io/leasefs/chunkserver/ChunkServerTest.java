@@ -13,6 +13,7 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.DiskTotals;
 import io.leasefs.common.api.Frame;
@@ -344,7 +345,8 @@ class ChunkServerTest {
         new Heartbeat.RepairCommand(
             CHUNK,
             member(CS2),
-            List.of(new Heartbeat.Target(member(CS1), new ServerAddress("cs1", 1)))));
+            List.of(new Heartbeat.Target(member(CS1), new ServerAddress("cs1", 1))),
+            Optional.empty()));
     time.pass(5_000);
 
     assertPacked(CS2);
@@ -1207,7 +1209,10 @@ class ChunkServerTest {
         member(source),
         new ServerAddress(source.name(), 1),
         seal,
-        Optional.empty());
+        Optional.empty(),
+        Optional.empty(),
+        Copies.Priority.NORMAL,
+        /* partial= */ false);
   }
 
   private Heartbeat.ReplicaReport awaitReport(Heartbeat.ReplicaState state, ReplicaId replica) {
@@ -1259,7 +1264,10 @@ class ChunkServerTest {
             order.source(),
             order.sourceAddress(),
             order.seal(),
-            Optional.empty()));
+            Optional.empty(),
+            Optional.empty(),
+            Copies.Priority.NORMAL,
+            /* partial= */ false));
     time.pass(2_000);
     assertThat(server(CS3).copies()).isEmpty();
 

@@ -171,7 +171,9 @@ final class FakeMaster implements ClusterApi {
             false,
             Copies.Rate.DEFAULT,
             level,
-            List.of());
+            List.of(),
+            Optional.empty(),
+            Optional.empty());
     link.grants.clear();
     link.revocations.clear();
     link.commands.clear();

@@ -6,6 +6,7 @@ import io.leasefs.chunkserver.copy.ChunkCopier;
 import io.leasefs.chunkserver.copy.CopyThrottle;
 import io.leasefs.chunkserver.erasure.Decoding;
 import io.leasefs.chunkserver.pipeline.PeerConnector;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
@@ -34,7 +35,10 @@ class HangingCopiesTest {
         member,
         new ServerAddress("cs1", 1),
         Optional.empty(),
-        Optional.empty());
+        Optional.empty(),
+        Optional.empty(),
+        Copies.Priority.NORMAL,
+        /* partial= */ false);
   }
 
   @Test

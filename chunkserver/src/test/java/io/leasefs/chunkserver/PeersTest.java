@@ -65,7 +65,7 @@ class PeersTest {
           time,
           inbox,
           new FlightBudget(1),
-          new PayloadReferences(_ -> {}),
+          new PayloadReferences(_ -> {}, () -> {}),
           1 << 20);
 
   @Test

@@ -15,6 +15,7 @@ import io.leasefs.common.api.ChunkApi.CopyEnd;
 import io.leasefs.common.api.ChunkApi.CopyPart;
 import io.leasefs.common.api.ChunkApi.CopyRequest;
 import io.leasefs.common.api.ChunkApi.Sink;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.checksum.Checksums;
@@ -117,7 +118,10 @@ class RangeCopyTest {
                 member,
                 new ServerAddress("cs2", 1),
                 Optional.of(seal()),
-                Optional.empty()));
+                Optional.empty(),
+                Optional.empty(),
+                Copies.Priority.NORMAL,
+                /* partial= */ false));
     time.pass(10_000);
   }
 

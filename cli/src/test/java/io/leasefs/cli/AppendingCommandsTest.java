@@ -12,6 +12,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.SequenceInputStream;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -115,7 +116,8 @@ class AppendingCommandsTest {
 
   private int run(InputStream in, String command) {
     Streams streams =
-        new Streams(in, out, new PrintStream(err, true, UTF_8), false, false, false, Map.of());
+        new Streams(
+            in, out, new PrintStream(err, true, UTF_8), false, false, false, Map.of(), Path.of(""));
     return new Cli(CommandCatalogue.ofClient(), streams)
         .run(("-m " + servers.master() + " " + command + " - /f").split(" ", -1));
   }

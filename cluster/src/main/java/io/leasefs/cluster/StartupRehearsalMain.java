@@ -188,7 +188,8 @@ public final class StartupRehearsalMain {
       OutputStream out = OutputStream.nullOutputStream();
       Map<String, String> environment = Map.of("LEASEFS_CONFIG", context.toString());
       int exitCode =
-          LeaseFsMain.cli(new Streams(in, out, err, false, false, false, environment)).run(words);
+          LeaseFsMain.cli(new Streams(in, out, err, false, false, false, environment, Path.of("")))
+              .run(words);
       System.err.println(exitCode + " " + Arrays.toString(words));
     }
   }

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +42,8 @@ class ManualSyntaxTest {
                   false,
                   false,
                   false,
-                  Map.of()))
+                  Map.of(),
+                  Path.of("")))
           .wholeTree();
 
   @Test

@@ -34,6 +34,7 @@ import io.leasefs.mirror.tree.ClientFiles;
 import io.leasefs.s3.AccessKey;
 import io.leasefs.s3.GatewayConfig;
 import io.leasefs.s3.S3Gateway;
+import io.leasefs.s3.TrustedProxies;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
@@ -555,7 +556,9 @@ class UpgradeTest {
             Duration.ofDays(36_500),
             false,
             false,
-            Duration.ofDays(1));
+            Duration.ofDays(1),
+            /* privateBuckets= */ false,
+            TrustedProxies.NONE);
     return S3Gateway.start(config);
   }
 

@@ -33,33 +33,6 @@ public record GatewayConfig(
     boolean privateBuckets,
     TrustedProxies proxies) {
 
-  /** Settings with readable new buckets and no trusted proxy. */
-  public GatewayConfig(
-      LeaseFsConfig cluster,
-      List<AccessKey> keys,
-      ServerAddress listen,
-      ServerAddress admin,
-      Optional<HttpsCertificate> https,
-      String domain,
-      Duration uploadExpiry,
-      boolean skipTrash,
-      boolean allowAnonymous,
-      Duration lifecycleDay) {
-    this(
-        cluster,
-        keys,
-        listen,
-        admin,
-        https,
-        domain,
-        uploadExpiry,
-        skipTrash,
-        allowAnonymous,
-        lifecycleDay,
-        false,
-        TrustedProxies.NONE);
-  }
-
   /** The default settings, with plain HTTP on free loopback ports. */
   public static GatewayConfig onLoopback(LeaseFsConfig cluster, AccessKey key) {
     return onLoopback(cluster, key, 0);
@@ -78,7 +51,9 @@ public record GatewayConfig(
         Duration.ofDays(1),
         false,
         false,
-        Duration.ofDays(1));
+        Duration.ofDays(1),
+        /* privateBuckets= */ false,
+        TrustedProxies.NONE);
   }
 
   public GatewayConfig withSkipTrash() {

@@ -115,7 +115,9 @@ class ReloadTest {
                 Duration.ofDays(1),
                 false,
                 false,
-                Duration.ofDays(1)))) {
+                Duration.ofDays(1),
+                /* privateBuckets= */ false,
+                TrustedProxies.NONE))) {
       Files.write(served.cert(), Files.readAllBytes(renewed.cert()));
       gateway.reload();
       assertThat(subject(gateway, client)).contains("CN=old");

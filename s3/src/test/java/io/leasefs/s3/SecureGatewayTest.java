@@ -64,7 +64,9 @@ class SecureGatewayTest {
                       Duration.ofDays(1),
                       true,
                       false,
-                      Duration.ofDays(1)));
+                      Duration.ofDays(1),
+                      /* privateBuckets= */ false,
+                      TrustedProxies.NONE));
           S3Client alice = TestGateways.client(gateway, keys.get(0)).build();
           S3Client bob = TestGateways.client(gateway, keys.get(1)).build()) {
         for (int size : new int[] {1, 300_000}) {

@@ -90,7 +90,9 @@ class SharedBucketsTest {
                 Duration.ofDays(1),
                 false,
                 true,
-                Duration.ofDays(1)));
+                Duration.ofDays(1),
+                /* privateBuckets= */ false,
+                TrustedProxies.NONE));
     alice = TestGateways.client(gateway, accessKeys.get(0)).build();
     bob = TestGateways.client(gateway, accessKeys.get(1)).build();
     directory("/public", "alice", "", 0755);

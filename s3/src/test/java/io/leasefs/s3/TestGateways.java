@@ -82,7 +82,9 @@ final class TestGateways implements BeforeAllCallback {
                 Duration.ofDays(1),
                 false,
                 true,
-                Duration.ofDays(1)));
+                Duration.ofDays(1),
+                /* privateBuckets= */ false,
+                TrustedProxies.NONE));
     second = S3Gateway.start(GatewayConfig.onLoopback(cluster.clientConfig(), KEY));
     guest = client(gateway, GUEST).build();
     s3 = client(gateway, KEY).build();

@@ -1,5 +1,6 @@
 package io.leasefs.simulator;
 
+import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.Durability;
 import io.leasefs.simulator.runtime.Rates;
 import io.leasefs.simulator.runtime.Swarm;
@@ -51,7 +52,13 @@ record OverloadPlan(
             /* writesOn= */ random.nextInt(4) > 0,
             /* clocksInBound= */ true,
             /* powerCuts= */ 0,
-            /* scrubs= */ false);
+            /* scrubs= */ false,
+            /* files= */ 0,
+            /* readsOneIn= */ 15,
+            /* lingers= */ false,
+            /* clocksOpposed= */ false,
+            /* heartbeatNanos= */ SECOND,
+            LeaseTerms.ofTtl(10 * SECOND).driftPpm());
     Rates rates =
         new Rates(
             pick(random, List.of(5, 10, 20, 100)) * BYTES_PER_MEGABIT,

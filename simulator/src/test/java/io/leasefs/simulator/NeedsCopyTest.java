@@ -14,9 +14,11 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.append.OpenFiles;
+import io.leasefs.client.write.frame.SendRate;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.MasterApi.CreateFile;
+import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
@@ -71,7 +73,13 @@ class NeedsCopyTest {
           true,
           true,
           3,
-          false);
+          false,
+          /* files= */ 0,
+          /* readsOneIn= */ 15,
+          /* lingers= */ false,
+          /* clocksOpposed= */ false,
+          /* heartbeatNanos= */ SECOND / 10,
+          LeaseTerms.ofTtl(SECOND).driftPpm());
 
   private final Logger all = (Logger) LoggerFactory.getLogger("io.leasefs");
   private final Logger changes =
@@ -79,7 +87,7 @@ class NeedsCopyTest {
   private final ListAppender<ILoggingEvent> told = new ListAppender<>();
 
   private EventLoop loop = new EventLoop(0, null);
-  private SimulatedWorld world = new SimulatedWorld(loop, THREE);
+  private SimulatedWorld world = new SimulatedWorld(loop, THREE, 1);
   private RecordLedger records = new RecordLedger(loop);
   private @Nullable AsyncAppender appender;
   private boolean writing;
@@ -108,7 +116,7 @@ class NeedsCopyTest {
 
   private void begin(long seed) {
     loop = new EventLoop(seed, null);
-    world = new SimulatedWorld(loop, THREE);
+    world = new SimulatedWorld(loop, THREE, 1);
     records = new RecordLedger(loop);
     appender = null;
     writing = false;
@@ -128,7 +136,8 @@ class NeedsCopyTest {
             RetryPolicy.DEFAULT,
             60 * SECOND);
     OpenFiles files =
-        new OpenFiles(edges, router, new ClientSession(edges, router), WriteLimits.DEFAULT);
+        new OpenFiles(
+            edges, router, new ClientSession(edges, router), WriteLimits.DEFAULT, new SendRate());
     Futures.onDone(
         files.create(new CreateFile(FILE, true, 3, 64 << 20, Durability.REPLICATED, 0644, true)),
         made -> appender = made,
@@ -198,7 +207,7 @@ class NeedsCopyTest {
     passUntil(10 * SECOND, "all answers", () -> underWay == 0);
     boolean[] read = {false};
     SimulatedProcess process = requireNonNull(world.clientHosts().get(0).process());
-    new SimulatedClient(loop, world, process, THREE, records, 99)
+    new SimulatedClient(loop, world, process, THREE, records, 99, false, null)
         .read(FILE, ReadMode.STRICT, true, () -> read[0] = true);
     passUntil(30 * SECOND, "the file's content", () -> read[0]);
     passUntil(

@@ -13,12 +13,14 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.append.OpenFiles;
+import io.leasefs.client.write.frame.SendRate;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
@@ -126,7 +128,13 @@ final class Script implements AutoCloseable {
             writesOn,
             true,
             chunkServers,
-            false);
+            false,
+            /* files= */ 0,
+            /* readsOneIn= */ 15,
+            /* lingers= */ false,
+            /* clocksOpposed= */ false,
+            /* heartbeatNanos= */ ttlNanos / 10,
+            LeaseTerms.ofTtl(ttlNanos).driftPpm());
     loop = new EventLoop(seed, this::note);
     world = new SimulatedWorld(loop, swarm, masters);
     records = new RecordLedger(loop);
@@ -429,7 +437,8 @@ final class Script implements AutoCloseable {
                   WriteLimits.DEFAULT.inFlightBytes(),
                   WriteLimits.DEFAULT.silentNanos(),
                   swarm.writesOn(),
-                  writeTimeoutNanos));
+                  writeTimeoutNanos),
+              new SendRate());
     }
 
     private Writer(Writer other, FilePath path) {
@@ -526,7 +535,7 @@ final class Script implements AutoCloseable {
     Host host = clientHost(CLIENTS);
     SimulatedProcess process = host.begin(this);
     boolean[] read = {false};
-    new SimulatedClient(loop, world, process, swarm, records, 1_000)
+    new SimulatedClient(loop, world, process, swarm, records, 1_000, false, null)
         .read(path, mode, whole, () -> read[0] = true);
     until(30 * SECOND, path + " is read", () -> read[0]);
     world.kill(host);

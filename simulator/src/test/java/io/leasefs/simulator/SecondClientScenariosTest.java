@@ -13,6 +13,7 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.append.OpenFiles;
+import io.leasefs.client.write.frame.SendRate;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.common.api.HoleChange;
@@ -111,7 +112,8 @@ class SecondClientScenariosTest {
   void exclusiveWriterDoesNotFollowTheChunkAfterItsLeaseWasRecovered() {
     first.close();
     OpenFiles files =
-        new OpenFiles(edges, router, new ClientSession(edges, router), WriteLimits.DEFAULT);
+        new OpenFiles(
+            edges, router, new ClientSession(edges, router), WriteLimits.DEFAULT, new SendRate());
     AsyncAppender exclusive = await(files.openExclusive(FILE));
     await(exclusive.append(script.records.submit(FILE, 9, 1, 300).bytes()));
     await(router(new ClientId(1, 3)).change("recover", (m, id) -> m.recoverLease(id, FILE)));

@@ -35,10 +35,6 @@ public final class PayloadReferences {
   private final List<Map<ByteBuffer, Integer>> stripes =
       Stream.<Map<ByteBuffer, Integer>>generate(IdentityHashMap::new).limit(STRIPES).toList();
 
-  public PayloadReferences(Recycler recycler) {
-    this(recycler, () -> {});
-  }
-
   /** Creates a counter that also runs {@code onActivity} once for each received payload. */
   public PayloadReferences(Recycler recycler, Runnable onActivity) {
     this.recycler = recycler;

@@ -3,6 +3,7 @@ package io.leasefs.chunkserver.session;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.Lineage;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -85,7 +86,8 @@ final class Registrant {
             identity.bootId(),
             identity.disks(),
             log.term(),
-            log.ordinal()));
+            log.ordinal(),
+            Release.CURRENT));
   }
 
   /**

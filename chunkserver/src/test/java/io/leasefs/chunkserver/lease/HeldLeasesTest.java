@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.chunkserver.lease.HeldLeases.Outcome;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Heartbeat.HeldLease;
 import io.leasefs.common.api.Heartbeat.LeaseName;
 import io.leasefs.common.api.Heartbeat.Response;
@@ -14,6 +15,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.ServerId;
@@ -81,7 +83,13 @@ class HeldLeasesTest {
             List.of(),
             0,
             Optional.empty(),
-            List.of()));
+            List.of(),
+            /* usesErasureCoding= */ false,
+            Copies.Rate.DEFAULT,
+            FeatureLevel.INITIAL,
+            List.of(),
+            Optional.empty(),
+            Optional.empty()));
   }
 
   @Test
@@ -288,7 +296,13 @@ class HeldLeasesTest {
                       List.of(),
                       0,
                       Optional.empty(),
-                      List.of()));
+                      List.of(),
+                      /* usesErasureCoding= */ false,
+                      Copies.Rate.DEFAULT,
+                      FeatureLevel.INITIAL,
+                      List.of(),
+                      Optional.empty(),
+                      Optional.empty()));
           if (outcome.accepted() && ttl > 0) {
             bound = Math.max(bound, sent[(int) answered] + ttl - TERMS.guardNanos());
           }

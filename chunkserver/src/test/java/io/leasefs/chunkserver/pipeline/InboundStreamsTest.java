@@ -48,7 +48,7 @@ class InboundStreamsTest {
           },
           disk,
           lanes,
-          new PayloadReferences(_ -> {}),
+          new PayloadReferences(_ -> {}, () -> {}),
           (_, _) -> {});
 
   private ChunkApi.PeerStream open(String name, PeerMessage first) {

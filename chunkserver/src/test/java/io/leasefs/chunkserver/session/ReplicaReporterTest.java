@@ -3,11 +3,13 @@ package io.leasefs.chunkserver.session;
 import static io.leasefs.chunkserver.session.SessionCoreTest.copy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.PageRequest;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReportPage;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerId;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +51,13 @@ class ReplicaReporterTest {
             List.of(),
             0,
             page,
-            List.of()));
+            List.of(),
+            /* usesErasureCoding= */ false,
+            Copies.Rate.DEFAULT,
+            FeatureLevel.INITIAL,
+            List.of(),
+            Optional.empty(),
+            Optional.empty()));
   }
 
   private static Optional<PageRequest> twoAfter(long handle) {

@@ -2,6 +2,7 @@ package io.leasefs.chunkserver.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.api.Heartbeat.LeaseName;
@@ -16,6 +17,7 @@ import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Lineage;
@@ -132,7 +134,13 @@ class SessionCoreTest {
                 List.of(),
                 appliedOrdinal,
                 Optional.empty(),
-                List.of())));
+                List.of(),
+                /* usesErasureCoding= */ false,
+                Copies.Rate.DEFAULT,
+                FeatureLevel.INITIAL,
+                List.of(),
+                Optional.empty(),
+                Optional.empty())));
   }
 
   private static LeaseGrant grant(long version) {
@@ -275,7 +283,13 @@ class SessionCoreTest {
                 List.of(),
                 appliedOrdinal,
                 Optional.empty(),
-                List.of())));
+                List.of(),
+                /* usesErasureCoding= */ false,
+                Copies.Rate.DEFAULT,
+                FeatureLevel.INITIAL,
+                List.of(),
+                Optional.empty(),
+                Optional.empty())));
     pass(200);
     assertThat(lastSent().released()).hasSize(1);
   }
@@ -328,8 +342,18 @@ class SessionCoreTest {
       case "SealCommand" -> new Heartbeat.SealCommand(spec, self, 9, Optional.empty());
       case "RecoverCommand" -> new Heartbeat.RecoverCommand(spec, 9, List.of(), false, false, 0);
       case "CopyCommand" ->
-          new Heartbeat.CopyCommand(spec, self, 9, self, M1, Optional.empty(), Optional.empty());
-      case "RepairCommand" -> new Heartbeat.RepairCommand(CHUNK, self, List.of());
+          new Heartbeat.CopyCommand(
+              spec,
+              self,
+              9,
+              self,
+              M1,
+              Optional.empty(),
+              Optional.empty(),
+              Optional.empty(),
+              Copies.Priority.NORMAL,
+              /* partial= */ false);
+      case "RepairCommand" -> new Heartbeat.RepairCommand(CHUNK, self, List.of(), Optional.empty());
       case "DeleteCommand" -> new Heartbeat.DeleteCommand(CHUNK, new ReplicaId(9), 8);
       case "VerifyCommand" -> new Heartbeat.VerifyCommand(CHUNK, new ReplicaId(9));
       case "CloseCommand" -> new Heartbeat.CloseCommand(CHUNK, 8);
@@ -358,7 +382,13 @@ class SessionCoreTest {
                 List.of(),
                 0,
                 Optional.empty(),
-                List.of())));
+                List.of(),
+                /* usesErasureCoding= */ false,
+                Copies.Rate.DEFAULT,
+                FeatureLevel.INITIAL,
+                List.of(),
+                Optional.empty(),
+                Optional.empty())));
   }
 
   /**

@@ -25,17 +25,6 @@ public record Streams(
     boolean errIsTerminal,
     Map<String, String> environment,
     Path directory) {
-  /** Streams in the working directory of this process. */
-  public Streams(
-      InputStream in,
-      OutputStream out,
-      PrintStream err,
-      boolean inIsTerminal,
-      boolean outIsTerminal,
-      boolean errIsTerminal,
-      Map<String, String> environment) {
-    this(in, out, err, inIsTerminal, outIsTerminal, errIsTerminal, environment, Path.of(""));
-  }
 
   /** The streams of this process. The launcher lists the terminals in LEASEFS_TERMINAL. */
   public static Streams ofProcess() {
@@ -47,6 +36,7 @@ public record Streams(
         terminals.contains("in"),
         terminals.contains("out"),
         terminals.contains("err"),
-        System.getenv());
+        System.getenv(),
+        Path.of(""));
   }
 }

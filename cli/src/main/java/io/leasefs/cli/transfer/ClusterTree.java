@@ -63,15 +63,6 @@ final class ClusterTree implements FileTree<FilePath> {
   private @Nullable Consumer<String> losses;
   private Reflink reflink = Reflink.NEVER;
 
-  /** {@code settings} turns the options of a source into those of its copy. */
-  ClusterTree(
-      LeaseFs client,
-      WriteMode writeMode,
-      UnaryOperator<CreateOptions> settings,
-      AttributeFailures attributeFailures) {
-    this(client, writeMode, settings, Optional::of, attributeFailures);
-  }
-
   /** {@code time} turns a source's modification time into that of its copy; empty means now. */
   ClusterTree(
       LeaseFs client,

@@ -21,6 +21,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -119,6 +120,7 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
             client(),
             ClusterTree.WriteMode.CREATE,
             UnaryOperator.identity(),
+            Optional::of,
             this::attributesNotSet);
     if (salvage) {
       cluster.salvage(this::lost);

@@ -104,6 +104,7 @@ final class PutCommand extends TransferCommand {
             client(),
             direct ? ClusterTree.WriteMode.IN_PLACE : ClusterTree.WriteMode.atomic(force),
             storage.settings(parents),
+            Optional::of,
             this::attributesNotSet);
     cluster.setToken(token.value());
     Destination destination =

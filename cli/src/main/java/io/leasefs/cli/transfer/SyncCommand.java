@@ -14,6 +14,7 @@ import io.leasefs.common.model.FilePath;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -97,6 +98,7 @@ final class SyncCommand extends TransferCommand {
             client(),
             ClusterTree.WriteMode.REPLACE,
             storage.settings(true),
+            Optional::of,
             this::attributesNotSet);
     CopyReport report;
     if (remote) {

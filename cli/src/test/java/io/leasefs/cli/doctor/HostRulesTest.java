@@ -115,7 +115,8 @@ class HostRulesTest {
         expiryDay * DAY,
         problem,
         new Limits(1, 4096, 1, GIB, 4 * GIB),
-        List.of(mounts));
+        List.of(mounts),
+        Map.of());
   }
 
   private static void assertLevel(List<Finding> findings, @Nullable Level level) {

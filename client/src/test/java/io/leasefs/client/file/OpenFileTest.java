@@ -11,6 +11,7 @@ import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.write.append.OpenFiles;
+import io.leasefs.client.write.frame.SendRate;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
@@ -69,7 +70,7 @@ class OpenFileTest {
             RetryPolicy.DEFAULT,
             TIMEOUT_NANOS);
     ClientSession session = new ClientSession(edges, router);
-    OpenFiles openings = new OpenFiles(edges, router, session, WriteLimits.DEFAULT);
+    OpenFiles openings = new OpenFiles(edges, router, session, WriteLimits.DEFAULT, new SendRate());
     return new FileContext(
         openings,
         new SmallFileClient(edges, router, session, openings, WriteLimits.DEFAULT),

@@ -14,6 +14,7 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.append.OpenFiles;
+import io.leasefs.client.write.frame.SendRate;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.FrameStream;
@@ -77,7 +78,8 @@ class QueuedWritesTest {
           RetryPolicy.DEFAULT,
           TIMEOUT);
   private final ClientSession session = new ClientSession(edges, router);
-  private final OpenFiles files = new OpenFiles(edges, router, session, WriteLimits.DEFAULT);
+  private final OpenFiles files =
+      new OpenFiles(edges, router, session, WriteLimits.DEFAULT, new SendRate());
 
   private Supplier<CompletableFuture<FileStatus>> mkdir = () -> after(SECOND, STATUS);
   private boolean sessionEnded;

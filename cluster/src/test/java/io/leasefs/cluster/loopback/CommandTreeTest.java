@@ -9,6 +9,7 @@ import io.leasefs.cluster.LeaseFsMain;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -38,7 +39,8 @@ class CommandTreeTest {
                 false,
                 false,
                 false,
-                Map.of()))
+                Map.of(),
+                Path.of("")))
         .wholeTree();
   }
 

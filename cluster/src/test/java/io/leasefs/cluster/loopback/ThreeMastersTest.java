@@ -8,6 +8,7 @@ import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.RecordAppender;
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.error.ErrorCode;
@@ -16,6 +17,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -224,7 +226,8 @@ class ThreeMastersTest {
                       "boot",
                       List.of(),
                       0,
-                      0))
+                      0,
+                      Release.CURRENT))
               .get();
       send().forEach(CompletableFuture::join);
     }
@@ -266,7 +269,13 @@ class ThreeMastersTest {
                       0,
                       0,
                       Optional.empty(),
-                      0));
+                      0,
+                      Copies.Report.NONE,
+                      Release.CURRENT,
+                      /* stopping= */ false,
+                      List.of(),
+                      Heartbeat.Observations.NONE,
+                      /* acceptsSessionChanges= */ false));
               LockSupport.parkNanos(200_000_000);
             }
             stream.close();

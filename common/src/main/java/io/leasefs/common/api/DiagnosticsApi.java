@@ -54,17 +54,7 @@ public interface DiagnosticsApi {
       String reloadProblem,
       Limits limits,
       List<Mount> mounts,
-      Map<String, Long> clientExpiryMillis) {
-    /** A server that reports no clients. */
-    public HostReport(
-        Optional<ServerAddress> admin,
-        long certificateExpiryMillis,
-        String reloadProblem,
-        Limits limits,
-        List<Mount> mounts) {
-      this(admin, certificateExpiryMillis, reloadProblem, limits, mounts, Map.of());
-    }
-  }
+      Map<String, Long> clientExpiryMillis) {}
 
   /** The limits of a process. {@code memoryBytes} is that of its machine or container. */
   record Limits(

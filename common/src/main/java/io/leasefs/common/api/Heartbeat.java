@@ -61,123 +61,7 @@ public final class Heartbeat {
       List<VerifyAnswer> verifyAnswers,
       Observations observations,
       boolean acceptsSessionChanges) {
-    /** A request of a server that needs whole lists of live sessions. */
-    public Request(
-        String clusterId,
-        ServerId server,
-        long incarnation,
-        long sequence,
-        long highestTerm,
-        SessionId session,
-        long heldDigest,
-        Optional<List<HeldLease>> heldInFull,
-        List<LeaseName> released,
-        List<LeaseName> revocationsAcknowledged,
-        List<SealAnswer> sealAnswers,
-        List<VersionStarted> versionStarts,
-        List<FailedMember> failedMembers,
-        boolean fullReport,
-        List<ReplicaReport> replicas,
-        List<ChunkHandle> replicasGone,
-        List<DiskReport> disks,
-        long openChunks,
-        long pausesSeen,
-        long highestOrdinal,
-        long inventoryEpoch,
-        Optional<ReportPage> page,
-        long knownDeadWatermark,
-        Copies.Report copies,
-        Release release,
-        boolean stopping,
-        List<VerifyAnswer> verifyAnswers,
-        Observations observations) {
-      this(
-          clusterId,
-          server,
-          incarnation,
-          sequence,
-          highestTerm,
-          session,
-          heldDigest,
-          heldInFull,
-          released,
-          revocationsAcknowledged,
-          sealAnswers,
-          versionStarts,
-          failedMembers,
-          fullReport,
-          replicas,
-          replicasGone,
-          disks,
-          openChunks,
-          pausesSeen,
-          highestOrdinal,
-          inventoryEpoch,
-          page,
-          knownDeadWatermark,
-          copies,
-          release,
-          stopping,
-          verifyAnswers,
-          observations,
-          false);
-    }
 
-    /** A request of this release that says nothing about copies. */
-    public Request(
-        String clusterId,
-        ServerId server,
-        long incarnation,
-        long sequence,
-        long highestTerm,
-        SessionId session,
-        long heldDigest,
-        Optional<List<HeldLease>> heldInFull,
-        List<LeaseName> released,
-        List<LeaseName> revocationsAcknowledged,
-        List<SealAnswer> sealAnswers,
-        List<VersionStarted> versionStarts,
-        List<FailedMember> failedMembers,
-        boolean fullReport,
-        List<ReplicaReport> replicas,
-        List<ChunkHandle> replicasGone,
-        List<DiskReport> disks,
-        long openChunks,
-        long pausesSeen,
-        long highestOrdinal,
-        long inventoryEpoch,
-        Optional<ReportPage> page,
-        long knownDeadWatermark) {
-      this(
-          clusterId,
-          server,
-          incarnation,
-          sequence,
-          highestTerm,
-          session,
-          heldDigest,
-          heldInFull,
-          released,
-          revocationsAcknowledged,
-          sealAnswers,
-          versionStarts,
-          failedMembers,
-          fullReport,
-          replicas,
-          replicasGone,
-          disks,
-          openChunks,
-          pausesSeen,
-          highestOrdinal,
-          inventoryEpoch,
-          page,
-          knownDeadWatermark,
-          Copies.Report.NONE,
-          Release.CURRENT,
-          false,
-          List.of(),
-          Observations.NONE);
-    }
 
     public Request withCopies(Copies.Report report) {
       return with(report, observations);
@@ -407,132 +291,8 @@ public final class Heartbeat {
       List<ProbeTarget> probeTargets,
       Optional<SessionChanges> sessionChanges,
       Optional<Long> permitNanos) {
-    /** A response without changes of sessions. */
-    public Response(
-        String clusterId,
-        long term,
-        ServerId leader,
-        long number,
-        long answersSequence,
-        Status status,
-        Optional<ServerAddress> leaderHint,
-        long ttlNanos,
-        List<LeaseGrant> grants,
-        List<LeaseName> revocations,
-        List<Command> commands,
-        long deadWatermark,
-        List<SessionId> deadExceptions,
-        long appliedOrdinal,
-        Optional<PageRequest> pageRequest,
-        List<ChunkTokens.SigningKey> tokenKeys,
-        boolean usesErasureCoding,
-        Copies.Rate copyRate,
-        FeatureLevel featureLevel,
-        List<ProbeTarget> probeTargets) {
-      this(
-          clusterId,
-          term,
-          leader,
-          number,
-          answersSequence,
-          status,
-          leaderHint,
-          ttlNanos,
-          grants,
-          revocations,
-          commands,
-          deadWatermark,
-          deadExceptions,
-          appliedOrdinal,
-          pageRequest,
-          tokenKeys,
-          usesErasureCoding,
-          copyRate,
-          featureLevel,
-          probeTargets,
-          Optional.empty(),
-          Optional.empty());
-    }
 
-    /** A response with the default copy rate. */
-    public Response(
-        String clusterId,
-        long term,
-        ServerId leader,
-        long number,
-        long answersSequence,
-        Status status,
-        Optional<ServerAddress> leaderHint,
-        long ttlNanos,
-        List<LeaseGrant> grants,
-        List<LeaseName> revocations,
-        List<Command> commands,
-        long deadWatermark,
-        List<SessionId> deadExceptions,
-        long appliedOrdinal,
-        Optional<PageRequest> pageRequest,
-        List<ChunkTokens.SigningKey> tokenKeys,
-        boolean usesErasureCoding) {
-      this(
-          clusterId,
-          term,
-          leader,
-          number,
-          answersSequence,
-          status,
-          leaderHint,
-          ttlNanos,
-          grants,
-          revocations,
-          commands,
-          deadWatermark,
-          deadExceptions,
-          appliedOrdinal,
-          pageRequest,
-          tokenKeys,
-          usesErasureCoding,
-          Copies.Rate.DEFAULT,
-          FeatureLevel.INITIAL,
-          List.of());
-    }
 
-    /** A response of a cluster without erasure coding. */
-    public Response(
-        String clusterId,
-        long term,
-        ServerId leader,
-        long number,
-        long answersSequence,
-        Status status,
-        Optional<ServerAddress> leaderHint,
-        long ttlNanos,
-        List<LeaseGrant> grants,
-        List<LeaseName> revocations,
-        List<Command> commands,
-        long deadWatermark,
-        List<SessionId> deadExceptions,
-        long appliedOrdinal,
-        Optional<PageRequest> pageRequest,
-        List<ChunkTokens.SigningKey> tokenKeys) {
-      this(
-          clusterId,
-          term,
-          leader,
-          number,
-          answersSequence,
-          status,
-          leaderHint,
-          ttlNanos,
-          grants,
-          revocations,
-          commands,
-          deadWatermark,
-          deadExceptions,
-          appliedOrdinal,
-          pageRequest,
-          tokenKeys,
-          false);
-    }
 
     public Response withTokenKeys(List<ChunkTokens.SigningKey> keys) {
       return new Response(
@@ -627,53 +387,8 @@ public final class Heartbeat {
       Copies.Priority priority,
       boolean partial)
       implements Command {
-    /** A command for a complete copy. */
-    public CopyCommand(
-        ChunkSpec spec,
-        Member learner,
-        long version,
-        Member source,
-        ServerAddress sourceAddress,
-        Optional<ChunkSeal> seal,
-        Optional<ChunkHandle> original,
-        Optional<Erasure.Rebuild> rebuild,
-        Copies.Priority priority) {
-      this(spec, learner, version, source, sourceAddress, seal, original, rebuild, priority, false);
-    }
 
-    /** A command of normal priority. */
-    public CopyCommand(
-        ChunkSpec spec,
-        Member learner,
-        long version,
-        Member source,
-        ServerAddress sourceAddress,
-        Optional<ChunkSeal> seal,
-        Optional<ChunkHandle> original,
-        Optional<Erasure.Rebuild> rebuild) {
-      this(
-          spec,
-          learner,
-          version,
-          source,
-          sourceAddress,
-          seal,
-          original,
-          rebuild,
-          Copies.Priority.NORMAL);
-    }
 
-    /** A command that copies a replica. */
-    public CopyCommand(
-        ChunkSpec spec,
-        Member learner,
-        long version,
-        Member source,
-        ServerAddress sourceAddress,
-        Optional<ChunkSeal> seal,
-        Optional<ChunkHandle> original) {
-      this(spec, learner, version, source, sourceAddress, seal, original, Optional.empty());
-    }
 
     public CopyCommand withPriority(Copies.Priority other) {
       return new CopyCommand(
@@ -702,10 +417,6 @@ public final class Heartbeat {
       sources = List.copyOf(sources);
     }
 
-    /** The repair of a chunk that is in no stripe. */
-    public RepairCommand(ChunkHandle chunk, Member member, List<Target> sources) {
-      this(chunk, member, sources, Optional.empty());
-    }
   }
 
   /**

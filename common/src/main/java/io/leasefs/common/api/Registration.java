@@ -35,35 +35,7 @@ public final class Registration {
       List<DiskId> disks,
       long highestTerm,
       long highestOrdinal,
-      Release release) {
-    /** A request of this release. */
-    public Request(
-        String clusterId,
-        ServerId server,
-        Endpoints endpoints,
-        String rack,
-        long incarnation,
-        long nonce,
-        Lineage lineage,
-        String bootId,
-        List<DiskId> disks,
-        long highestTerm,
-        long highestOrdinal) {
-      this(
-          clusterId,
-          server,
-          endpoints,
-          rack,
-          incarnation,
-          nonce,
-          lineage,
-          bootId,
-          disks,
-          highestTerm,
-          highestOrdinal,
-          Release.CURRENT);
-    }
-  }
+      Release release) {}
 
   /**
    * The new session and the cluster's lease parameters.

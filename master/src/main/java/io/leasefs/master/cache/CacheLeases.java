@@ -206,7 +206,8 @@ public final class CacheLeases {
       CompletableFuture<Caching.Session> reply) {
     long ttl = Math.min(MAX_TTL_NANOS, settings.terms().ttlNanos());
     open(
-        new Operation.OpenCacheSession(term.number(), client, name, ttl, caller),
+        new Operation.OpenCacheSession(
+            term.number(), client, name, ttl, caller, /* delegates= */ false),
         maxLeases,
         reply,
         entry -> reply.complete(new Caching.Session(entry.session(), client, ttl, 1)));

@@ -2,6 +2,7 @@ package io.leasefs.master.erasure;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
@@ -278,7 +279,9 @@ final class StripeEncoder {
         servers.address(member.server()),
         Optional.of(seal),
         Optional.empty(),
-        Optional.of(new Erasure.Rebuild(from, true, 0, encoding.parity.firstKey().value())));
+        Optional.of(new Erasure.Rebuild(from, true, 0, encoding.parity.firstKey().value())),
+        Copies.Priority.NORMAL,
+        /* partial= */ false);
   }
 
   private void commit(Encoding encoding, List<AddStripe.Replica> replicas) {

@@ -89,7 +89,7 @@ final class VersionEvictor {
   private void evict(List<Long> deletions, String reason) {
     inFlight = true;
     log.propose(
-        new EvictVersions(deletions),
+        new EvictVersions(deletions, /* anyKind= */ false),
         (committed, _) -> {
           inFlight = false;
           if (committed != null

@@ -1,11 +1,13 @@
 package io.leasefs.master.heartbeat;
 
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Heartbeat.Command;
 import io.leasefs.common.api.Heartbeat.Request;
 import io.leasefs.common.api.Heartbeat.Response;
 import io.leasefs.common.api.Heartbeat.Status;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerAddress;
@@ -299,7 +301,13 @@ public final class HeartbeatService {
         List.of(),
         0,
         Optional.empty(),
-        List.of());
+        List.of(),
+        /* usesErasureCoding= */ false,
+        Copies.Rate.DEFAULT,
+        FeatureLevel.INITIAL,
+        List.of(),
+        Optional.empty(),
+        Optional.empty());
   }
 
   /** Without the log entry, the next leader takes the stop for a crash. */

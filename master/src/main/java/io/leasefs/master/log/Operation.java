@@ -89,17 +89,15 @@ public sealed interface Operation {
       Optional<Identity> caller,
       boolean onlyInTerm,
       boolean upgradesRules) {
-    public ClientCall(
-        RequestId id, long ttlNanos, long term, Optional<Identity> caller, boolean onlyInTerm) {
-      this(id, ttlNanos, term, caller, onlyInTerm, false);
-    }
-
-    public ClientCall(RequestId id, long ttlNanos, long term, Optional<Identity> caller) {
-      this(id, ttlNanos, term, caller, false);
-    }
 
     public ClientCall(RequestId id, long ttlNanos, long term) {
-      this(id, ttlNanos, term, Optional.empty());
+      this(
+          id,
+          ttlNanos,
+          term,
+          Optional.empty(),
+          /* onlyInTerm= */ false,
+          /* upgradesRules= */ false);
     }
 
     /** The caller's name; empty without TLS. */
@@ -157,12 +155,7 @@ public sealed interface Operation {
   // ---------------------------------------------------------------- cluster and servers
 
   /** The first entry of a cluster, which sets its id. Rejected if it already has one. */
-  record FoundCluster(String clusterId, long wallMillis, FeatureLevel level) implements Operation {
-    /** The entry that every release can read. */
-    public FoundCluster(String clusterId, long wallMillis) {
-      this(clusterId, wallMillis, FeatureLevel.INITIAL);
-    }
-  }
+  record FoundCluster(String clusterId, long wallMillis, FeatureLevel level) implements Operation {}
 
   /** Finalizes an upgrade. Does nothing at or above this level. */
   record RaiseFeatureLevel(FeatureLevel level) implements Operation {}
@@ -467,9 +460,6 @@ public sealed interface Operation {
    * @param anyKind marks the others too, as one step of emptying a large trash
    */
   record EvictVersions(List<Long> deletions, boolean anyKind) implements Operation {
-    public EvictVersions(List<Long> deletions) {
-      this(deletions, false);
-    }
 
     public EvictVersions {
       deletions = List.copyOf(deletions);
@@ -772,12 +762,7 @@ public sealed interface Operation {
       long ttlNanos,
       Optional<Identity> creator,
       boolean delegates)
-      implements Operation {
-    public OpenCacheSession(
-        long term, ClientId client, String name, long ttlNanos, Optional<Identity> creator) {
-      this(term, client, name, ttlNanos, creator, false);
-    }
-  }
+      implements Operation {}
 
   /** Ends the exclusive openings of these files, if they are still marked as expired. */
   record EndExpiredOpenings(List<FileId> files) implements Operation {
@@ -802,9 +787,6 @@ public sealed interface Operation {
    *     delegation session
    */
   record EndCacheSessions(List<SessionId> sessions, boolean expiresOpenings) implements Operation {
-    public EndCacheSessions(List<SessionId> sessions) {
-      this(sessions, false);
-    }
 
     public EndCacheSessions {
       sessions = List.copyOf(sessions);

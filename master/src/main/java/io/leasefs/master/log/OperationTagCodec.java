@@ -160,7 +160,8 @@ final class OperationTagCodec {
       case DELETE_TRASH_ENTRIES ->
           new Operation.EvictVersions(from.getDeleteTrashEntries().getDeletionsList(), true);
       case EVICT_VERSIONS ->
-          new Operation.EvictVersions(from.getEvictVersions().getDeletionsList());
+          new Operation.EvictVersions(
+              from.getEvictVersions().getDeletionsList(), /* anyKind= */ false);
       case SET_QUOTA -> ChangePathCodec.toModel(from.getSetQuota());
       case EMPTY_TRASH -> FileOperationCodec.toModel(from.getEmptyTrash());
       case PURGE_FILES -> FileOperationCodec.toModel(from.getPurgeFiles());

@@ -30,29 +30,6 @@ public interface PlacementPolicy {
       int streams,
       int distance,
       boolean slow) {
-    /** A candidate without streams, of normal speed and far from the writer. */
-    public Candidate(
-        ServerId server,
-        String rack,
-        DiskId disk,
-        long freeBytes,
-        long totalBytes,
-        int recentCreations,
-        int leases,
-        double load) {
-      this(
-          server,
-          rack,
-          disk,
-          freeBytes,
-          totalBytes,
-          recentCreations,
-          leases,
-          load,
-          0,
-          Locality.ELSEWHERE,
-          false);
-    }
 
     public Candidate withDistance(int other) {
       return new Candidate(

@@ -217,7 +217,9 @@ public final class LearnerTracker {
                     servers.address(learner.server()),
                     entry.seal(),
                     Optional.empty(),
-                    Optional.of(rebuild)));
+                    Optional.of(rebuild),
+                    Copies.Priority.NORMAL,
+                    /* partial= */ false));
   }
 
   /**

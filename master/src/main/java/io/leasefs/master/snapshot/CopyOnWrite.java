@@ -1,5 +1,6 @@
 package io.leasefs.master.snapshot;
 
+import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat.Command;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
@@ -421,7 +422,9 @@ public final class CopyOnWrite {
         servers.address(from.server()),
         source.seal(),
         Optional.of(source.handle()),
-        rebuild);
+        rebuild,
+        Copies.Priority.NORMAL,
+        /* partial= */ false);
   }
 
   private void commit(Copy copy, ChunkHandle handle, List<ServerId> stored) {

@@ -408,7 +408,12 @@ public final class TreeCopies {
 
   private ClientCall call(Job job) {
     return new ClientCall(
-        job.request.id, settings.clientTtlNanos(), term.number(), job.request.caller, true);
+        job.request.id,
+        settings.clientTtlNanos(),
+        term.number(),
+        job.request.caller,
+        /* onlyInTerm= */ true,
+        /* upgradesRules= */ false);
   }
 
   /** Even a copy that will be refused is logged, so every master must know its kind. */

@@ -13,10 +13,6 @@ import java.util.Optional;
  */
 public record CacheSessionEntry(
     SessionId session, ClientId client, String name, long ttlNanos, Optional<FileId> firstId) {
-  /** A session of shared leases. */
-  public CacheSessionEntry(SessionId session, ClientId client, String name, long ttlNanos) {
-    this(session, client, name, ttlNanos, Optional.empty());
-  }
 
   public boolean delegates() {
     return firstId.isPresent();

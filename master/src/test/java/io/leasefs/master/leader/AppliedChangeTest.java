@@ -216,6 +216,8 @@ class AppliedChangeTest {
         new RequestId(new ClientId(9, 9), otherSequence, otherSequence, 0),
         60 * World.SECOND,
         world.log.role().term(),
-        Optional.empty());
+        Optional.empty(),
+        false,
+        false);
   }
 }

@@ -67,6 +67,7 @@ import io.leasefs.master.service.Layouts;
 import io.leasefs.master.state.MetadataState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Environment;
@@ -155,7 +156,9 @@ final class World {
             1000,
             COPY_SLICE,
             Copies.Rate.DEFAULT,
-            initialLevel);
+            initialLevel,
+            CacheLimits.DEFAULT,
+            ControlSettings.MAX_SNAPSHOT_LOCK);
     MasterClock clock =
         new MasterClock(
             new Clock() {
@@ -758,7 +761,8 @@ final class World {
               release,
               false,
               List.copyOf(verifyAnswers),
-              observations());
+              observations(),
+              /* acceptsSessionChanges= */ false);
       sendFull = false;
       released.clear();
       acknowledged.clear();

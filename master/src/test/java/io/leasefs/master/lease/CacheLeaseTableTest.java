@@ -10,6 +10,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.state.CacheSessionEntry;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class CacheLeaseTableTest {
@@ -85,7 +86,8 @@ class CacheLeaseTableTest {
     return table
         .holders()
         .open(
-            new CacheSessionEntry(new SessionId(id), new ClientId(0, id), "test", TTL),
+            new CacheSessionEntry(
+                new SessionId(id), new ClientId(0, id), "test", TTL, Optional.empty()),
             maxLeases,
             0);
   }

@@ -185,7 +185,7 @@ public final class RandomOperations {
           switch (random.nextInt(8)) {
             case 0 ->
                 switch ((int) (wall % 3)) {
-                  case 0 -> new Operation.FoundCluster("cluster", wall);
+                  case 0 -> new Operation.FoundCluster("cluster", wall, FeatureLevel.INITIAL);
                   case 1 -> new Operation.FoundCluster("cluster", wall, finalizedLevel());
                   default -> new Operation.RaiseFeatureLevel(finalizedLevel());
                 };
@@ -199,7 +199,8 @@ public final class RandomOperations {
                     new ClientId(wall, 1),
                     "reader",
                     wall,
-                    Optional.of(new Identity("etl", Role.USER, List.of("data"))));
+                    Optional.of(new Identity("etl", Role.USER, List.of("data"))),
+                    false);
             case 4 ->
                 switch ((int) (wall % 3)) {
                   case 0 -> new Operation.Barrier();

@@ -61,7 +61,18 @@ class SpreadPlacementTest {
   @Test
   void recentCreationsPushNewOnesElsewhere() {
     Candidate busy =
-        new Candidate(new ServerId("a"), "r1", disk("a"), 80 * GIB, 100 * GIB, 9, 0, 0);
+        new Candidate(
+            new ServerId("a"),
+            "r1",
+            disk("a"),
+            80 * GIB,
+            100 * GIB,
+            9,
+            0,
+            0,
+            0,
+            Locality.ELSEWHERE,
+            false);
 
     assertThat(choose(1, busy, at("b", "r1", 75)).get(0).server().name()).isEqualTo("b");
   }
@@ -69,9 +80,31 @@ class SpreadPlacementTest {
   @Test
   void serverThatOtherFilesFillIsNotTakenForAnEmptyOne() {
     Candidate withReplicas =
-        new Candidate(new ServerId("a"), "r1", disk("a"), 70 * GIB, 100 * GIB, 100, 0, 0.3);
+        new Candidate(
+            new ServerId("a"),
+            "r1",
+            disk("a"),
+            70 * GIB,
+            100 * GIB,
+            100,
+            0,
+            0.3,
+            0,
+            Locality.ELSEWHERE,
+            false);
     Candidate withOtherFiles =
-        new Candidate(new ServerId("b"), "r1", disk("b"), 20 * GIB, 100 * GIB, 100, 0, 0);
+        new Candidate(
+            new ServerId("b"),
+            "r1",
+            disk("b"),
+            20 * GIB,
+            100 * GIB,
+            100,
+            0,
+            0,
+            0,
+            Locality.ELSEWHERE,
+            false);
 
     assertThat(choose(1, withReplicas, withOtherFiles)).containsExactly(withReplicas);
   }
@@ -86,7 +119,18 @@ class SpreadPlacementTest {
   @Test
   void serverWithFewestLeasesIsPrimary() {
     Candidate loaded =
-        new Candidate(new ServerId("a"), "r1", disk("a"), 90 * GIB, 100 * GIB, 0, 7, 0);
+        new Candidate(
+            new ServerId("a"),
+            "r1",
+            disk("a"),
+            90 * GIB,
+            100 * GIB,
+            0,
+            7,
+            0,
+            0,
+            Locality.ELSEWHERE,
+            false);
 
     assertThat(choose(2, loaded, at("b", "r2", 50)).get(0).server().name()).isEqualTo("b");
   }
@@ -111,7 +155,17 @@ class SpreadPlacementTest {
 
   private static Candidate at(String server, String rack, long freeGib) {
     return new Candidate(
-        new ServerId(server), rack, disk(server), freeGib * GIB, 100 * GIB, 0, 0, 0);
+        new ServerId(server),
+        rack,
+        disk(server),
+        freeGib * GIB,
+        100 * GIB,
+        0,
+        0,
+        0,
+        0,
+        Locality.ELSEWHERE,
+        false);
   }
 
   private static DiskId disk(String server) {
@@ -127,7 +181,17 @@ class SpreadPlacementTest {
       for (int i = 0; i < stored.length; i++) {
         candidates.add(
             new Candidate(
-                new ServerId("s" + i), "r1", disk("a"), GIB, GIB, recent[i], 0, stored[i] / 1e6));
+                new ServerId("s" + i),
+                "r1",
+                disk("a"),
+                GIB,
+                GIB,
+                recent[i],
+                0,
+                stored[i] / 1e6,
+                0,
+                Locality.ELSEWHERE,
+                false));
       }
       int chosen =
           candidates.indexOf(

@@ -41,7 +41,8 @@ class IdentityTableTest {
 
   private OperationResult request(long client, Optional<Identity> caller) {
     var call =
-        new Operation.ClientCall(new RequestId(new ClientId(0, client), 1, 1, 0), TTL, 1, caller);
+        new Operation.ClientCall(
+            new RequestId(new ClientId(0, client), 1, 1, 0), TTL, 1, caller, false, false);
     return apply(
         new Operation.ChangePath(call, FilePath.ROOT, new PathChange.Mkdir(true, 0755), 0));
   }
@@ -52,7 +53,7 @@ class IdentityTableTest {
           case WRITE -> request(state.lastApplied(), ETL);
           case LOCK -> apply(new Operation.OpenLockSession("job", TTL, false, ETL));
           case CACHE ->
-              apply(new Operation.OpenCacheSession(1, new ClientId(1, 1), "job", TTL, ETL));
+              apply(new Operation.OpenCacheSession(1, new ClientId(1, 1), "job", TTL, ETL, false));
         };
     assertThat(result.isApplied()).isTrue();
     return new SessionId(state.lastApplied());
@@ -83,7 +84,7 @@ class IdentityTableTest {
         switch (kind) {
           case WRITE -> new Operation.EndSessions(1, List.of(first), 0);
           case LOCK -> new Operation.UpdateLocks(1, List.of(new LockUpdate.EndSession(first)), 0);
-          case CACHE -> new Operation.EndCacheSessions(List.of(first));
+          case CACHE -> new Operation.EndCacheSessions(List.of(first), false);
         });
     assertThat(state.identities().owner(first)).isEmpty();
     state.identities().checkRoom(kind, ETL);

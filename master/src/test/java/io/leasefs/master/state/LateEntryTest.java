@@ -23,7 +23,12 @@ class LateEntryTest {
     FilePath path = new FilePath("/late");
     var call =
         new Operation.ClientCall(
-            new RequestId(new ClientId(1, 1), 1, 1, 0), 1_000, 4, Optional.empty(), onlyInTerm);
+            new RequestId(new ClientId(1, 1), 1, 1, 0),
+            1_000,
+            4,
+            Optional.empty(),
+            onlyInTerm,
+            false);
 
     assertThat(
             state

@@ -134,7 +134,7 @@ class RetainedBytesTest {
   }
 
   private String evict(List<Long> deletions) {
-    return client.run(_ -> new Operation.EvictVersions(deletions));
+    return client.run(_ -> new Operation.EvictVersions(deletions, false));
   }
 
   private String limit(long bytes, long retained) {

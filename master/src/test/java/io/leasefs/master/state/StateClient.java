@@ -240,7 +240,9 @@ final class StateClient {
             new ClientId(0, identity.orElseThrow().name().hashCode()), sequence, sequence, 0);
     OperationResult result =
         state.apply(
-            state.nextOrdinal(1), TERM, operation.apply(new ClientCall(id, 1_000, TERM, identity)));
+            state.nextOrdinal(1),
+            TERM,
+            operation.apply(new ClientCall(id, 1_000, TERM, identity, false, false)));
     state.invariant();
     return result;
   }

@@ -85,7 +85,7 @@ final class ChunkFixture implements AutoCloseable {
       }
       endpoint = new ChunkServerEndpoint(chunks, tokens);
       data = new DataServer(servers, endpoint, loops, maxConnections);
-      port = new DirectPort(ANY, 64, (range, reply) -> false);
+      port = new DirectPort(ANY, 64, (range, reply) -> false, null);
       address = servers.listen(listenAt, service.apply(port, this));
     }
 

@@ -67,7 +67,7 @@ class DirectReadTest {
 
   DirectReadTest() throws Exception {
     new Random(1).nextBytes(content);
-    server = new DirectPort(ANY, 128, (range, reply) -> provider.serve(range, reply));
+    server = new DirectPort(ANY, 128, (range, reply) -> provider.serve(range, reply), null);
     address =
         servers.listen(
             ANY, server.offeredBy(new ChunkServerEndpoint(new FakeChunks(), Optional.empty())));
@@ -221,7 +221,7 @@ class DirectReadTest {
           disk.join();
           return false;
         };
-    try (DirectPort small = new DirectPort(ANY, 2, blocking)) {
+    try (DirectPort small = new DirectPort(ANY, 2, blocking, null)) {
       small.clock = now::get;
       DirectReadOffer offer =
           ChunkFixture.offer(

@@ -1,5 +1,6 @@
 package io.leasefs.simulator.liveness;
 
+import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.SnapshotSchedule;
@@ -83,6 +84,12 @@ record LivenessPlan(
         /* writesOn= */ true,
         /* clocksInBound= */ true,
         /* powerCuts= */ 0,
-        /* scrubs= */ false);
+        /* scrubs= */ false,
+        /* files= */ 0,
+        /* readsOneIn= */ 15,
+        /* lingers= */ false,
+        /* clocksOpposed= */ false,
+        /* heartbeatNanos= */ Driver.SECOND,
+        LeaseTerms.ofTtl(10 * Driver.SECOND).driftPpm());
   }
 }

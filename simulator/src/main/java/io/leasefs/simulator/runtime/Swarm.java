@@ -154,53 +154,6 @@ public record Swarm(
       EnumSet.of(
           Fault.FSYNC_ERROR, Fault.LOST_WRITE, Fault.WIPE, Fault.ROLL_BACK, Fault.JOURNAL_ROT);
 
-  /** Creates parameters that are not wide. */
-  public Swarm(
-      int chunkServers,
-      int clients,
-      int replication,
-      Durability durability,
-      long ttlNanos,
-      long clientTtlNanos,
-      long loadNanos,
-      Set<Fault> faults,
-      long everyNanos,
-      double loss,
-      double doubling,
-      long wireNanos,
-      long slowLogNanos,
-      int maxRecordBytes,
-      boolean writesOn,
-      boolean clocksInBound,
-      int powerCuts,
-      boolean scrubs) {
-    this(
-        chunkServers,
-        clients,
-        replication,
-        durability,
-        ttlNanos,
-        clientTtlNanos,
-        loadNanos,
-        faults,
-        everyNanos,
-        loss,
-        doubling,
-        wireNanos,
-        slowLogNanos,
-        maxRecordBytes,
-        writesOn,
-        clocksInBound,
-        powerCuts,
-        scrubs,
-        0,
-        15,
-        false,
-        false,
-        ttlNanos / 10,
-        LeaseTerms.ofTtl(ttlNanos).driftPpm());
-  }
-
   /** Returns the lease terms that servers are configured with. */
   public LeaseTerms terms() {
     LeaseTerms usual = LeaseTerms.ofTtl(ttlNanos);

@@ -17,6 +17,7 @@ import io.leasefs.client.read.ChunkReads;
 import io.leasefs.client.read.ReadWindow;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.write.append.OpenFiles;
+import io.leasefs.client.write.frame.SendRate;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.client.write.small.SmallFileClient;
@@ -96,7 +97,7 @@ public final class ClientStack {
             WriteLimits.DEFAULT.silentNanos(),
             swarm.writesOn(),
             TIMEOUT_NANOS);
-    openFiles = new OpenFiles(edges, router, session, limits);
+    openFiles = new OpenFiles(edges, router, session, limits, new SendRate());
     source =
         new AsyncReader.Source(
             edges,

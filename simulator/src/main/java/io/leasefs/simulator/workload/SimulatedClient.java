@@ -129,21 +129,6 @@ public final class SimulatedClient {
   private int reading;
 
   /**
-   * Creates a client that opens a file for each read.
-   *
-   * @param writer the unique number of this process among all writers
-   */
-  public SimulatedClient(
-      EventLoop loop,
-      SimulatedWorld world,
-      SimulatedProcess process,
-      Swarm swarm,
-      RecordLedger records,
-      int writer) {
-    this(loop, world, process, swarm, records, writer, false, null);
-  }
-
-  /**
    * @param writer the unique number of this process among all writers
    * @param keepsReaders whether half of the reads reuse an open reader
    * @param shared files that clients delete while others write to them, or null for no deletions

@@ -44,14 +44,6 @@ final class ChunkServerStub implements ChunkApi {
   private final BooleanSupplier refusesRead;
   private final Consumer<ReadRequest> readSent;
 
-  ChunkServerStub(
-      SimulatedNetwork network,
-      SimulatedProcess from,
-      ServerAddress address,
-      MessageObserver watch) {
-    this(network, from, address, watch, () -> false, request -> {});
-  }
-
   /**
    * @param refusesRead whether to fail the next read, so that the client tries another server
    * @param readSent receives each read request that is sent

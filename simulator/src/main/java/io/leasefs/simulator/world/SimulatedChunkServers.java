@@ -194,7 +194,8 @@ public final class SimulatedChunkServers {
                   task.run();
                 });
     ServerAddress address = new ServerAddress(node.id.name(), 9810);
-    PeerConnector peers = (_, at) -> new ChunkServerStub(network, process, at, checks);
+    PeerConnector peers =
+        (_, at) -> new ChunkServerStub(network, process, at, checks, () -> false, _ -> {});
     ClusterConnector cluster = at -> new MasterStub(network, process, at, checks);
     loop.note("START " + node.id + " " + boot);
     try {

@@ -294,7 +294,8 @@ public final class SimulatedMasters {
             Copies.Rate.DEFAULT,
             initialLevel,
             // So few that the small workloads revoke and recall over several tasks.
-            CacheLimits.DEFAULT.withSliceItems(2));
+            CacheLimits.DEFAULT.withSliceItems(2),
+            ControlSettings.MAX_SNAPSHOT_LOCK);
     Master master =
         new Master(
             settings,

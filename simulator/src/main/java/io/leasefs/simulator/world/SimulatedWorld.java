@@ -46,11 +46,6 @@ public final class SimulatedWorld {
 
   private boolean injectingFaults;
 
-  /** A world with one master. */
-  public SimulatedWorld(EventLoop loop, Swarm swarm) {
-    this(loop, swarm, 1);
-  }
-
   public SimulatedWorld(EventLoop loop, Swarm swarm, int masterCount) {
     this(loop, swarm, masterCount, "");
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.simulator.runtime.EventLoop;
@@ -97,7 +98,13 @@ class ScalingTest {
               /* writesOn= */ true,
               /* clocksInBound= */ true,
               /* powerCuts= */ 0,
-              /* scrubs= */ false);
+              /* scrubs= */ false,
+              /* files= */ 0,
+              /* readsOneIn= */ 15,
+              /* lingers= */ false,
+              /* clocksOpposed= */ false,
+              /* heartbeatNanos= */ SECOND,
+              LeaseTerms.ofTtl(10 * SECOND).driftPpm());
       world = new SimulatedWorld(loop, swarm, 1);
       world.hosts().forEach(host -> host.setRates(new Rates(LINK, MILLI, 200_000_000, 0)));
       world.startAll();

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.small.SmallFileClient;
+import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.simulator.rules.ReplicaProbe;
@@ -72,8 +73,14 @@ class SmallOperationCostTest {
             true,
             true,
             3,
-            false);
-    world = new SimulatedWorld(loop, swarm);
+            false,
+            /* files= */ 0,
+            /* readsOneIn= */ 15,
+            /* lingers= */ false,
+            /* clocksOpposed= */ false,
+            /* heartbeatNanos= */ SECOND,
+            LeaseTerms.ofTtl(10 * SECOND).driftPpm());
+    world = new SimulatedWorld(loop, swarm, 1);
     world.startAll();
     runUntil(() -> world.liveServers() == 3);
     world

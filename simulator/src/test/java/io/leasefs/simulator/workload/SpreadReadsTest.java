@@ -2,6 +2,7 @@ package io.leasefs.simulator.workload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerAddress;
@@ -50,7 +51,13 @@ class SpreadReadsTest {
           /* writesOn= */ true,
           /* clocksInBound= */ true,
           /* powerCuts= */ 0,
-          /* scrubs= */ false);
+          /* scrubs= */ false,
+          /* files= */ 0,
+          /* readsOneIn= */ 15,
+          /* lingers= */ false,
+          /* clocksOpposed= */ false,
+          /* heartbeatNanos= */ SECOND,
+          LeaseTerms.ofTtl(10 * SECOND).driftPpm());
   private final SimulatedWorld world = new SimulatedWorld(loop, swarm, 1);
 
   /** The rate in links, and the bytes from each server per byte read. */

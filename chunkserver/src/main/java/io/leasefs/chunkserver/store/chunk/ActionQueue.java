@@ -54,7 +54,7 @@ public final class ActionQueue {
   /** An action and its payload's reference counter. */
   private record Queued(DiskAction action, PayloadReferences payloads) {}
 
-  private static final PayloadReferences UNPOOLED = new PayloadReferences(_ -> {});
+  private static final PayloadReferences UNPOOLED = new PayloadReferences(_ -> {}, () -> {});
 
   private final ChunkFile file;
   private final Executor executor;

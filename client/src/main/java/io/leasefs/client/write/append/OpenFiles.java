@@ -42,11 +42,6 @@ public final class OpenFiles {
   private long firstSequence = 1;
 
   public OpenFiles(
-      ClientEdges edges, MasterRouter router, ClientSession session, WriteLimits limits) {
-    this(edges, router, session, limits, new SendRate());
-  }
-
-  public OpenFiles(
       ClientEdges edges,
       MasterRouter router,
       ClientSession session,

@@ -10,6 +10,7 @@ import io.leasefs.client.fake.VirtualTime;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.client.write.frame.SendRate;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.ClientId;
@@ -52,7 +53,8 @@ class ExactlyOnceTest {
               edges,
               router,
               new ClientSession(edges, router),
-              new WriteLimits(1 << 20, SECOND, true, 600 * SECOND));
+              new WriteLimits(1 << 20, SECOND, true, 600 * SECOND),
+              new SendRate());
       CompletableFuture<AsyncAppender> open = files.openForWrite(Layouts.PATH, 0);
       assertThat(time.runUntil(open::isDone, 600 * SECOND)).isTrue();
       appender = open.join();

@@ -15,6 +15,7 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.append.OpenFiles;
+import io.leasefs.client.write.frame.SendRate;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.SmallFiles;
@@ -100,7 +101,7 @@ class SmallFileClientTest {
             edges,
             router,
             session,
-            new OpenFiles(edges, router, session, WriteLimits.DEFAULT),
+            new OpenFiles(edges, router, session, WriteLimits.DEFAULT, new SendRate()),
             WriteLimits.DEFAULT);
   }
 

@@ -3,6 +3,7 @@ package io.leasefs.master.log.ratis;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.replicated.ReplicatedState;
 import java.io.ByteArrayOutputStream;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class CheckpointVerifierTest {
   private static byte[] checkpoint() throws IOException {
     ReplicatedState state = new ReplicatedState();
-    var _ = state.apply(1, 1, new Operation.FoundCluster("c1", 7));
+    var _ = state.apply(1, 1, new Operation.FoundCluster("c1", 7, FeatureLevel.INITIAL));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     state.writeCheckpoint(out);
     return out.toByteArray();

@@ -34,13 +34,12 @@ public final class AccessInterceptor extends ServerTransportFilter implements Se
    * @param via the master that holds the certificate, if it calls on behalf of {@code identity}
    */
   public record Peer(Identity identity, long expiresMillis, Optional<Identity> via) {
-    public Peer(Identity identity, long expiresMillis) {
-      this(identity, expiresMillis, Optional.empty());
-    }
 
     public static Peer of(X509Certificate certificate) {
       return new Peer(
-          Identity.of(certificate), certificate.getNotAfter().toInstant().toEpochMilli());
+          Identity.of(certificate),
+          certificate.getNotAfter().toInstant().toEpochMilli(),
+          Optional.empty());
     }
 
     /** Only a master may do this, and only for a user or an administrator. */

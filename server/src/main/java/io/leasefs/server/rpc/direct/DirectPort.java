@@ -82,12 +82,6 @@ public final class DirectPort implements AutoCloseable {
   /** Measures idleness for eviction. Tests replace it. */
   public volatile LongSupplier clock = System::nanoTime;
 
-  /** Starts listening; port 0 means any free port. */
-  public DirectPort(ServerAddress at, int maxConnections, DirectReads.Provider provider)
-      throws IOException {
-    this(at, maxConnections, provider, null);
-  }
-
   /** Starts listening, in plaintext if {@code security} is null. */
   public DirectPort(
       ServerAddress at,

@@ -19,6 +19,7 @@ import io.leasefs.server.security.AccessControl;
 import io.leasefs.server.security.AuditEvent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class AuthorizedCallTest {
@@ -54,7 +55,8 @@ class AuthorizedCallTest {
             return MasterServiceGrpc.getMkdirMethod();
           }
         };
-    var peer = new AccessInterceptor.Peer(new Identity("etl", Role.USER), expiresMillis);
+    var peer =
+        new AccessInterceptor.Peer(new Identity("etl", Role.USER), expiresMillis, Optional.empty());
     return new AuthorizedCall<>(transport, peer, access)
         .start(
             (call, headers) ->

@@ -132,7 +132,9 @@ final class InMemoryGroup {
         MAX_PENDING,
         ControlSettings.COPY_SLICE,
         Copies.Rate.DEFAULT,
-        FeatureLevel.NEWEST);
+        FeatureLevel.NEWEST,
+        CacheLimits.DEFAULT,
+        ControlSettings.MAX_SNAPSHOT_LOCK);
   }
 
   /** One master process, with its view of the log. */
