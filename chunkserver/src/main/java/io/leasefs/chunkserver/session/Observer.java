@@ -1,18 +1,12 @@
 package io.leasefs.chunkserver.session;
 
 import io.leasefs.chunkserver.pipeline.PeerConnector;
-import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.ClusterApi;
-import io.leasefs.common.api.Erasure;
+import io.leasefs.common.api.ForwardingClusterApi;
 import io.leasefs.common.api.Heartbeat;
-import io.leasefs.common.api.Registration;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -34,48 +28,26 @@ public final class Observer implements ClusterConnector {
 
   @Override
   public ClusterApi connect(ServerAddress master) {
-    return new Connection(masters.connect(master), probes);
-  }
+    return new ForwardingClusterApi(masters.connect(master)) {
 
-  private record Connection(ClusterApi master, PeerProbes probes) implements ClusterApi {
-    @Override
-    public CompletableFuture<Registration.Response> register(Registration.Request request) {
-      return master.register(request);
-    }
+      @Override
+      public HeartbeatStream heartbeat(
+          Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
+        HeartbeatStream stream =
+            super.heartbeat(
+                responses.andThen(response -> probes.setTargets(response.probeTargets())), broken);
+        return new HeartbeatStream() {
+          @Override
+          public void send(Heartbeat.Request request) {
+            stream.send(request.withObservations(probes.observe()));
+          }
 
-    @Override
-    public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
-      return master.permit(acknowledgement);
-    }
-
-    @Override
-    public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
-      return master.findReservation(chunk);
-    }
-
-    @Override
-    public CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
-        ChunkHandle chunk, ServerId server) {
-      return master.reconstruction(chunk, server);
-    }
-
-    @Override
-    public HeartbeatStream heartbeat(
-        Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
-      HeartbeatStream stream =
-          master.heartbeat(
-              responses.andThen(response -> probes.setTargets(response.probeTargets())), broken);
-      return new HeartbeatStream() {
-        @Override
-        public void send(Heartbeat.Request request) {
-          stream.send(request.withObservations(probes.observe()));
-        }
-
-        @Override
-        public void close() {
-          stream.close();
-        }
-      };
-    }
+          @Override
+          public void close() {
+            stream.close();
+          }
+        };
+      }
+    };
   }
 }

@@ -1,18 +1,13 @@
 package io.leasefs.chunkserver.session;
 
-import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.ClusterApi;
-import io.leasefs.common.api.Erasure;
+import io.leasefs.common.api.ForwardingClusterApi;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.IdentityApi.RevocationList;
 import io.leasefs.common.api.Registration;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
-import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.ServerId;
 import io.leasefs.server.security.AccessControl;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -39,34 +34,18 @@ public final class RevocationUpdater {
 
   /** Wraps the connection to one master so that it also fetches the list. */
   public ClusterApi attach(ClusterApi master, IdentityApi identities) {
-    return new ClusterApi() {
+    return new ForwardingClusterApi(master) {
       @Override
       public CompletableFuture<Registration.Response> register(Registration.Request request) {
         return hasList()
-            ? master.register(request)
-            : fetch(identities).thenCompose(_ -> master.register(request));
-      }
-
-      @Override
-      public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
-        return master.permit(acknowledgement);
-      }
-
-      @Override
-      public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
-        return master.findReservation(chunk);
-      }
-
-      @Override
-      public CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
-          ChunkHandle chunk, ServerId server) {
-        return master.reconstruction(chunk, server);
+            ? super.register(request)
+            : fetch(identities).thenCompose(_ -> super.register(request));
       }
 
       @Override
       public HeartbeatStream heartbeat(
           Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
-        return master.heartbeat(
+        return super.heartbeat(
             response -> {
               responses.accept(response);
               if (response.ttlNanos() > 0 && isDue()) {
