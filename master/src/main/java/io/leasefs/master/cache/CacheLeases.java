@@ -33,6 +33,7 @@ import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.PauseDetector;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.Slice;
+import io.leasefs.master.term.SlicedJob;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
@@ -124,7 +125,7 @@ public final class CacheLeases {
               renewals.revoked(holder);
             },
             cacheEvents);
-    this.purging = new SlicedJob(tasks, () -> table.purge(slice()::take));
+    this.purging = SlicedJob.untilDone(tasks, () -> table.purge(slice()::take));
     this.gate =
         new CacheGate(
             context, leaderCheck, table, () -> table.holders().count() + opening > 0, waiters);

@@ -5,6 +5,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.lease.CacheHolder;
 import io.leasefs.master.term.Slice;
+import io.leasefs.master.term.SlicedJob;
 import io.leasefs.master.term.TermTasks;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -31,7 +32,7 @@ final class PendingRenewals {
     this.clock = clock;
     this.tasks = tasks;
     this.slices = slices;
-    this.notifying = new SlicedJob(tasks, this::notifySome);
+    this.notifying = SlicedJob.untilDone(tasks, this::notifySome);
   }
 
   /** Answers when there are revocations, or after this time. */

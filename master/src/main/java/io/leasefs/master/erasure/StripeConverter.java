@@ -23,9 +23,9 @@ import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.Slice;
+import io.leasefs.master.term.SlicedJob;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
-import io.leasefs.master.term.TermTasks;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -79,7 +79,7 @@ public final class StripeConverter {
   private final ControlSettings settings;
   private final Clock clock;
   private final StateReads metadata;
-  private final TermTasks tasks;
+  private final SlicedJob steps;
   private final ReplicaMap replicas;
   private final ReplicaPlacer placer;
   private final ReplicaHealth health;
@@ -88,7 +88,6 @@ public final class StripeConverter {
   private final StripeDissolver dissolver;
   private final RestoredChunks restored;
 
-  private boolean scheduled;
   private boolean encodesCollected;
   private ChunkHandle cursor = FIRST;
   private long slices;
@@ -121,7 +120,7 @@ public final class StripeConverter {
     this.settings = context.settings();
     this.clock = context.clock();
     this.metadata = context.metadata();
-    this.tasks = context.tasks();
+    this.steps = new SlicedJob(context.tasks(), this::step);
     this.replicas = replicas;
     this.placer = placer;
     this.health = health;
@@ -159,9 +158,8 @@ public final class StripeConverter {
 
   /** Called once a second. */
   public void tick() {
-    if (!scheduled && isActive()) {
-      scheduled = true;
-      tasks.after(STEP_NANOS, this::step);
+    if (isActive()) {
+      steps.runAfter(STEP_NANOS);
     }
   }
 
@@ -169,9 +167,10 @@ public final class StripeConverter {
     return encoder.running() > 0 || metadata.read(view -> view.stripes().areUsed());
   }
 
-  private void step() {
-    scheduled = false;
-    tick();
+  private void step(SlicedJob job) {
+    if (isActive()) {
+      job.continueAfter(STEP_NANOS);
+    }
     encoder.advance();
     if (mustWait.getAsBoolean()) {
       return;

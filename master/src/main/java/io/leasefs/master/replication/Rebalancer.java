@@ -23,9 +23,9 @@ import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.Slice;
+import io.leasefs.master.term.SlicedJob;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
-import io.leasefs.master.term.TermTasks;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -55,7 +55,7 @@ public final class Rebalancer {
 
   private final Clock clock;
   private final StateReads metadata;
-  private final TermTasks tasks;
+  private final SlicedJob steps;
   private final ServerView servers;
   private final ReplicaMap replicas;
   private final ReplicaPlacer placer;
@@ -74,7 +74,6 @@ public final class Rebalancer {
   private boolean planIsOld;
   private boolean balanced;
   private boolean passMoved;
-  private boolean scheduled;
   private long nextMoveNanos;
   private long movedReplicas;
   private long movedBytes;
@@ -89,7 +88,7 @@ public final class Rebalancer {
       BooleanSupplier mustWait) {
     this.clock = context.clock();
     this.metadata = context.metadata();
-    this.tasks = context.tasks();
+    this.steps = new SlicedJob(context.tasks(), this::step);
     this.servers = servers;
     this.replicas = replicas;
     this.placer = placer;
@@ -162,13 +161,10 @@ public final class Rebalancer {
       movedBytes = 0;
       initialBytes.clear();
     }
-    if (!scheduled) {
-      scheduled = true;
-      tasks.background(this::step);
-    }
+    steps.runLater();
   }
 
-  private void step() {
+  private void step(SlicedJob job) {
     boolean more = false;
     try {
       if (--stepsUntilMeasuring <= 0) {
@@ -182,9 +178,8 @@ public final class Rebalancer {
       }
       more = state.isActive() && advance();
     } finally {
-      scheduled = state.isActive() || !moves.isEmpty();
-      if (scheduled) {
-        tasks.after(more ? 0 : POLL_NANOS, this::step);
+      if (state.isActive() || !moves.isEmpty()) {
+        job.continueAfter(more ? 0 : POLL_NANOS);
       }
     }
   }

@@ -16,6 +16,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ServerView;
+import io.leasefs.master.term.SlicedJob;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
@@ -45,7 +46,7 @@ public final class ToleranceMonitor {
   private final ReplicaMap replicas;
   private final ReplicationMonitor replication;
   private final Holders holders;
-  private boolean scheduled;
+  private final SlicedJob counting;
 
   public ToleranceMonitor(
       TermContext context,
@@ -58,6 +59,7 @@ public final class ToleranceMonitor {
     this.placer = placer;
     this.metadata = context.metadata();
     this.tasks = context.tasks();
+    this.counting = SlicedJob.untilDone(tasks, this::countStripes);
     this.servers = servers;
     this.replicas = replicas;
     this.replication = replication;
@@ -71,8 +73,7 @@ public final class ToleranceMonitor {
    * to be the worst loss.
    */
   public Optional<Tolerance> current() {
-    countStripes();
-    if (!changedStripes.isEmpty() || replicas.isSweeping()) {
+    if (!countStripes() || replicas.isSweeping()) {
       return Optional.empty();
     }
     // This includes servers whose session has just expired. They are subtracted as unresponsive.
@@ -105,7 +106,7 @@ public final class ToleranceMonitor {
     Optional<Stripe> stripe = metadata.stripe(chunk);
     if (stripe.isPresent()) {
       changedStripes.add(stripe.get().id());
-      schedule();
+      counting.runLater();
     }
     if (entry == null || stripe.isPresent()) {
       table.remove(chunk);
@@ -121,24 +122,14 @@ public final class ToleranceMonitor {
     }
   }
 
-  private void schedule() {
-    if (!scheduled && !changedStripes.isEmpty()) {
-      scheduled = true;
-      tasks.background(
-          () -> {
-            scheduled = false;
-            countStripes();
-            schedule();
-          });
-    }
-  }
-
-  private void countStripes() {
+  /** Counts one slice of the changed stripes, and returns whether none is left. */
+  private boolean countStripes() {
     for (int i = 0; i < STRIPES_PER_SLICE && !changedStripes.isEmpty(); i++) {
       metadata
           .stripe(changedStripes.removeFirst())
           .ifPresent(stripe -> table.put(stripe.id(), ofStripe(stripe)));
     }
+    return changedStripes.isEmpty();
   }
 
   private Tolerance ofStripe(Stripe stripe) {
