@@ -10,13 +10,11 @@ import io.leasefs.chunkserver.session.SessionEvent;
 import io.leasefs.chunkserver.session.SessionListener;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Heartbeat;
-import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.LeaseGrant;
-import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -187,15 +185,9 @@ final class MasterCommands implements SessionListener {
               if (loop != null) {
                 loop.step(new ReplicaEvent.Commanded(seal));
               } else {
-                report(new HeartbeatUpdate.Sealed(unknown(seal)));
+                report(new HeartbeatUpdate.Sealed(Heartbeat.SealAnswer.unknownChunk(seal)));
               }
             });
-  }
-
-  private static Heartbeat.SealAnswer unknown(Heartbeat.SealCommand seal) {
-    ReplicaId asked = seal.member().replica();
-    return new Heartbeat.SealAnswer(
-        seal.chunk(), asked, seal.version(), 0, 0, 0, 0, 0, false, false, Certainty.UNKNOWN_CHUNK);
   }
 
   private void recover(Heartbeat.RecoverCommand recover) {

@@ -62,7 +62,6 @@ public final class Heartbeat {
       Observations observations,
       boolean acceptsSessionChanges) {
 
-
     public Request withCopies(Copies.Report report) {
       return with(report, observations);
     }
@@ -168,7 +167,34 @@ public final class Heartbeat {
       long lengthBytes,
       boolean endsInSeal,
       boolean overwritesAboveCommitted,
-      Certainty certainty) {}
+      Certainty certainty) {
+    /** The answer of a server that does not have the replica. */
+    public static SealAnswer unknownChunk(SealCommand seal) {
+      return withoutHistory(
+          seal.chunk(), seal.member().replica(), seal.version(), 0, Certainty.UNKNOWN_CHUNK);
+    }
+
+    /** The same promise from a replica whose history must not be used. */
+    public SealAnswer asDamaged() {
+      return withoutHistory(chunk, replica, version, promised, Certainty.DAMAGED);
+    }
+
+    private static SealAnswer withoutHistory(
+        ChunkHandle chunk, ReplicaId replica, long version, long promised, Certainty certainty) {
+      return new SealAnswer(
+          chunk,
+          replica,
+          version,
+          promised,
+          /* accepted= */ 0,
+          /* lastSerial= */ 0,
+          /* committedSerial= */ 0,
+          /* lengthBytes= */ 0,
+          /* endsInSeal= */ false,
+          /* overwritesAboveCommitted= */ false,
+          certainty);
+    }
+  }
 
   /** The version start is durable at this replica. */
   public record VersionStarted(
@@ -292,8 +318,6 @@ public final class Heartbeat {
       Optional<SessionChanges> sessionChanges,
       Optional<Long> permitNanos) {
 
-
-
     public Response withTokenKeys(List<ChunkTokens.SigningKey> keys) {
       return new Response(
           clusterId,
@@ -388,8 +412,6 @@ public final class Heartbeat {
       boolean partial)
       implements Command {
 
-
-
     public CopyCommand withPriority(Copies.Priority other) {
       return new CopyCommand(
           spec, learner, version, source, sourceAddress, seal, original, rebuild, other, partial);
@@ -416,7 +438,6 @@ public final class Heartbeat {
     public RepairCommand {
       sources = List.copyOf(sources);
     }
-
   }
 
   /**

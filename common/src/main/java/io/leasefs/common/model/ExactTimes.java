@@ -3,10 +3,15 @@ package io.leasefs.common.model;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
-/** Access and modification times that a user has set, to the nanosecond. */
+/**
+ * Access and modification times that a user has set, to the nanosecond.
+ *
+ * <p>As a change, the value holds the times to set. As the state of a file, it holds only what the
+ * file's modification time in milliseconds does not say: the access time, and a modification time
+ * that has a fraction of a millisecond.
+ */
 public record ExactTimes(Optional<Instant> accessed, Optional<Instant> modified) {
   /** The most seconds before or after the epoch, so that a time fits in milliseconds. */
   public static final long MAX_SECONDS = Long.MAX_VALUE / 1000 - 1;
@@ -29,34 +34,37 @@ public record ExactTimes(Optional<Instant> accessed, Optional<Instant> modified)
     return Instant.ofEpochSecond(Math.max(-MAX_SECONDS, Math.min(MAX_SECONDS, seconds)), nanos);
   }
 
-  /** Applies a change. A modification time is kept only if milliseconds cannot express it. */
+  /** Returns the state of a file after this change. */
   public ExactTimes with(ExactTimes change) {
-    return new ExactTimes(
-        change.accessed.or(() -> accessed),
-        change
-            .modified
-            .or(() -> modified)
-            .filter(time -> !time.truncatedTo(ChronoUnit.MILLIS).equals(time)));
+    Optional<Instant> newAccessed = change.accessed.or(() -> accessed);
+    Optional<Instant> newModified = change.modified.or(() -> modified);
+    return new ExactTimes(newAccessed, newModified.filter(ExactTimes::hasFractionOfMilli));
   }
 
   public ExactTimes withoutModified() {
     return modified.isEmpty() ? this : new ExactTimes(accessed, Optional.empty());
   }
 
-  /** Drops the modification time if a write has replaced it with this one. */
+  /**
+   * Returns the state of a file that was last modified at {@code modifiedMillis}. An exact time in
+   * another millisecond is dropped, because a write has replaced it.
+   */
   public ExactTimes asOf(long modifiedMillis) {
-    return modified.isPresent() && modified.get().toEpochMilli() == modifiedMillis
-        ? this
-        : withoutModified();
+    boolean current = modified.isPresent() && modified.get().toEpochMilli() == modifiedMillis;
+    return current ? this : withoutModified();
   }
 
   /** Whether setting these times does more than setting a modification time in milliseconds. */
   public boolean exceedsMillis() {
-    return !NONE.with(this).isEmpty();
+    return accessed.isPresent() || modified.filter(ExactTimes::hasFractionOfMilli).isPresent();
   }
 
   public boolean isEmpty() {
     return accessed.isEmpty() && modified.isEmpty();
+  }
+
+  private static boolean hasFractionOfMilli(Instant time) {
+    return time.getNano() % 1_000_000 != 0;
   }
 
   private static void checkRange(long seconds, long nanos) {

@@ -1,6 +1,5 @@
 package io.leasefs.master.restore;
 
-import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.SealAnswer;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
@@ -152,21 +151,7 @@ public final class RestoredChunks {
 
   /** Keeps a replica with a version that was not adopted from becoming the recovery source. */
   public SealAnswer screen(ChunkEntry entry, SealAnswer answer) {
-    if (!isLostVersion(entry, answer.accepted())) {
-      return answer;
-    }
-    return new SealAnswer(
-        answer.chunk(),
-        answer.replica(),
-        answer.version(),
-        answer.promised(),
-        0,
-        0,
-        0,
-        0,
-        false,
-        false,
-        Certainty.DAMAGED);
+    return isLostVersion(entry, answer.accepted()) ? answer.asDamaged() : answer;
   }
 
   /**

@@ -16,9 +16,13 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Checks from the messages sent that no early seal passes the gate above a WRITE or TRUNCATE that
- * no replica has reported as committed (protocol section 4). Otherwise a read at the old primary
- * could return different bytes from the sealed chunk.
+ * Checks that a chunk is sealed early only if none of its overwrites is uncommitted (protocol
+ * section 4). An overwrite is a WRITE or TRUNCATE.
+ *
+ * <p>An early seal does not wait for the old primary's lease to end, so that primary may still
+ * serve reads. If the sealed chunk included an overwrite that the primary has not committed, the
+ * two would return different bytes. There are two rules: a replica must tell the master of such an
+ * overwrite ({@link #answers}), and the master must then wait for the lease ({@link #applied}).
  */
 public final class SealRules {
   private record Version(ChunkHandle chunk, long version) {}
@@ -56,9 +60,8 @@ public final class SealRules {
   void sends(PeerMessage message) {
     if (message instanceof PeerMessage.Forward forward && isOverwrite(forward)) {
       Version version = new Version(forward.chunk(), forward.mutation().version());
-      if (overwrites
-          .computeIfAbsent(version, v -> new TreeSet<>())
-          .add(forward.mutation().serial())) {
+      TreeSet<Long> serials = overwrites.computeIfAbsent(version, _ -> new TreeSet<>());
+      if (serials.add(forward.mutation().serial())) {
         overwriting.accept(forward.chain().getFirst().server());
       }
     } else if (message instanceof PeerMessage.Reconcile offer) {
@@ -70,32 +73,46 @@ public final class SealRules {
   void answers(ServerId server, Heartbeat.SealAnswer answer) {
     committed.merge(answer.chunk(), answer.committedSerial(), Math::max);
     Version version = new Version(answer.chunk(), answer.accepted());
-    if (answer.certainty() == Heartbeat.Certainty.CERTAIN
-        && !answer.overwritesAboveCommitted()
-        && firstOverwriteAbove(version, answer.committedSerial()) <= answer.lastSerial()) {
+    boolean claimsNone =
+        answer.certainty() == Heartbeat.Certainty.CERTAIN && !answer.overwritesAboveCommitted();
+    boolean hasOne = firstOverwriteAbove(version, answer.committedSerial()) <= answer.lastSerial();
+    if (claimsNone && hasOne) {
       loop.violated("I8", server + " has an overwrite pending, and answers " + answer);
     }
   }
 
   /** Called when the masters have applied an operation. */
   void applied(Operation operation, Checks.Read now) {
-    if (!(operation instanceof Operation.SealChunk seal)
-        || now.of(view -> view.chunk(seal.chunk())).flatMap(ChunkEntry::lease).isEmpty()) {
-      return;
+    if (operation instanceof Operation.SealChunk seal && isLeased(seal.chunk(), now)) {
+      checkEarlySeal(seal);
     }
+  }
+
+  private static boolean isLeased(ChunkHandle chunk, Checks.Read now) {
+    return now.of(view -> view.chunk(chunk)).flatMap(ChunkEntry::lease).isPresent();
+  }
+
+  /** The sealed chunk includes each earlier version's mutations up to the start of the next one. */
+  private void checkEarlySeal(Operation.SealChunk seal) {
     List<VersionStart> history =
         histories.getOrDefault(new Version(seal.chunk(), seal.version()), List.of());
-    long known = committed.getOrDefault(seal.chunk(), 0L);
+    long committedSerial = committed.getOrDefault(seal.chunk(), 0L);
     for (int i = 1; i < history.size(); i++) {
-      long serial =
-          firstOverwriteAbove(new Version(seal.chunk(), history.get(i - 1).version()), known);
-      if (serial < history.get(i).firstSerial()) {
+      Version earlier = new Version(seal.chunk(), history.get(i - 1).version());
+      long uncommitted = firstOverwriteAbove(earlier, committedSerial);
+      if (uncommitted < history.get(i).firstSerial()) {
         loop.violated(
-            "I8", seal + " passes the gate with overwrite " + serial + " above committed " + known);
+            "I8",
+            seal
+                + " passes the gate with overwrite "
+                + uncommitted
+                + " above committed "
+                + committedSerial);
       }
     }
   }
 
+  /** Returns {@code Long.MAX_VALUE} if the version has none. */
   private long firstOverwriteAbove(Version version, long serial) {
     TreeSet<Long> serials = overwrites.get(version);
     Long first = serials == null ? null : serials.higher(serial);

@@ -7,15 +7,18 @@ import java.io.IOException;
 import java.util.concurrent.Executor;
 
 /**
- * Measures for how long a disk has had work outstanding and has completed none.
+ * Tells from a disk's outstanding work whether it has stalled or hangs. Thread-safe.
  *
- * <p>The page cache keeps answering while a device hangs, so ordinary reads and writes are no
- * progress. Fsyncs and uncached writes are, and so is a change of {@link Disk#completedRequests},
- * which also shows the progress within one long fsync.
+ * <p><b>Progress.</b> The page cache keeps answering while a device hangs, so ordinary reads and
+ * writes are no progress. Fsyncs and uncached writes are, and so is a change of {@link
+ * Disk#completedRequests}, which also shows the progress within one long fsync.
  *
- * <p>A hang needs more evidence than a stall, because it takes the disk out of service. Only calls
- * count, not tasks that wait for a thread. It is measured in checks, not on the clock, so a pause
- * of the process adds nothing. Thread-safe.
+ * <p><b>A stall</b> is the time for which work has waited without progress ({@link #stalledNanos}).
+ * All work counts, including tasks that wait for a thread.
+ *
+ * <p><b>A hang</b> takes the disk out of service, so it needs more evidence ({@link
+ * #checkForHang}). Only calls to the disk count. It is measured in checks, not on the clock, so a
+ * pause of the process adds nothing.
  */
 public final class DiskProgress {
   /** The device's statistics are read at most this often. */
@@ -25,7 +28,7 @@ public final class DiskProgress {
    * Work of this age is stalled although the device is not, as on a frozen file system. Linux
    * reports a hung task after the same time.
    */
-  private static final long HUNG_NANOS = 120_000_000_000L;
+  private static final long FROZEN_NANOS = 120_000_000_000L;
 
   private static final long UNKNOWN = Long.MIN_VALUE;
 
@@ -33,7 +36,9 @@ public final class DiskProgress {
   private static final int UNRESPONSIVE_CHECKS = 15;
 
   private enum Kind {
+    /** A task of an executor, queued or running. It can stall, but not hang. */
     TASK,
+    /** A call that may take many requests, such as an fsync. It does not hang while any ends. */
     CALL,
     /** A read is a few requests, so a device that completes others does not explain its age. */
     READ
@@ -41,10 +46,14 @@ public final class DiskProgress {
 
   /** Outstanding until it is closed. */
   final class Work implements AutoCloseable {
+    private final Kind kind;
+
+    /** Calls are frequent, so they read no clock. This is UNKNOWN until a stall is measured. */
     private long since;
 
-    private final Kind kind;
-    private boolean checked;
+    /** Whether it was outstanding at a check, which makes it a slow call. */
+    private boolean seenByCheck;
+
     private long hungChecks;
 
     // Outstanding work forms a ring. A hash set would cost every write a new identity hash code.
@@ -56,6 +65,14 @@ public final class DiskProgress {
       this.since = since;
     }
 
+    /** Returns for how many checks in a row this call has now been without progress. */
+    private long countCheck(boolean deviceMoved) {
+      boolean progress = answeredSinceCheck || (kind == Kind.CALL && deviceMoved);
+      hungChecks = seenByCheck && !progress ? hungChecks + 1 : 0;
+      seenByCheck = true;
+      return hungChecks;
+    }
+
     @Override
     public void close() {
       synchronized (DiskProgress.this) {
@@ -63,8 +80,8 @@ public final class DiskProgress {
         next.previous = previous;
         previous = this;
         next = this;
-        if (checked) {
-          answered = true;
+        if (seenByCheck) {
+          answeredSinceCheck = true;
           hungForChecks = 0;
         }
       }
@@ -74,18 +91,19 @@ public final class DiskProgress {
   private final Disk disk;
   private final Clock clock;
 
-  // Guarded by this.
+  // All that follows is guarded by this.
   private final Work ring = new Work(Kind.TASK, UNKNOWN); // Its next is the oldest work.
-  private long progressAt = UNKNOWN;
-  private long sampledAt = UNKNOWN;
-  private long completedRequests;
-  private long requestsAtCheck;
   private long errors;
 
-  /** Whether an fsync or a slow call has ended since the last check. */
-  private boolean answered;
+  // For stalls.
+  private long progressAt = UNKNOWN;
+  private long sampledAt = UNKNOWN;
+  private long requestsAtSample;
 
-  private volatile long hungForChecks;
+  // For hangs.
+  private long requestsAtCheck;
+  private boolean answeredSinceCheck; // An fsync or a slow call has ended.
+  private volatile long hungForChecks; // Also read without the lock.
 
   public DiskProgress(Disk disk, Clock clock) {
     this.disk = disk;
@@ -135,8 +153,9 @@ public final class DiskProgress {
       if (oldest.since == UNKNOWN) {
         oldest.since = now;
       }
-      if (now - oldest.since >= HUNG_NANOS || isUnresponsive()) {
-        return now - oldest.since;
+      long age = now - oldest.since;
+      if (age >= FROZEN_NANOS || isUnresponsive()) {
+        return age;
       }
       sampleDevice(now);
       return Math.max(0, now - Math.max(oldest.since, progressAt));
@@ -149,14 +168,11 @@ public final class DiskProgress {
     long longest = 0;
     for (Work work = ring.next; !work.equals(ring); work = work.next) {
       if (work.kind != Kind.TASK) {
-        boolean progress = answered || (work.kind == Kind.CALL && requests != requestsAtCheck);
-        work.hungChecks = progress || !work.checked ? 0 : work.hungChecks + 1;
-        work.checked = true;
-        longest = Math.max(longest, work.hungChecks);
+        longest = Math.max(longest, work.countCheck(requests != requestsAtCheck));
       }
     }
     requestsAtCheck = requests;
-    answered = false;
+    answeredSinceCheck = false;
     hungForChecks = longest;
     return longest;
   }
@@ -190,18 +206,18 @@ public final class DiskProgress {
     }
   }
 
+  /** Records progress if the device has completed a request since the last sample. */
   private void sampleDevice(long now) {
     if (now >= sampledAt + SAMPLE_NANOS) {
       sampledAt = now;
       long completed = disk.completedRequests();
-      if (completed != completedRequests) {
-        completedRequests = completed;
+      if (completed != requestsAtSample) {
+        requestsAtSample = completed;
         progressAt = now;
       }
     }
   }
 
-  /** Calls are frequent, so they read no clock. Their age counts from when they are first seen. */
   Work beginCall() throws TransientDiskException {
     requireResponsive();
     return add(new Work(Kind.CALL, UNKNOWN));
@@ -217,11 +233,12 @@ public final class DiskProgress {
     return add(new Work(Kind.CALL, UNKNOWN));
   }
 
+  /** Records progress: an fsync or an uncached write has ended. */
   void deviceAnswered() {
     long now = clock.nanos();
     synchronized (this) {
       progressAt = Math.max(progressAt, now);
-      answered = true;
+      answeredSinceCheck = true;
     }
   }
 

@@ -107,10 +107,10 @@ final class ChunkCursor<T> {
     enter(layout, unchanged ? attached.grant : Optional.empty());
     boolean resend = attached.failed || !unchanged || seal.isPresent() || target == null;
     for (PendingWrite<T> write : attached.unfinished(window)) {
-      write.outstanding = true;
-      write.unknown = true;
-      write.sentTo = attached.primary;
-      write.toSend = resend;
+      write.sent(attached.primary);
+      if (resend) {
+        write.resend();
+      }
       sentCumulative += write.length();
       write.cumulative = sentCumulative;
       askSpareNearEnd(sentCumulative);

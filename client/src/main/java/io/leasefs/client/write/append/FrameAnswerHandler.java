@@ -94,9 +94,9 @@ final class FrameAnswerHandler<T> {
     switch (refused.code()) {
       case NOT_PRIMARY, STALE_VERSION, NOT_FOUND -> {
         if (refused.code() == ErrorCode.NOT_FOUND && write.sendings == 1) {
-          write.unknown = false; // Its only frame reached no replica.
+          write.missedReplica();
         }
-        write.toSend = true;
+        write.resend();
         if (cursor.seal.isPresent()) {
           cursor.nextMember();
           timers.pause(now);
@@ -158,8 +158,8 @@ final class FrameAnswerHandler<T> {
    * The outcome is still open: resend the frame after a pause, and those that may not overtake it.
    */
   private void retry(PendingWrite<T> write, long now) {
-    write.toSend = true;
-    window.after(write.sequence).forEach(later -> later.toSend |= later.outstanding);
+    write.resend();
+    window.after(write.sequence).forEach(PendingWrite::resend);
     timers.pause(now);
   }
 

@@ -55,7 +55,7 @@ final class SpareChunk<T> {
     sent.add(write);
     sentBytes += write.length();
     write.sendings++;
-    write.unknown = claimed;
+    write.sentToSpare(claimed);
   }
 
   /** Whether it has data, and has long been waiting for a slow predecessor. */
@@ -97,7 +97,7 @@ final class SpareChunk<T> {
 
   void claim() {
     claimed = true;
-    sent.forEach(write -> write.unknown = true);
+    sent.forEach(PendingWrite::spareClaimed);
   }
 
   boolean isClaimed() {

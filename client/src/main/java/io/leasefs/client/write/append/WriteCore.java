@@ -139,7 +139,7 @@ public final class WriteCore<T> {
     PendingWrite<T> write = window.numbered.get(named.sequence());
     boolean awaited =
         write != null
-            && write.outstanding
+            && write.isOutstanding()
             && cursor.chunk != null
             && cursor.chunk.handle().equals(named.chunk())
             && sender.session.value() == named.session();
@@ -267,7 +267,7 @@ public final class WriteCore<T> {
    */
   private void leaveRemovedChunk(LeaseFsException failure) {
     for (PendingWrite<T> write : List.copyOf(window.numbered.values())) {
-      if (write.unknown) {
+      if (write.mayBeInFile()) {
         window.fail(write, failure.saying("the file was truncated or deleted during the write"));
       } else {
         write.displace();
@@ -424,7 +424,9 @@ public final class WriteCore<T> {
       } else {
         // A refusal selects another member, after which the end of the former's stream is ignored.
         for (PendingWrite<T> write : window.numbered.values()) {
-          write.toSend |= write.outstanding && !Objects.equals(write.sentTo, cursor.target);
+          if (!Objects.equals(write.sentTo, cursor.target)) {
+            write.resend();
+          }
         }
       }
       sender.wantLayout(now);
@@ -535,7 +537,7 @@ public final class WriteCore<T> {
     text.append(" window=[");
     for (PendingWrite<T> write : window.numbered.values()) {
       text.append(' ').append(write.sequence);
-      text.append(write.outstanding ? "o" : "").append(write.toSend ? "s" : "");
+      text.append(write.isOutstanding() ? "o" : "").append(write.needsSending() ? "s" : "");
     }
     return text.append(" ]").toString();
   }

@@ -151,7 +151,7 @@ final class WriteSender<T> {
       return;
     }
     PendingWrite<T> last = window.numbered.get(window.boundary);
-    if (!spare.isClaimed() && (last == null || !last.outstanding || !last.sealsHere)) {
+    if (!spare.isClaimed() && (last == null || !last.isOutstanding() || !last.sealsHere)) {
       return;
     }
     fillWindow();
@@ -167,7 +167,7 @@ final class WriteSender<T> {
               spare.primary, frame(first, spare.layout, 0, /* seals= */ false, spare.grant)));
     }
     for (PendingWrite<T> write : next.subList(spare.sent.size(), next.size())) {
-      if (write.outstanding || !spare.accepts(write)) {
+      if (write.isOutstanding() || !spare.accepts(write)) {
         return;
       }
       actions.add(
@@ -226,17 +226,17 @@ final class WriteSender<T> {
     long after = 0;
     boolean holding = false;
     for (PendingWrite<T> write : window.numbered.values()) {
-      if (!write.outstanding
+      if (!write.isOutstanding()
           && (onlyOutstanding || (window.boundary != 0 && write.sequence > window.boundary))) {
         continue;
       }
       // The answer to an earlier write releases those that are held back.
-      holding |= after != 0 && !write.outstanding && cursor.exceedsShare(write);
-      if (holding && !write.outstanding) {
+      holding |= after != 0 && !write.isOutstanding() && cursor.exceedsShare(write);
+      if (holding && !write.isOutstanding()) {
         continue;
       }
-      if (write.toSend) {
-        if (!write.outstanding && write.cumulative == 0) {
+      if (write.needsSending()) {
+        if (!write.isOutstanding() && write.cumulative == 0) {
           cursor.place(write, window.following(write));
         }
         send(to, write, after);
@@ -250,10 +250,7 @@ final class WriteSender<T> {
   }
 
   private void send(ServerAddress to, PendingWrite<T> write, long after) {
-    write.toSend = false;
-    write.outstanding = true;
-    write.unknown = true;
-    write.sentTo = to;
+    write.sent(to);
     write.sendings++;
     actions.add(
         new WriteAction.Send<>(
@@ -340,11 +337,11 @@ final class WriteSender<T> {
             + " ms for "
             + waited;
     LeaseFsException reason = cursor.resourceFailure;
-    if (reason != null && !write.unknown) {
+    if (reason != null && !write.mayBeInFile()) {
       return new LeaseFsException(
           reason.code(), message + ": " + reason.getMessage(), reason.hint());
     }
-    if (write.unknown) {
+    if (write.mayBeInFile()) {
       return outcomeUnknown(message);
     }
     LeaseFsException failure = new LeaseFsException(ErrorCode.TIMED_OUT, message);

@@ -33,7 +33,7 @@ final class WriteWindow<T> {
 
   @Nullable PendingWrite<T> firstOutstanding() {
     for (PendingWrite<T> write : numbered.values()) {
-      if (write.outstanding) {
+      if (write.isOutstanding()) {
         return write;
       }
     }
@@ -43,7 +43,7 @@ final class WriteWindow<T> {
   /** Whether the oldest outstanding write is on its way, as opposed to waiting for a retry. */
   boolean isAwaitingAnswer() {
     PendingWrite<T> first = firstOutstanding();
-    return first != null && !first.toSend;
+    return first != null && !first.needsSending();
   }
 
   long floor() {
@@ -54,7 +54,7 @@ final class WriteWindow<T> {
   void numberNext() {
     PendingWrite<T> next = queue.removeFirst();
     next.sequence = nextSequence++;
-    next.toSend = true;
+    next.resend();
     numbered.put(next.sequence, next);
     inFlightBytes += next.length();
   }
@@ -64,7 +64,7 @@ final class WriteWindow<T> {
   }
 
   boolean hasUnknownOutcome() {
-    return numbered.values().stream().anyMatch(write -> write.unknown);
+    return numbered.values().stream().anyMatch(PendingWrite::mayBeInFile);
   }
 
   @Nullable PendingWrite<T> firstWaiting() {
@@ -86,8 +86,8 @@ final class WriteWindow<T> {
   boolean resendOutstanding() {
     boolean any = false;
     for (PendingWrite<T> write : numbered.values()) {
-      if (write.outstanding) {
-        write.toSend = true;
+      if (write.isOutstanding()) {
+        write.resend();
         any = true;
       }
     }
@@ -102,14 +102,14 @@ final class WriteWindow<T> {
     int inFront = 0;
     int count = 0;
     for (PendingWrite<T> write : numbered.values()) {
-      inFront = write.outstanding ? count : inFront;
+      inFront = write.isOutstanding() ? count : inFront;
       count++;
     }
     for (PendingWrite<T> write : numbered.values()) {
       if (inFront-- <= 0) {
         return;
       }
-      write.outstanding = true;
+      write.keepPlace();
     }
   }
 
