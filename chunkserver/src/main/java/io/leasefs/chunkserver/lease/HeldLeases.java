@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.lease;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.common.api.Heartbeat.HeldLease;
 import io.leasefs.common.api.Heartbeat.LeaseName;
 import io.leasefs.common.api.Heartbeat.Response;
@@ -181,20 +183,19 @@ public final class HeldLeases {
   }
 
   private Outcome take(Response response) {
+    Long sent = sentAt.get(response.answersSequence());
+    checkState(sent != null, "heartbeat %s has no send time", response.answersSequence());
     ended.sawOrdinal(response.appliedOrdinal());
     response.grants().forEach(grant -> ended.sawOrdinal(grant.token()));
     removeConfirmed(released, response.answersSequence());
     removeConfirmed(revoked, response.answersSequence());
     List<LeaseName> over = new ArrayList<>();
     response.revocations().forEach(name -> revoke(name, over));
-    Long sent = sentAt.get(response.answersSequence());
-    if (sent != null && response.ttlNanos() > 0 && response.answersSequence() > incompleteThrough) {
+    if (response.ttlNanos() > 0 && response.answersSequence() > incompleteThrough) {
       end = Math.max(end, terms.holderEnd(sent, response.ttlNanos()));
     }
-    if (sent != null) {
-      permitEnd =
-          response.permitNanos().map(nanos -> terms.holderEnd(sent, nanos)).orElse(Long.MAX_VALUE);
-    }
+    permitEnd =
+        response.permitNanos().map(nanos -> terms.holderEnd(sent, nanos)).orElse(Long.MAX_VALUE);
     List<Granted> granted = new ArrayList<>();
     response.grants().forEach(grant -> grant(grant, granted, over));
     return new Outcome(true, false, List.copyOf(granted), List.copyOf(over));
@@ -216,6 +217,7 @@ public final class HeldLeases {
   }
 
   private void grant(LeaseGrant grant, List<Granted> granted, List<LeaseName> over) {
+    checkState(!sentAt.isEmpty(), "%s arrived before the first heartbeat", grant);
     ChunkHandle chunk = grant.handle();
     LeaseName name = new LeaseName(chunk, grant.version());
     Holding holding = held.get(chunk);
@@ -254,6 +256,7 @@ public final class HeldLeases {
   }
 
   private void drop(Holding holding) {
+    checkState(holding.live, "%s has already ended", holding.grant);
     holding.live = false;
     held.remove(holding.grant.handle());
     digest -= digestOf(holding.grant);

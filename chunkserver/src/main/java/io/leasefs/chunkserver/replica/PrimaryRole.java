@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.replica;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.chunkserver.lease.LeaseValidity;
 import io.leasefs.chunkserver.replica.ReplicaImage.Result;
 import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
@@ -110,6 +112,8 @@ final class PrimaryRole {
    * Handles a client's write for this version, with the checks in the order of protocol section 5.
    */
   void frame(long ticket, Frame frame) {
+    replica.checkPromised(version());
+    checkState(frame.version() == version(), "given version %s: %s", frame.version(), replica);
     // A sealed chunk accepts no mutations and needs no lease. It answers from the deduplication
     // table and the seal, once the seal's checksum is known.
     if (!leads() && !replica.log.sealed()) {
@@ -230,6 +234,7 @@ final class PrimaryRole {
   }
 
   private void place(long ticket, Frame frame) {
+    checkState(replica.log.seal() == null, "a frame is placed after the seal: %s", replica);
     ChunkLog log = replica.log;
     trim();
     long tail = log.lastLength();
@@ -348,6 +353,7 @@ final class PrimaryRole {
   }
 
   private void append(Mutation mutation) {
+    checkState(!ended, "a serial is assigned after the lease: %s", replica);
     lastOrderedAt = replica.now();
     replica.append(mutation, false, link != null, null);
     if (link != null) {
@@ -359,6 +365,7 @@ final class PrimaryRole {
 
   /** Seals the chunk on the master's command. If it is already sealed, reports that again. */
   void close() {
+    replica.checkPromised(version());
     if (leads() && replica.log.seal() == null) {
       trim();
       append(internalMutation(MutationKind.SEAL, 0));
@@ -435,6 +442,7 @@ final class PrimaryRole {
   // ---- the chain ---------------------------------------------------------------------------
 
   void progress(ServerId from, PeerMessage.ChainProgress progress) {
+    replica.checkPromised(version());
     if (link != null && link.next().equals(from)) {
       link.heard(progress);
       settle();
@@ -513,6 +521,7 @@ final class PrimaryRole {
   // ---- time --------------------------------------------------------------------------------
 
   void tick() {
+    replica.checkPromised(version());
     long now = replica.now();
     if (link != null) {
       link.tick();
@@ -558,6 +567,7 @@ final class PrimaryRole {
 
   /** Answers a secondary's query for the commit point. */
   void committedQuery(PeerMessage.CommittedQuery query) {
+    replica.checkPromised(version());
     boolean member = members().stream().anyMatch(m -> m.server().equals(query.from()));
     boolean valid = member && leads();
     use();

@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.replica;
 
+import static com.google.common.base.Preconditions.checkState;
 import static io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
 
 import io.leasefs.common.api.Heartbeat;
@@ -122,6 +123,11 @@ final class Replica {
       throw new IllegalStateException("promise " + version + " after " + promised);
     }
     promised = version;
+  }
+
+  /** A promise ends the roles of lower versions, so every role runs in the promised version. */
+  void checkPromised(long roleVersion) {
+    checkState(roleVersion == promised, "a role of version %s runs at %s", roleVersion, this);
   }
 
   long joined() {
@@ -395,5 +401,11 @@ final class Replica {
       }
     }
     return -1;
+  }
+
+  @Override
+  public String toString() {
+    return "%s at %s (promised %s, joined %s, serial %s, committed %s)"
+        .formatted(handle(), self, promised, joined, log.lastSerial(), log.committedSerial());
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.replica;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
@@ -197,6 +199,7 @@ public final class ReplicaCore {
   // ---- clients -----------------------------------------------------------------------------
 
   private void frame(long ticket, Frame frame, long until) {
+    checkState(primary == null || secondary == null, "both primary and secondary: %s", replica);
     SealPoint seal = replica.log.committedSeal();
     if (primary != null && primary.leads() && frame.version() == primary.version()) {
       primary.frame(ticket, frame);
@@ -387,6 +390,7 @@ public final class ReplicaCore {
   }
 
   private void promiseStored(long version) {
+    checkState(version <= replica.promised(), "%s was never promised: %s", version, replica);
     if (version == replica.promised()) {
       promiseDurable = true;
       replica.note(EventKind.REPLICA_PROMISED, version, replica.now());
@@ -432,6 +436,7 @@ public final class ReplicaCore {
   }
 
   private void recover(Heartbeat.RecoverCommand command) {
+    checkState(seed == null || target == null, "both seed and target: %s", replica);
     long version = command.version();
     if (!replica.healthy() || version < replica.promised()) {
       return;
@@ -523,6 +528,7 @@ public final class ReplicaCore {
   }
 
   private void forward(ServerId from, PeerMessage.Forward forward) {
+    checkState(primary == null || secondary == null, "both primary and secondary: %s", replica);
     long version = forward.mutation().version();
     int position = replica.positionIn(forward.chain());
     if (!replica.actsIn(version) || position < 1 || primary != null) {
@@ -582,6 +588,7 @@ public final class ReplicaCore {
   }
 
   private void reconcile(ServerId from, PeerMessage.Reconcile message) {
+    checkState(seed == null || target == null, "both seed and target: %s", replica);
     long version = message.version();
     if (!message.target().replica().equals(replica.self.replica())
         || !message.seed().equals(from)) {

@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.replica;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.PeerMessage.ChainProgress;
 import io.leasefs.common.api.PeerMessage.Forward;
@@ -70,6 +72,8 @@ final class SecondaryRole {
 
   /** Handles a mutation forwarded by the upstream member. */
   void forward(ServerId from, Forward forward) {
+    replica.checkPromised(version);
+    checkState(replica.actsIn(version), "a mutation reached an inactive member: %s", replica);
     if (!from.equals(upstream)) {
       return;
     }
@@ -134,6 +138,7 @@ final class SecondaryRole {
    * point after every report, which would loop.
    */
   void commitMessage(ServerId from, long serial) {
+    replica.checkPromised(version);
     if (!from.equals(upstream)) {
       return;
     }
@@ -145,6 +150,7 @@ final class SecondaryRole {
   }
 
   void progress(ServerId from, ChainProgress progress) {
+    replica.checkPromised(version);
     if (link != null && link.next().equals(from)) {
       boolean workedBefore = link.health(0).works();
       link.heard(progress);
@@ -163,6 +169,7 @@ final class SecondaryRole {
 
   /** Called when the durable serial has advanced. */
   void durable() {
+    replica.checkPromised(version);
     // The primary can commit more only if the next member is also further along.
     progressDue |=
         link == null || link.serial(0) > reportedSerial || measuredSerial > reportedSerial;

@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.replica;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.MemberFailure;
@@ -65,6 +67,8 @@ final class SeedRole {
    * Creates the role, and appends the record that starts the version unless the log already has it.
    */
   static SeedRole begin(Replica replica, RecoverCommand command, Runnable whenStarted) {
+    replica.checkPromised(command.version());
+    checkState(replica.healthy(), "a damaged replica became the seed: %s", replica);
     ChunkLog log = replica.log;
     if (log.version() < command.version()) {
       replica.join(command.version());
@@ -105,6 +109,7 @@ final class SeedRole {
 
   /** Starts the recovery of each listed target that is not being recovered yet. */
   void targets(List<Heartbeat.Target> wanted) {
+    replica.checkPromised(version);
     for (Heartbeat.Target each : wanted) {
       Member member = each.member();
       Target known = targets.get(member.server());
@@ -136,6 +141,7 @@ final class SeedRole {
 
   /** A target drops records while it compares the logs, so a repeated answer reports a gap. */
   void reconciled(PeerMessage.Reconciled message) {
+    replica.checkPromised(version);
     Target target = targets.get(message.target());
     if (target != null && message.version() == version) {
       target.acknowledged =
@@ -177,6 +183,7 @@ final class SeedRole {
   }
 
   void progress(PeerMessage.RecoveryProgress message) {
+    replica.checkPromised(version);
     Target target = targets.get(message.target());
     if (target == null || message.version() != version) {
       return;
@@ -208,6 +215,7 @@ final class SeedRole {
 
   /** Sends the records of a completed journal read to their target. */
   void read(long id, List<Mutation> records) {
+    replica.checkPromised(version);
     Target target = reading.remove(id);
     if (target == null || targets.get(target.member.server()) != target) {
       return;

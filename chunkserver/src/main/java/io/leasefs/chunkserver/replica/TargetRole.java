@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.replica;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.api.PeerMessage;
@@ -39,6 +41,8 @@ final class TargetRole {
    * prefix.
    */
   void reconcile(PeerMessage.Reconcile message) {
+    replica.checkPromised(version);
+    checkState(replica.healthy(), "a damaged replica is being recovered: %s", replica);
     ChunkLog log = replica.log;
     if (log.version() == version) {
       progressDue = true; // This replica has already started the version.
@@ -75,6 +79,7 @@ final class TargetRole {
 
   /** Appends a record from the recovery source if it has the next serial. */
   void recovery(ServerId from, Mutation mutation, Runnable whenStarted) {
+    replica.checkPromised(version);
     ChunkLog log = replica.log;
     if (!from.equals(seed)) {
       return;
