@@ -25,9 +25,9 @@ public final class ExemptionTally {
           Exemption.I3_DAMAGED, 0.75,
           Exemption.I3_LOST_DISK, 0.35,
           Exemption.I4_LOST_HISTORY, 0.08,
-          Exemption.I6_FORGOTTEN, 0.95,
+          Exemption.I6_FORGOTTEN, 0.65,
           Exemption.I10_REBUILT, 0.33,
-          Exemption.I29_UNEXAMINED, 0.44);
+          Exemption.I29_UNEXAMINED, 0.2);
 
   private final Multiset<Exemption> using = EnumMultiset.create(Exemption.class);
   private final ToDoubleFunction<Exemption> maxShare;
