@@ -283,15 +283,17 @@ public final class MasterMain {
         ControlSettings.CLIENT_TTL_NANOS,
         mine.chunkBytes(),
         mine.replication(),
-        mine.trashExpiryMillis(),
-        mine.quarantineNanos(),
+        new ControlSettings.Retention(
+            mine.trashExpiryMillis(),
+            mine.quarantineNanos(),
+            config.get(MasterConfig.SNAPSHOT_MAX_LOCK)),
         mine.repairDelays(),
-        Math.clamp(writingMounts, MIN_PENDING, MAX_PENDING),
-        ControlSettings.COPY_SLICE,
+        new ControlSettings.Limits(
+            Math.clamp(writingMounts, MIN_PENDING, MAX_PENDING),
+            ControlSettings.COPY_SLICE,
+            caches),
         mine.copyRate(),
-        new FeatureLevel(config.get(MasterConfig.INITIAL_FEATURE_LEVEL).intValue()),
-        caches,
-        config.get(MasterConfig.SNAPSHOT_MAX_LOCK));
+        new FeatureLevel(config.get(MasterConfig.INITIAL_FEATURE_LEVEL).intValue()));
   }
 
   private static Master master(

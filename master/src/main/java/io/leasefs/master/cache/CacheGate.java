@@ -274,7 +274,7 @@ public final class CacheGate implements ProposalGate {
   /** Operations need no such check, because their proposers bound them. */
   private boolean isFull() {
     return waiters.count()
-        >= Math.max(settings.maxPending(), WAITERS_PER_SESSION * table.holders().count());
+        >= Math.max(settings.limits().maxPending(), WAITERS_PER_SESSION * table.holders().count());
   }
 
   private static LeaseFsException tooManyWaiters() {

@@ -119,7 +119,7 @@ public final class CacheLeases {
     this.table =
         new CacheLeaseTable(
             settings.terms(),
-            settings.caches().leaseBytes(),
+            settings.limits().caches().leaseBytes(),
             holder -> {
               revocations++;
               renewals.revoked(holder);
@@ -271,7 +271,7 @@ public final class CacheLeases {
 
   /** Inherited sessions have room of their own, because their clients are replacing them. */
   private void requireRoom(Optional<Identity> creator) {
-    CacheLimits limits = settings.caches();
+    CacheLimits limits = settings.limits().caches();
     int inherited = Math.min(table.holders().inheritedCount(), limits.sessions());
     if (table.holders().count() - inherited + opening >= limits.sessions()) {
       throw invalid(
@@ -385,7 +385,7 @@ public final class CacheLeases {
   /** Files take precedence over leases when the heap is nearly full. */
   private void afterLeasing() {
     leasesUnpublished = false;
-    long maxBytes = settings.caches().leaseBytes();
+    long maxBytes = settings.limits().caches().leaseBytes();
     table.limitLeaseBytes(
         heap.isNearlyFull() ? Math.min(maxBytes, LEASE_BYTES_IN_FULL_HEAP) : maxBytes);
     publish();
@@ -502,7 +502,7 @@ public final class CacheLeases {
   }
 
   private Slice slice() {
-    return new Slice(clock, settings.caches().sliceItems());
+    return new Slice(clock, settings.limits().caches().sliceItems());
   }
 
   /** Sends new revocations and updates the statistics. */

@@ -224,7 +224,8 @@ public final class OrphanCollector {
 
   private long quarantineLeftNanos(ServerId server, ChunkHandle chunk) {
     return Math.max(
-        0, settings.quarantineNanos() - quarantine.ageNanos(server, chunk, clock.nanos()));
+        0,
+        settings.retention().quarantineNanos() - quarantine.ageNanos(server, chunk, clock.nanos()));
   }
 
   private Optional<QuarantinedCopy> describe(CopyName name, ReplicaReport report) {

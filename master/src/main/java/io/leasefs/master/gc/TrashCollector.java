@@ -84,7 +84,9 @@ public final class TrashCollector {
   public void tick() {
     sealDeletedChunks();
     evictor.tick();
-    long before = expiry.millis(settings.trashExpiryMillis()) - settings.trashExpiryMillis();
+    long before =
+        expiry.millis(settings.retention().trashExpiryMillis())
+            - settings.retention().trashExpiryMillis();
     expireBatch(before);
     purgeBatch();
   }

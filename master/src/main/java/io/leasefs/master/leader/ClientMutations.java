@@ -241,7 +241,7 @@ final class ClientMutations {
 
   /** The changes that wait for a recall must leave room for those of the holder. */
   private boolean isOverloaded(ClientId client) {
-    int limit = settings.maxPending();
+    int limit = settings.limits().maxPending();
     return pending.size() >= limit && (pending.size() >= 2L * limit || !caches.isRecalling(client));
   }
 

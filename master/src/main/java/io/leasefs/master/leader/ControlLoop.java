@@ -67,7 +67,8 @@ public final class ControlLoop {
     this.environment = environment;
     this.clock = environment.clock();
     this.leadership = new Leadership(new OutageTimers(clock::nanos));
-    this.queue = new ControlQueue(threads, clock, environment.settings().maxPending(), this::run);
+    this.queue =
+        new ControlQueue(threads, clock, environment.settings().limits().maxPending(), this::run);
     this.streams = new HeartbeatStreams(queue::urgent, this::heartbeats);
     this.lookups = new LookupGate(environment.log(), clock, leadership);
     this.mirrorTimers =
@@ -79,7 +80,7 @@ public final class ControlLoop {
   /** Registers an incarnation of a chunkserver. */
   public CompletableFuture<Registration.Response> register(Registration.Request request) {
     CompletableFuture<Registration.Response> reply = new CompletableFuture<>();
-    queue.urgent(() -> leader.registrar().register(request, reply));
+    queue.urgent(() -> leader.registrar.register(request, reply));
     return reply;
   }
 
@@ -117,7 +118,7 @@ public final class ControlLoop {
                           reply);
                     }
                   });
-          state.mutations().mutate(id, caller, call -> operation.apply(state, call), logged);
+          state.mutations.mutate(id, caller, call -> operation.apply(state, call), logged);
         });
   }
 
@@ -146,7 +147,7 @@ public final class ControlLoop {
   /** Resumes service after a log rollback; returns the new cluster generation. */
   public CompletableFuture<Integer> raiseGeneration() {
     CompletableFuture<Integer> reply = new CompletableFuture<>();
-    queue.request(reply, () -> leader.rollbackGuard().raiseGeneration(reply));
+    queue.request(reply, () -> leader.rollbackGuard.raiseGeneration(reply));
     return reply;
   }
 
@@ -195,27 +196,27 @@ public final class ControlLoop {
   }
 
   public CacheStats cacheStats() {
-    return leader.caches().stats();
+    return leader.caches.stats();
   }
 
   /** Whether a lookup may have to wait for the recall of a delegation. */
   public boolean hasDelegations() {
-    return leader.caches().hasDelegations(role().term());
+    return leader.caches.hasDelegations(role().term());
   }
 
   /** Like {@link #hasDelegations}, for a lookup of this scope. */
   public boolean mayBeDelegated(StateView view, CacheLeaseTable.Scope scope) {
-    return leader.caches().mayBeDelegated(role().term(), view, scope);
+    return leader.caches.mayBeDelegated(role().term(), view, scope);
   }
 
   /** Chunkservers that readers should try last. */
   public Set<ServerId> slowServers() {
-    return leader.servers().slowServers();
+    return leader.servers.slowServers();
   }
 
   /** Chunkservers that readers need not try. */
   public Set<ServerId> unreachable() {
-    return leader.sessions().unreachable();
+    return leader.sessions.unreachable();
   }
 
   /**
@@ -227,7 +228,7 @@ public final class ControlLoop {
       try {
         handler.accept(state, reply);
       } catch (LeaseFsException e) {
-        state.leaderCheck().refuse(reply, e);
+        state.leaderCheck.refuse(reply, e);
       }
     };
   }
@@ -248,12 +249,12 @@ public final class ControlLoop {
   private void run(Runnable task) {
     if (leadership.serving()) {
       long now = clock.nanos();
-      leader.pauses().running(now, timer == null ? 0 : now - timerNanos);
+      leader.pauses.running(now, timer == null ? 0 : now - timerNanos);
     }
     flushed = false;
     try {
       if (leadership.serving()) {
-        leader.mirrorMonitor().check();
+        leader.mirrorMonitor.check();
       }
       task.run();
     } catch (RuntimeException e) {
@@ -301,7 +302,7 @@ public final class ControlLoop {
     boolean wasServing = leadership.serving();
     long oldTerm = leadership.role().term();
     leadership.setRole(role);
-    leader.rollbackGuard().checkRestored();
+    leader.rollbackGuard.checkRestored();
     if (wasServing != leadership.serving() || role.term() != oldTerm) {
       if (wasServing) {
         logger.info("no longer leader term={}", oldTerm);
@@ -332,7 +333,7 @@ public final class ControlLoop {
   }
 
   private HeartbeatService heartbeats() {
-    return leader.heartbeats();
+    return leader.heartbeats;
   }
 
   private void scheduleTick() {

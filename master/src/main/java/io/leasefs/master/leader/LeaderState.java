@@ -106,57 +106,57 @@ import java.util.function.BiConsumer;
 public final class LeaderState {
   private static final long MAINTENANCE_NANOS = 1_000_000_000;
 
-  private final ControlSettings settings;
-  private final Clock clock;
-  private final StateReads metadata;
-  private final EventSink events;
-  private final Term term;
-  private final Proposer log;
-  private final LeaderCheck leaderCheck;
-  private final TermTasks tasks;
-  private final LongRequests longRequests;
-  private final FeatureGate features;
-  private final HeapGuard heap;
-  private final PauseDetector pauses;
-  private final LeaseTable leaseTable;
-  private final ReplicaMap replicas;
-  private final ServerView servers;
-  private final ExpiryClock expiry;
+  public final ControlSettings settings;
+  public final Clock clock;
+  public final StateReads metadata;
+  public final EventSink events;
+  public final Term term;
+  public final Proposer log;
+  public final LeaderCheck leaderCheck;
+  public final TermTasks tasks;
+  public final LongRequests longRequests;
+  public final FeatureGate features;
+  public final HeapGuard heap;
+  public final PauseDetector pauses;
+  public final LeaseTable leaseTable;
+  public final ReplicaMap replicas;
+  public final ServerView servers;
+  public final ExpiryClock expiry;
   private final WritePauses writePauses;
-  private final CopyPolicy copyPolicy;
-  private final CorruptionReports corruptionReports;
-  private final ReplicaFacts replicaFacts;
+  public final CopyPolicy copyPolicy;
+  public final CorruptionReports corruptionReports;
+  public final ReplicaFacts replicaFacts;
 
-  private final CacheLeases caches;
-  private final Reconfigurator reconfigurator;
+  public final CacheLeases caches;
+  public final Reconfigurator reconfigurator;
   private final Reconfigurator.Parts parts;
-  private final ReplicaPlacer placer;
-  private final ChunkOpener opener;
-  private final HeartbeatService heartbeats;
-  private final ReplicationMonitor replication;
-  private final RepairExplainer repairExplainer;
-  private final RebalanceLog rebalance;
-  private final ToleranceMonitor tolerance;
-  private final StripeConverter stripes;
-  private final ChunkCloser closer;
-  private final FileEdits edits;
+  public final ReplicaPlacer placer;
+  public final ChunkOpener opener;
+  public final HeartbeatService heartbeats;
+  public final ReplicationMonitor replication;
+  public final RepairExplainer repairExplainer;
+  public final RebalanceLog rebalance;
+  public final ToleranceMonitor tolerance;
+  public final StripeConverter stripes;
+  public final ChunkCloser closer;
+  public final FileEdits edits;
   private final SlowServerMonitor slowServerMonitor;
-  private final Decommissioner decommissioner;
-  private final RemovalGate removals;
-  private final OrphanCollector orphans;
+  public final Decommissioner decommissioner;
+  final RemovalGate removals;
+  public final OrphanCollector orphans;
   private final TrashCollector trash;
   private final ClientCollector endedClients;
-  private final SessionMonitor sessions;
+  final SessionMonitor sessions;
   private final EffectsDispatcher dispatcher;
-  private final ClientMutations mutations;
-  private final ServerRegistrar registrar;
-  private final RollbackGuard rollbackGuard;
-  private final LockManager locks;
-  private final SiteLeases sites;
-  private final MirrorMonitor mirrorMonitor;
-  private final MirrorStatuses mirrors;
-  private final TreeCopies copies;
-  private final SnapshotScheduler schedules;
+  final ClientMutations mutations;
+  final ServerRegistrar registrar;
+  final RollbackGuard rollbackGuard;
+  public final LockManager locks;
+  public final SiteLeases sites;
+  final MirrorMonitor mirrorMonitor;
+  public final MirrorStatuses mirrors;
+  public final TreeCopies copies;
+  public final SnapshotScheduler schedules;
   private final SnapshotLockTimer snapshotLocks;
   private long nextExpiryNanos = Long.MAX_VALUE;
   private long nextRepeatNanos = Long.MIN_VALUE;
@@ -626,86 +626,6 @@ public final class LeaderState {
     stripes.tick();
   }
 
-  public ControlSettings settings() {
-    return settings;
-  }
-
-  public Clock clock() {
-    return clock;
-  }
-
-  public StateReads metadata() {
-    return metadata;
-  }
-
-  public EventSink events() {
-    return events;
-  }
-
-  public Term term() {
-    return term;
-  }
-
-  public Proposer log() {
-    return log;
-  }
-
-  public LeaderCheck leaderCheck() {
-    return leaderCheck;
-  }
-
-  public LongRequests longRequests() {
-    return longRequests;
-  }
-
-  public TermTasks tasks() {
-    return tasks;
-  }
-
-  public FeatureGate features() {
-    return features;
-  }
-
-  public HeapGuard heap() {
-    return heap;
-  }
-
-  public PauseDetector pauses() {
-    return pauses;
-  }
-
-  public LeaseTable leaseTable() {
-    return leaseTable;
-  }
-
-  public ReplicaMap replicas() {
-    return replicas;
-  }
-
-  public ServerView servers() {
-    return servers;
-  }
-
-  public CopyPolicy copyPolicy() {
-    return copyPolicy;
-  }
-
-  public CorruptionReports corruptionReports() {
-    return corruptionReports;
-  }
-
-  public ReplicaFacts replicaFacts() {
-    return replicaFacts;
-  }
-
-  public CacheLeases caches() {
-    return caches;
-  }
-
-  public Reconfigurator reconfigurator() {
-    return reconfigurator;
-  }
-
   public ReconfigurationDriver reconfigurations() {
     return parts.driver();
   }
@@ -722,103 +642,7 @@ public final class LeaderState {
     return parts.failures();
   }
 
-  public LockManager locks() {
-    return locks;
-  }
-
-  public ReplicaPlacer placer() {
-    return placer;
-  }
-
-  public FileEdits edits() {
-    return edits;
-  }
-
-  public TreeCopies copies() {
-    return copies;
-  }
-
-  public SiteLeases sites() {
-    return sites;
-  }
-
-  public MirrorStatuses mirrors() {
-    return mirrors;
-  }
-
-  public ExpiryClock expiry() {
-    return expiry;
-  }
-
-  public SnapshotScheduler schedules() {
-    return schedules;
-  }
-
   public RetentionPolicy retention() {
     return trash.retention();
-  }
-
-  public ChunkCloser closer() {
-    return closer;
-  }
-
-  public ChunkOpener opener() {
-    return opener;
-  }
-
-  public HeartbeatService heartbeats() {
-    return heartbeats;
-  }
-
-  public ReplicationMonitor replication() {
-    return replication;
-  }
-
-  public RepairExplainer repairExplainer() {
-    return repairExplainer;
-  }
-
-  public RebalanceLog rebalance() {
-    return rebalance;
-  }
-
-  public ToleranceMonitor tolerance() {
-    return tolerance;
-  }
-
-  public StripeConverter stripes() {
-    return stripes;
-  }
-
-  public OrphanCollector orphans() {
-    return orphans;
-  }
-
-  public Decommissioner decommissioner() {
-    return decommissioner;
-  }
-
-  RemovalGate removals() {
-    return removals;
-  }
-
-  MirrorMonitor mirrorMonitor() {
-    return mirrorMonitor;
-  }
-
-  SessionMonitor sessions() {
-    return sessions;
-  }
-
-  ClientMutations mutations() {
-    return mutations;
-  }
-
-  ServerRegistrar registrar() {
-    return registrar;
-  }
-
-  RollbackGuard rollbackGuard() {
-    return rollbackGuard;
   }
 }

@@ -2,9 +2,7 @@ package io.leasefs.master.lease;
 
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.Command;
-import io.leasefs.common.api.Heartbeat.MemberFailure;
 import io.leasefs.common.api.Heartbeat.SealAnswer;
-import io.leasefs.common.api.Heartbeat.VersionStarted;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerAddress;
@@ -251,41 +249,9 @@ public final class Reconfiguration {
         now);
   }
 
-  // ---------------------------------------------------------------- events
-
-  /** Records a replica's promise. Returns false if it is for another version. */
-  public boolean sealed(ServerId server, long incarnation, SealAnswer answer) {
-    return replies.sealed(server, incarnation, answer);
-  }
-
-  /**
-   * Records that a replica has made the version start durable. False if it is for another version.
-   */
-  public boolean started(ServerId server, long incarnation, VersionStarted start) {
-    return replies.started(server, incarnation, start);
-  }
-
-  /**
-   * Discards the DAMAGED reply of a replica that has recovered from a full disk, so that it is
-   * asked again. Returns false if there was no such reply.
-   */
-  public boolean repaired(ServerId server, ReplicaId replica) {
-    return replies.repaired(server, replica);
-  }
-
-  /** Records that a replica has failed, perhaps after its promise. It is then not merely slow. */
-  public void damaged(ServerId server) {
-    replies.damaged(server);
-  }
-
-  /** Records that this version's seed cannot bring the target up to date. */
-  public void targetFailed(ServerId seed, Member target, MemberFailure failure) {
-    replies.targetFailed(seed, target, failure);
-  }
-
-  /** Records a report that this member is unreachable. */
-  public void blame(ServerId server) {
-    replies.blame(server);
+  /** Where the caller records each event before it plans again. */
+  public Replies replies() {
+    return replies;
   }
 
   /** Makes one of these servers the primary, if one of them starts the version. */
@@ -303,8 +269,6 @@ public final class Reconfiguration {
     givenUp = dispensable;
   }
 
-  // ---------------------------------------------------------------- queries
-
   public long version() {
     return version;
   }
@@ -312,11 +276,6 @@ public final class Reconfiguration {
   /** When this leader began to track the reconfiguration. */
   public long begunNanos() {
     return begunNanos;
-  }
-
-  /** Members that were reported as failed and are waited for only briefly. */
-  public Set<ServerId> blamed() {
-    return Set.copyOf(replies.blamed());
   }
 
   /** The result of the last plan. */

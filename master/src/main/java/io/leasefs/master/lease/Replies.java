@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the replicas and their peers have told this leader during one version of a reconfiguration.
  */
-final class Replies {
+public final class Replies {
   /** A replica's reply to the seal command, in which it promises to refuse earlier versions. */
   record Promise(SealAnswer answer, long incarnation) {
     /** Whether the replica has a history that the new version can continue or replace. */
@@ -84,7 +84,8 @@ final class Replies {
     return replies;
   }
 
-  boolean sealed(ServerId server, long incarnation, SealAnswer answer) {
+  /** Records a replica's promise. Returns false if it is for another version. */
+  public boolean sealed(ServerId server, long incarnation, SealAnswer answer) {
     if (answer.version() != version || answer.promised() > version) {
       return false;
     }
@@ -97,7 +98,11 @@ final class Replies {
     return true;
   }
 
-  boolean repaired(ServerId server, ReplicaId replica) {
+  /**
+   * Discards the DAMAGED reply of a replica that has recovered from a full disk, so that it is
+   * asked again. Returns false if there was no such reply.
+   */
+  public boolean repaired(ServerId server, ReplicaId replica) {
     Promise reply = answers.get(server);
     boolean wasDamaged =
         reply != null
@@ -109,11 +114,13 @@ final class Replies {
     return wasDamaged;
   }
 
-  void damaged(ServerId server) {
+  /** Records that a replica has failed, perhaps after its promise. It is then not merely slow. */
+  public void damaged(ServerId server) {
     damaged.add(server);
   }
 
-  void targetFailed(ServerId seed, Member target, MemberFailure failure) {
+  /** Records that this version's seed cannot bring the target up to date. */
+  public void targetFailed(ServerId seed, Member target, MemberFailure failure) {
     switch (failure) {
       case UNREACHABLE -> unreachableTargets.add(target.server());
       case NEEDS_COPY -> {
@@ -124,7 +131,10 @@ final class Replies {
     }
   }
 
-  boolean started(ServerId server, long incarnation, VersionStarted start) {
+  /**
+   * Records that a replica has made the version start durable. False if it is for another version.
+   */
+  public boolean started(ServerId server, long incarnation, VersionStarted start) {
     if (start.version() != version) {
       return false;
     }
@@ -132,7 +142,8 @@ final class Replies {
     return true;
   }
 
-  void blame(ServerId server) {
+  /** Records a report that this member is unreachable. */
+  public void blame(ServerId server) {
     blamed.add(server);
   }
 
@@ -146,8 +157,9 @@ final class Replies {
     failedSeeds.add(seed);
   }
 
-  Set<ServerId> blamed() {
-    return Collections.unmodifiableSet(blamed);
+  /** Members that were reported as failed and are waited for only briefly. */
+  public Set<ServerId> blamed() {
+    return Set.copyOf(blamed);
   }
 
   Multiset<ServerId> failedSeeds() {

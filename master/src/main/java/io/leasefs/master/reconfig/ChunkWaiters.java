@@ -42,7 +42,7 @@ public final class ChunkWaiters {
     ChunkEntry entry = metadata.chunk(chunk);
     if (entry == null || usable.test(entry)) {
       done.accept(entry != null);
-    } else if (!term.serving() || count >= settings.maxPending()) {
+    } else if (!term.serving() || count >= settings.limits().maxPending()) {
       done.accept(false);
     } else {
       waiters

@@ -81,7 +81,7 @@ public final class FailureReports {
     chainFailed(entry, failed.member());
     Reconfiguration reconfiguration = driver.moving(failed.chunk()).orElse(null);
     if (reconfiguration != null) {
-      reconfiguration.blame(failed.member());
+      reconfiguration.replies().blame(failed.member());
       driver.step(entry);
       return;
     }
@@ -145,7 +145,7 @@ public final class FailureReports {
         if (failed.failure() == MemberFailure.UNREACHABLE) {
           driver.linkFailed(failed.chunk(), reporter, failed.member());
         }
-        reconfiguration.targetFailed(reporter, target.member(), failed.failure());
+        reconfiguration.replies().targetFailed(reporter, target.member(), failed.failure());
         driver.step(entry);
         return;
       }

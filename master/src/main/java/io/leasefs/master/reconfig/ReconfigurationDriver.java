@@ -125,7 +125,7 @@ public final class ReconfigurationDriver {
       return;
     }
     if (reconfiguration != null
-        && reconfiguration.sealed(server, incarnation, restored.screen(entry, answer))) {
+        && reconfiguration.replies().sealed(server, incarnation, restored.screen(entry, answer))) {
       slots.advanced();
       step(entry);
       return;
@@ -142,7 +142,7 @@ public final class ReconfigurationDriver {
 
   public void versionStarted(ServerId server, long incarnation, VersionStarted start) {
     Reconfiguration reconfiguration = moving.get(start.chunk());
-    if (reconfiguration != null && reconfiguration.started(server, incarnation, start)) {
+    if (reconfiguration != null && reconfiguration.replies().started(server, incarnation, start)) {
       slots.advanced();
       links.worked(start.chunk(), start.seed(), server);
       ChunkEntry entry = metadata.chunk(start.chunk());
@@ -165,10 +165,10 @@ public final class ReconfigurationDriver {
     }
     ChunkEntry entry = metadata.chunk(report.spec().handle());
     if (report.state() == ReplicaState.DAMAGED) {
-      reconfiguration.damaged(server);
+      reconfiguration.replies().damaged(server);
     } else if (entry != null
         && !restored.isLostVersion(entry, report.accepted())
-        && reconfiguration.repaired(server, report.replica())) {
+        && reconfiguration.replies().repaired(server, report.replica())) {
       step(entry);
     }
   }

@@ -238,7 +238,7 @@ public final class ReconfigurationRequests {
     driver.syncMoving(entry);
     Reconfiguration reconfiguration = driver.moving(chunk).orElse(null);
     if (reconfiguration != null) {
-      asked.blamed.forEach(reconfiguration::blame);
+      asked.blamed.forEach(reconfiguration.replies()::blame);
       reconfiguration.prefer(asked.successors);
       driver.step(entry);
     }

@@ -124,11 +124,9 @@ public final class AdminService implements AdminApi {
         leader -> {
           leader.reconfigurations().awaitedServers().drainChanged(server);
           if (!undo) {
-            leader
-                .events()
-                .record(
-                    EventKind.SERVER_DRAINING, Optional.of(server), Optional.empty(), 0, Map.of());
-            leader.decommissioner().handOverLeases();
+            leader.events.record(
+                EventKind.SERVER_DRAINING, Optional.of(server), Optional.empty(), 0, Map.of());
+            leader.decommissioner.handOverLeases();
           }
         });
   }
@@ -137,7 +135,7 @@ public final class AdminService implements AdminApi {
   public CompletableFuture<Void> removeNode(ServerId server) {
     return loop.ask(
             leader -> {
-              leader.replication().prepareRemoval(server);
+              leader.replication.prepareRemoval(server);
               return new RemoveServer(server);
             })
         .thenCompose(removal -> updateServer(server, removal, _ -> {}));
@@ -147,8 +145,8 @@ public final class AdminService implements AdminApi {
   public CompletableFuture<Void> setMaintenance(List<ServerId> servers, long durationMillis) {
     return loop.later(
         (leader, reply) -> {
-          leader.features().require(Feature.MAINTENANCE);
-          requireKnown(leader.servers(), servers);
+          leader.features.require(Feature.MAINTENANCE);
+          requireKnown(leader.servers, servers);
           if (durationMillis < 0 || durationMillis > MAX_MAINTENANCE_MILLIS) {
             throw invalid(
                 "maintenance must last between 0 and 7 days",
@@ -157,9 +155,9 @@ public final class AdminService implements AdminApi {
           Operation operation =
               new Operation.SetMaintenance(
                   servers.stream().distinct().toList(),
-                  leader.expiry().majorityMillis().orElseGet(leader.clock()::wallMillis),
+                  leader.expiry.majorityMillis().orElseGet(leader.clock::wallMillis),
                   durationMillis);
-          propose(leader.log(), operation, reply, leader.decommissioner()::handOverLeases);
+          propose(leader.log, operation, reply, leader.decommissioner::handOverLeases);
         });
   }
 
@@ -167,12 +165,12 @@ public final class AdminService implements AdminApi {
   public CompletableFuture<Optional<String>> checkStop(List<ServerId> servers) {
     return loop.later(
         (leader, reply) -> {
-          requireKnown(leader.servers(), servers);
+          requireKnown(leader.servers, servers);
           List<ServerId> responsive =
-              leader.servers().where(ServerStatus::isResponsive).stream().map(Server::id).toList();
+              leader.servers.where(ServerStatus::isResponsive).stream().map(Server::id).toList();
           Stop stop = new Stop(new TreeSet<>(servers), responsive);
           serveLong(
-              leader, stop, reply, result -> leader.tolerance().checkStop(stop.stopping, result));
+              leader, stop, reply, result -> leader.tolerance.checkStop(stop.stopping, result));
         });
   }
 
@@ -192,8 +190,8 @@ public final class AdminService implements AdminApi {
       ServerId server, Operation operation, Consumer<LeaderState> onApplied) {
     return loop.later(
         (leader, reply) -> {
-          requireKnown(leader.servers(), List.of(server));
-          propose(leader.log(), operation, reply, () -> onApplied.accept(leader));
+          requireKnown(leader.servers, List.of(server));
+          propose(leader.log, operation, reply, () -> onApplied.accept(leader));
         });
   }
 
@@ -201,7 +199,7 @@ public final class AdminService implements AdminApi {
   public CompletableFuture<Void> acceptMixedFiles(FilePath path) {
     return loop.later(
         (leader, reply) ->
-            propose(leader.log(), new Operation.AcceptMixedFiles(path), reply, () -> {}));
+            propose(leader.log, new Operation.AcceptMixedFiles(path), reply, () -> {}));
   }
 
   @Override
@@ -209,9 +207,9 @@ public final class AdminService implements AdminApi {
       FilePath directory, Optional<ErasurePolicy> policy) {
     return loop.later(
         (leader, reply) -> {
-          leader.features().require(Feature.ERASURE_CODING);
-          policy.ifPresent(wanted -> requireServers(leader.servers(), wanted.scheme()));
-          propose(leader.log(), new Operation.SetErasurePolicy(directory, policy), reply, () -> {});
+          leader.features.require(Feature.ERASURE_CODING);
+          policy.ifPresent(wanted -> requireServers(leader.servers, wanted.scheme()));
+          propose(leader.log, new Operation.SetErasurePolicy(directory, policy), reply, () -> {});
         });
   }
 
@@ -226,7 +224,7 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<List<Erasure.DirectoryPolicy>> erasurePolicies() {
-    return query(leader -> leader.metadata().read(view -> view.erasurePolicies().list()));
+    return query(leader -> leader.metadata.read(view -> view.erasurePolicies().list()));
   }
 
   private static void propose(
@@ -261,7 +259,7 @@ public final class AdminService implements AdminApi {
       Optional<ServerId> server, ChunkHandle after, int limit) {
     return query(
         leader ->
-            leader.metadata().read(StateView::leases).stream()
+            leader.metadata.read(StateView::leases).stream()
                 .filter(chunk -> chunk.compareTo(after) > 0)
                 .flatMap(chunk -> ChunkInspector.lease(leader, chunk).stream())
                 .filter(lease -> server.isEmpty() || lease.holder().equals(server.get()))
@@ -274,13 +272,13 @@ public final class AdminService implements AdminApi {
     return loop.later(
         (leader, reply) -> {
           LeaseMover.move(
-              leader.metadata(),
-              leader.servers(),
+              leader.metadata,
+              leader.servers,
               leader.reconfigurationRequests(),
               chunk,
               version,
               to);
-          leader.leaderCheck().answer(reply, () -> reply.complete(null));
+          leader.leaderCheck.answer(reply, () -> reply.complete(null));
         });
   }
 
@@ -288,11 +286,8 @@ public final class AdminService implements AdminApi {
   public CompletableFuture<ChunkStatus> chunk(ChunkHandle chunk) {
     return query(
         leader ->
-            leader
-                .metadata()
-                .read(
-                    view ->
-                        ChunkInspector.status(leader, view, chunk, layouts, loop.unreachable())));
+            leader.metadata.read(
+                view -> ChunkInspector.status(leader, view, chunk, layouts, loop.unreachable())));
   }
 
   @Override
@@ -308,7 +303,7 @@ public final class AdminService implements AdminApi {
                 leader,
                 new HolderSearch(path),
                 reply,
-                result -> leader.caches().findHolders(path, result)));
+                result -> leader.caches.findHolders(path, result)));
   }
 
   @Override
@@ -316,28 +311,27 @@ public final class AdminService implements AdminApi {
     return query(
         leader ->
             switch (kind) {
-              case DELEGATION -> leader.caches().listDelegations(after);
-              case LOCK -> leader.locks().describe(listing -> listing.locks(after));
-              case RANGE_LOCK -> leader.locks().describe(listing -> listing.ranges(after));
-              case CACHE -> after.isEmpty() ? leader.caches().listShared() : List.of();
+              case DELEGATION -> leader.caches.listDelegations(after);
+              case LOCK -> leader.locks.describe(listing -> listing.locks(after));
+              case RANGE_LOCK -> leader.locks.describe(listing -> listing.ranges(after));
+              case CACHE -> after.isEmpty() ? leader.caches.listShared() : List.of();
             });
   }
 
   @Override
   public CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
-    return query(leader -> leader.rebalance().handle(request))
+    return query(leader -> leader.rebalance.handle(request))
         .thenCompose(answer -> answer.logged().thenApply(_ -> answer.report()));
   }
 
   @Override
   public CompletableFuture<Copies.Rate> copyRate() {
-    return query(leader -> leader.copyPolicy().rate());
+    return query(leader -> leader.copyPolicy.rate());
   }
 
   @Override
   public CompletableFuture<Copies.Rate> setCopyRate(Optional<Long> bytesPerSecond) {
-    return query(
-        leader -> leader.copyPolicy().setRate(bytesPerSecond, leader.term().withGeneration()));
+    return query(leader -> leader.copyPolicy.setRate(bytesPerSecond, leader.term.withGeneration()));
   }
 
   @Override
@@ -353,22 +347,22 @@ public final class AdminService implements AdminApi {
 
   private static void raiseFeatureLevel(LeaderState leader, CompletableFuture<Void> reply) {
     FeatureLevel level = FeatureLevel.NEWEST;
-    if (!leader.metadata().read(StateView::featureLevel).isBelow(level)) {
-      leader.leaderCheck().answer(reply, () -> reply.complete(null));
+    if (!leader.metadata.read(StateView::featureLevel).isBelow(level)) {
+      leader.leaderCheck.answer(reply, () -> reply.complete(null));
       return;
     }
-    ClusterSummary.upgradeRefusal(leader.features(), leader.servers())
+    ClusterSummary.upgradeRefusal(leader.features, leader.servers)
         .ifPresentOrElse(
-            refusal -> leader.leaderCheck().refuse(reply, refusal),
-            () -> propose(leader.log(), new Operation.RaiseFeatureLevel(level), reply, () -> {}));
+            refusal -> leader.leaderCheck.refuse(reply, refusal),
+            () -> propose(leader.log, new Operation.RaiseFeatureLevel(level), reply, () -> {}));
   }
 
   @Override
   public CompletableFuture<List<QuarantinedCopy>> quarantined(Optional<CopyName> after, int limit) {
     return query(
         leader -> {
-          leader.replication().refresh();
-          return leader.orphans().quarantined(after, pageSize(limit));
+          leader.replication.refresh();
+          return leader.orphans.quarantined(after, pageSize(limit));
         });
   }
 
@@ -376,7 +370,7 @@ public final class AdminService implements AdminApi {
   public CompletableFuture<Void> deleteQuarantined(CopyName copy, ReplicaId replica) {
     return query(
             leader -> {
-              if (!leader.orphans().deleteQuarantined(copy, replica)) {
+              if (!leader.orphans.deleteQuarantined(copy, replica)) {
                 throw new LeaseFsException(
                     ErrorCode.NOT_FOUND,
                     copy.chunk() + " at " + copy.server() + ": no such replica in quarantine",
@@ -410,7 +404,7 @@ public final class AdminService implements AdminApi {
     return loop.later(
         (leader, reply) ->
             leader
-                .caches()
+                .caches
                 .gate()
                 .beforeLookup(
                     Optional.empty(),
@@ -432,7 +426,7 @@ public final class AdminService implements AdminApi {
       LongRequests.Key<T> key,
       CompletableFuture<T> reply,
       Consumer<CompletableFuture<T>> start) {
-    leader.leaderCheck().answer(reply, () -> leader.longRequests().serve(key, reply, start));
+    leader.leaderCheck.answer(reply, () -> leader.longRequests.serve(key, reply, start));
   }
 
   /** Answers only after a quorum has confirmed that this master still leads. */
@@ -447,7 +441,7 @@ public final class AdminService implements AdminApi {
         () ->
             query(
                 leader ->
-                    new SharedQuery.Answer<T>(visit.apply(leader), leader.servers().all().size())));
+                    new SharedQuery.Answer<T>(visit.apply(leader), leader.servers.all().size())));
   }
 
   private static int pageSize(int limit) {

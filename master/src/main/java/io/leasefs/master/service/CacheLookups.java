@@ -77,18 +77,16 @@ final class CacheLookups {
                           path ->
                               Tolerated.get(
                                       () ->
-                                          leader
-                                              .caches()
-                                              .lease(
-                                                  release.session(),
-                                                  view,
-                                                  path,
-                                                  find(view, path, 0, caller)),
+                                          leader.caches.lease(
+                                              release.session(),
+                                              view,
+                                              path,
+                                              find(view, path, 0, caller)),
                                       ErrorCode.values())
                                   .orElse(new Caching.Lookup(Optional.empty(), false, 0)))
                       .toList();
           // The gate has queued the task that lets these paths be leased again.
-          leader.tasks().background(reply, () -> reply.complete(leader.metadata().read(reads)));
+          leader.tasks.background(reply, () -> reply.complete(leader.metadata.read(reads)));
         });
   }
 
@@ -96,11 +94,8 @@ final class CacheLookups {
       Caching.Session session, FilePath directory, Optional<Identity> caller) {
     return loop.later(
         (leader, reply) ->
-            leader
-                .leaderCheck()
-                .answer(
-                    reply,
-                    () -> leader.caches().grants().request(session, directory, caller, reply)));
+            leader.leaderCheck.answer(
+                reply, () -> leader.caches.grants().request(session, directory, caller, reply)));
   }
 
   /** Reads once other sessions have flushed the path, and this master is known to lead. */
@@ -109,17 +104,15 @@ final class CacheLookups {
     return loop.later(
         (leader, reply) -> {
           Runnable answer =
-              () ->
-                  reply.complete(
-                      leader.metadata().read(view -> reads.apply(leader.caches(), view)));
+              () -> reply.complete(leader.metadata.read(view -> reads.apply(leader.caches, view)));
           leader
-              .caches()
+              .caches
               .gate()
               .beforeLookup(
                   Optional.of(session),
                   new Scope(path, false),
                   reply,
-                  () -> leader.leaderCheck().answer(reply, answer));
+                  () -> leader.leaderCheck.answer(reply, answer));
         });
   }
 

@@ -35,7 +35,7 @@ final class CacheReleases {
     var _ =
         loop.ask(
             leader -> {
-              leader.caches().release(release);
+              leader.caches.release(release);
               return true;
             });
     CompletableFuture<T> changed = change.get();

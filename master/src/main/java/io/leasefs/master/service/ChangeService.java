@@ -128,10 +128,10 @@ final class ChangeService {
             (leader, value) -> {
               open.forEach(chunk -> seals.add(sealIfDeleted(leader, chunk)));
               if (!seals.stream().allMatch(CompletableFuture::isDone)) {
-                Runnable check = () -> LateReplies.checkAgain(leader.sites(), id.client(), changes);
+                Runnable check = () -> LateReplies.checkAgain(leader.sites, id.client(), changes);
                 seals.add(allOf(seals).thenRun(check));
               }
-              return leader.metadata().read(view -> reply.apply(view, value));
+              return leader.metadata.read(view -> reply.apply(view, value));
             });
     // A caller can withdraw a queued request only by cancelling the control loop's own future.
     return changes.stream().noneMatch(ChangeService::deletesPermanently)
@@ -155,21 +155,19 @@ final class ChangeService {
           PathChange.CreateSymlink _,
           PathChange.CreateLink _,
           PathChange.SetTimes _ ->
-          leader.heap().requireRoom();
+          leader.heap.requireRoom();
       case PathChange.Delete delete when delete.skipTrash() -> {
-        return leader.metadata().read(view -> openChunks(view, at.path()));
+        return leader.metadata.read(view -> openChunks(view, at.path()));
       }
       // A trash entry takes more memory than the file that it holds.
       case PathChange.Delete _ ->
-          leader
-              .heap()
-              .requireRoomFor(leader.metadata().read(StateView::trashCount), "trash entries");
+          leader.heap.requireRoomFor(leader.metadata.read(StateView::trashCount), "trash entries");
       case PathChange.SetAttributes set -> {
         if (!set.replication().map(Requests::isValidReplication).orElse(true)) {
           throw LeaseFsException.invalid(Requests.invalidReplication(set.replication().get()));
         }
       }
-      case PathChange.RequireUnused _ -> leader.features().require(Feature.UNUSED_CONDITION);
+      case PathChange.RequireUnused _ -> leader.features.require(Feature.UNUSED_CONDITION);
       case PathChange.SetOwner set -> {
         set.owner().ifPresent(name -> checkOwner(leader, name));
         set.group().ifPresent(name -> checkOwner(leader, name));
@@ -182,7 +180,7 @@ final class ChangeService {
   /** The empty name stands for the administrators. A mirror must be able to copy it. */
   private static void checkOwner(LeaderState leader, String name) {
     if (name.isEmpty()) {
-      leader.features().require(Feature.MIRRORS);
+      leader.features.require(Feature.MIRRORS);
     } else {
       Identity.checkName(name);
     }
@@ -208,22 +206,22 @@ final class ChangeService {
   }
 
   private static CompletableFuture<Boolean> sealIfDeleted(LeaderState leader, ChunkHandle chunk) {
-    ChunkEntry entry = leader.metadata().chunk(chunk);
-    if (entry == null || !leader.term().serving() || !isDeleted(leader, entry.spec().file())) {
+    ChunkEntry entry = leader.metadata.chunk(chunk);
+    if (entry == null || !leader.term.serving() || !isDeleted(leader, entry.spec().file())) {
       return CompletableFuture.completedFuture(false);
     }
     if (entry.pending().isEmpty()) {
-      leader.closer().sealUnused(entry, Operation.ReconfigurationReason.DELETE);
+      leader.closer.sealUnused(entry, Operation.ReconfigurationReason.DELETE);
     }
     CompletableFuture<Boolean> sealed = new CompletableFuture<>();
-    long deadline = leader.clock().nanos() + FileEdits.WAIT_NANOS;
+    long deadline = leader.clock.nanos() + FileEdits.WAIT_NANOS;
     leader.chunkWaiters().await(chunk, ChunkEntry::isSealed, deadline, sealed::complete);
     return sealed;
   }
 
   private static boolean isDeleted(LeaderState leader, FileId file) {
     return leader
-        .metadata()
+        .metadata
         .read(view -> view.file(file))
         .filter(entry -> entry.place() == FileEntry.Place.DELETING)
         .isPresent();

@@ -63,32 +63,32 @@ final class ChunkInspector {
         view.stripes().keeper(entry).map(FileEntry::replication).orElse(0),
         entry.pending().map(pending -> pending(leader, entry, pending)),
         lease(leader, chunk),
-        replicas(leader.replicas(), entry),
+        replicas(leader.replicas, entry),
         view.stripes().of(chunk).map(Stripe::scheme));
   }
 
   static List<Wait> why(LeaderState leader, ChunkHandle chunk) {
-    ChunkEntry entry = leader.metadata().read(view -> find(view, chunk));
+    ChunkEntry entry = leader.metadata.read(view -> find(view, chunk));
     List<Wait> waits = new ArrayList<>();
     if (!entry.isSealed()) {
       whyNotWritten(leader, entry, waits);
     }
     leader
-        .edits()
+        .edits
         .explainCopy(chunk)
         .ifPresent(what -> waits.add(new Wait(chunk, what, Optional.empty(), -1)));
-    if (leader.replication().count(entry).readable()) {
-      leader.repairExplainer().explain(entry).ifPresent(waits::add);
+    if (leader.replication.count(entry).readable()) {
+      leader.repairExplainer.explain(entry).ifPresent(waits::add);
     } else if (entry.isSealed() || leader.reconfigurations().deadServerWait(chunk).isEmpty()) {
       waits.add(
           new Wait(
               chunk,
-              whyNotRead(leader.servers(), leader.replicas(), entry)
-                  + whyNotReconstructed(leader.metadata(), leader.replicaFacts(), entry),
+              whyNotRead(leader.servers, leader.replicas, entry)
+                  + whyNotReconstructed(leader.metadata, leader.replicaFacts, entry),
               Optional.empty(),
               -1));
     }
-    if (!waits.isEmpty() && leader.metadata().read(view -> isInTrash(view, entry))) {
+    if (!waits.isEmpty() && leader.metadata.read(view -> isInTrash(view, entry))) {
       waits.add(
           new Wait(
               chunk,
@@ -130,27 +130,25 @@ final class ChunkInspector {
   }
 
   static Optional<LeaseStatus> lease(LeaderState leader, ChunkHandle chunk) {
-    return leader
-        .metadata()
-        .read(
-            view -> {
-              ChunkEntry entry = view.chunk(chunk).orElse(null);
-              if (entry == null || entry.lease().isEmpty()) {
-                return Optional.empty();
-              }
-              ChunkEntry.Lease lease = entry.lease().get();
-              return Optional.of(
-                  new LeaseStatus(
-                      chunk,
-                      view.path(entry.spec().file()),
-                      entry.index(),
-                      lease.version(),
-                      lease.token(),
-                      lease.server(),
-                      lease.session(),
-                      leaseLeftNanos(leader.clock(), leader.leaseTable(), chunk, lease),
-                      lease.revoked()));
-            });
+    return leader.metadata.read(
+        view -> {
+          ChunkEntry entry = view.chunk(chunk).orElse(null);
+          if (entry == null || entry.lease().isEmpty()) {
+            return Optional.empty();
+          }
+          ChunkEntry.Lease lease = entry.lease().get();
+          return Optional.of(
+              new LeaseStatus(
+                  chunk,
+                  view.path(entry.spec().file()),
+                  entry.index(),
+                  lease.version(),
+                  lease.token(),
+                  lease.server(),
+                  lease.session(),
+                  leaseLeftNanos(leader.clock, leader.leaseTable, chunk, lease),
+                  lease.revoked()));
+        });
   }
 
   /** Time until another server may get the lease, if the holder stays silent. */
@@ -177,13 +175,13 @@ final class ChunkInspector {
             .reconfigurations()
             .moving(entry.handle())
             .map(Reconfiguration::begunNanos)
-            .orElse(leader.clock().nanos());
+            .orElse(leader.clock.nanos());
     return new PendingChange(
         pending.version(),
         pending.step().name(),
         pending.reason().name(),
         pending.seed().map(seed -> seed.server()),
-        Math.max(0, leader.clock().nanos() - since));
+        Math.max(0, leader.clock.nanos() - since));
   }
 
   private static List<KnownReplica> replicas(ReplicaMap replicas, ChunkEntry entry) {
@@ -255,16 +253,16 @@ final class ChunkInspector {
 
   private static void whyNotWritten(LeaderState leader, ChunkEntry entry, List<Wait> waits) {
     ChunkHandle chunk = entry.handle();
-    long now = leader.clock().nanos();
+    long now = leader.clock.nanos();
     boolean standing =
         entry.lease().isPresent()
             && !entry.lease().get().revoked()
-            && leader.servers().status(entry.lease().get().server()).isResponsive()
+            && leader.servers.status(entry.lease().get().server()).isResponsive()
             && entry.pending().isEmpty();
     if (entry.lease().isPresent() && !standing) {
       ChunkEntry.Lease lease = entry.lease().get();
-      long left = leaseLeftNanos(leader.clock(), leader.leaseTable(), chunk, lease);
-      Server server = leader.servers().find(lease.server());
+      long left = leaseLeftNanos(leader.clock, leader.leaseTable, chunk, lease);
+      Server server = leader.servers.find(lease.server());
       String silence =
           server == null
               ? ""

@@ -371,25 +371,23 @@ public final class ClientService implements MasterApi {
             throw new LeaseFsException(
                 ErrorCode.UNKNOWN_SESSION, "client " + client + " has no session " + session);
           }
-          boolean heard = leader.leaseTable().heard(session, leader.clock().nanos());
+          boolean heard = leader.leaseTable.heard(session, leader.clock.nanos());
           if (!heard && loop.alone()) {
             throw unknownSession(session);
           }
-          leader
-              .log()
-              .afterBarrier(
-                  (good, failure) -> {
-                    if (failure != null) {
-                      answer.completeExceptionally(failure);
-                    } else if (!good) {
-                      answer.completeExceptionally(loop.notServing());
-                    } else if (!leader.leaseTable().knows(session)
-                        || leader.leaseTable().isEnding(session)) {
-                      answer.completeExceptionally(unknownSession(session));
-                    } else {
-                      answer.complete(settings.clientTtlNanos());
-                    }
-                  });
+          leader.log.afterBarrier(
+              (good, failure) -> {
+                if (failure != null) {
+                  answer.completeExceptionally(failure);
+                } else if (!good) {
+                  answer.completeExceptionally(loop.notServing());
+                } else if (!leader.leaseTable.knows(session)
+                    || leader.leaseTable.isEnding(session)) {
+                  answer.completeExceptionally(unknownSession(session));
+                } else {
+                  answer.complete(settings.clientTtlNanos());
+                }
+              });
         });
   }
 
@@ -399,7 +397,7 @@ public final class ClientService implements MasterApi {
     ownership.checkClient(client);
     Optional<Identity> caller = Caller.current();
     return loop.later(
-        (leader, reply) -> leader.caches().openSession(client, name, maxLeases, caller, reply));
+        (leader, reply) -> leader.caches.openSession(client, name, maxLeases, caller, reply));
   }
 
   @Override
@@ -407,7 +405,7 @@ public final class ClientService implements MasterApi {
       Caching.Session session, long acknowledged) {
     ownership.checkSession(session.id());
     return loop.urgently(
-        (leader, reply) -> leader.caches().renewSession(session, acknowledged, reply));
+        (leader, reply) -> leader.caches.renewSession(session, acknowledged, reply));
   }
 
   @Override
@@ -415,7 +413,7 @@ public final class ClientService implements MasterApi {
     ownership.checkSession(session.id());
     return loop.urgently(
         (leader, reply) -> {
-          leader.caches().closeSession(session);
+          leader.caches.closeSession(session);
           reply.complete(null);
         });
   }
@@ -453,7 +451,7 @@ public final class ClientService implements MasterApi {
     ownership.checkClient(client);
     Optional<Identity> caller = Caller.current();
     return loop.later(
-        (leader, reply) -> leader.caches().openDelegationSession(client, name, caller, reply));
+        (leader, reply) -> leader.caches.openDelegationSession(client, name, caller, reply));
   }
 
   @Override
@@ -467,7 +465,7 @@ public final class ClientService implements MasterApi {
       Caching.Session session, FilePath directory) {
     ownership.checkSession(session.id());
     return loop.later(
-        (leader, reply) -> leader.caches().allowances().request(session, directory, reply));
+        (leader, reply) -> leader.caches.allowances().request(session, directory, reply));
   }
 
   @Override
@@ -712,31 +710,31 @@ public final class ClientService implements MasterApi {
       String owner, long ttlNanos, boolean detached) {
     Optional<Identity> caller = Caller.current();
     return loop.later(
-        (leader, reply) -> leader.locks().openSession(owner, ttlNanos, detached, caller, reply));
+        (leader, reply) -> leader.locks.openSession(owner, ttlNanos, detached, caller, reply));
   }
 
   @Override
   public CompletableFuture<List<Long>> renewLockSession(SessionId session) {
     ownership.checkSession(session);
-    return loop.urgently((leader, reply) -> leader.locks().renew(session, reply));
+    return loop.urgently((leader, reply) -> leader.locks.renew(session, reply));
   }
 
   @Override
   public CompletableFuture<Void> closeLockSession(SessionId session) {
     ownership.checkSession(session);
-    return loop.later((leader, reply) -> leader.locks().closeSession(session, reply));
+    return loop.later((leader, reply) -> leader.locks.closeSession(session, reply));
   }
 
   @Override
   public CompletableFuture<Long> acquireLock(LockRequest request, long waitNanos) {
     ownership.checkSession(request.claim().session());
-    return loop.later((leader, reply) -> leader.locks().acquire(request, waitNanos, reply));
+    return loop.later((leader, reply) -> leader.locks.acquire(request, waitNanos, reply));
   }
 
   @Override
   public CompletableFuture<Void> releaseLock(String name, ClaimId claim) {
     ownership.checkSession(claim.session());
-    return loop.later((leader, reply) -> leader.locks().release(name, claim, reply));
+    return loop.later((leader, reply) -> leader.locks.release(name, claim, reply));
   }
 
   @Override
@@ -779,18 +777,18 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Void> revokeLock(String name, long token) {
     ownership.checkLock(name, token);
-    return loop.later((leader, reply) -> leader.locks().revoke(name, token, reply));
+    return loop.later((leader, reply) -> leader.locks.revoke(name, token, reply));
   }
 
   @Override
   public CompletableFuture<Optional<LockStatus>> getLock(
       String name, long knownToken, long waitNanos) {
-    return loop.later((leader, reply) -> leader.locks().get(name, knownToken, waitNanos, reply));
+    return loop.later((leader, reply) -> leader.locks.get(name, knownToken, waitNanos, reply));
   }
 
   @Override
   public CompletableFuture<List<LockStatus>> listLocks(String after, int limit) {
-    return loop.later((leader, reply) -> leader.locks().list(after, limit, reply));
+    return loop.later((leader, reply) -> leader.locks.list(after, limit, reply));
   }
 
   private static LeaseFsException unknownSession(SessionId session) {

@@ -37,10 +37,8 @@ final class ClusterSummary {
 
   static ClusterStatus status(
       LeaderState leader, long upMillis, Optional<ClusterEvent> lastReassignment) {
-    boolean complete = leader.replication().refresh();
-    return leader
-        .metadata()
-        .read(view -> status(leader, view, complete, upMillis, lastReassignment));
+    boolean complete = leader.replication.refresh();
+    return leader.metadata.read(view -> status(leader, view, complete, upMillis, lastReassignment));
   }
 
   private static ClusterStatus status(
@@ -53,12 +51,11 @@ final class ClusterSummary {
     int silent = 0;
     int draining = 0;
     int dead = 0;
-    ServerProblems ofServers =
-        new ServerProblems(leader.settings(), leader.servers(), leader.placer());
+    ServerProblems ofServers = new ServerProblems(leader.settings, leader.servers, leader.placer);
 
-    for (Server server : leader.servers().all()) {
-      NodeState state = state(leader.metadata(), leader.servers(), server);
-      ofServers.add(server, state, leader.clock().nanos());
+    for (Server server : leader.servers.all()) {
+      NodeState state = state(leader.metadata, leader.servers, server);
+      ofServers.add(server, state, leader.clock.nanos());
       switch (state) {
         case LIVE -> live++;
         case SILENT -> silent++;
@@ -66,15 +63,15 @@ final class ClusterSummary {
         case DEAD -> dead++;
       }
     }
-    List<DiskReport> disks = disks(leader.servers());
+    List<DiskReport> disks = disks(leader.servers);
     long total = disks.stream().mapToLong(DiskReport::totalBytes).sum();
     long used = total - disks.stream().mapToLong(DiskReport::freeBytes).sum();
-    HealthCounts counts = leader.replication().counts();
+    HealthCounts counts = leader.replication.counts();
     return new ClusterStatus(
         view.clusterId().orElse(""),
-        leader.settings().version(),
-        leader.settings().self(),
-        leader.term().number(),
+        leader.settings.version(),
+        leader.settings.self(),
+        leader.term.number(),
         Ordinal.index(view.lastApplied()),
         upMillis,
         complete,
@@ -94,21 +91,21 @@ final class ClusterSummary {
         view.leases().size(),
         view.trashCount(),
         lastReassignment,
-        leader.orphans().quarantinedCount(),
+        leader.orphans.quarantinedCount(),
         silent,
         counts.chunksLimitedByServers(),
-        leader.stripes().totals(leader.replication().counts().degradedStripes()),
+        leader.stripes.totals(leader.replication.counts().degradedStripes()),
         counts.misplaced(),
-        complete ? leader.tolerance().current() : Optional.empty(),
-        slow(leader.servers()),
-        inMaintenance(leader.servers(), leader.clock().nanos()),
+        complete ? leader.tolerance.current() : Optional.empty(),
+        slow(leader.servers),
+        inMaintenance(leader.servers, leader.clock.nanos()),
         view.featureLevel().isBelow(FeatureLevel.NEWEST)
-            && upgradeRefusal(leader.features(), leader.servers()).isEmpty(),
-        leader.stripes().withoutRoom(),
+            && upgradeRefusal(leader.features, leader.servers).isEmpty(),
+        leader.stripes.withoutRoom(),
         Optional.of(view.featureLevel()),
         DiskTotals.of(disks),
         problems(leader, ofServers),
-        Optional.of(leader.expiry().millis(CLIENT_RETENTION_MILLIS)));
+        Optional.of(leader.expiry.millis(CLIENT_RETENTION_MILLIS)));
   }
 
   private static List<Problem> problems(LeaderState leader, ServerProblems ofServers) {
@@ -121,9 +118,9 @@ final class ClusterSummary {
               awaited.cause(),
               awaited.command()));
     }
-    problems.addAll(leader.expiry().problems());
-    problems.addAll(leader.schedules().problems());
-    leader.mirrors().statuses().stream()
+    problems.addAll(leader.expiry.problems());
+    problems.addAll(leader.schedules.problems());
+    leader.mirrors.statuses().stream()
         .flatMap(mirror -> MirrorProblems.of(mirror).stream())
         .distinct() // Both sides may be in this cluster.
         .forEach(problems::add);
@@ -145,23 +142,23 @@ final class ClusterSummary {
   }
 
   static List<NodeStatus> nodes(LeaderState leader, Layouts layouts) {
-    long now = leader.clock().nanos();
+    long now = leader.clock.nanos();
     List<NodeStatus> nodes = new ArrayList<>();
-    for (Server server : leader.servers().all()) {
-      ServerStatus status = leader.servers().status(server);
+    for (Server server : leader.servers.all()) {
+      ServerStatus status = leader.servers.status(server);
       Optional<SessionId> session = status.session();
       nodes.add(
           new NodeStatus(
               server.id(),
-              state(leader.metadata(), leader.servers(), server),
+              state(leader.metadata, leader.servers, server),
               server.endpoints(),
               layouts.address(server.endpoints()),
               server.rack(),
               session.orElse(new SessionId(0)),
               server.incarnation(),
               Math.max(0, now - server.lastContactNanos()),
-              session.map(id -> Math.max(0, leader.leaseTable().endOf(id) - now)).orElse(0L),
-              leader.servers().leases(server.id()),
+              session.map(id -> Math.max(0, leader.leaseTable.endOf(id) - now)).orElse(0L),
+              leader.servers.leases(server.id()),
               replicas(leader, server),
               server.freeBytes(),
               server.totalBytes(),
@@ -176,9 +173,9 @@ final class ClusterSummary {
 
   /** The reports of a dead server are gone, so its replicas are those that the log still lists. */
   private static long replicas(LeaderState leader, Server server) {
-    return leader.servers().status(server).hasReportsOnRecord()
-        ? leader.replicas().countAt(server.id())
-        : leader.metadata().read(view -> view.chunkCountAt(server.id()));
+    return leader.servers.status(server).hasReportsOnRecord()
+        ? leader.replicas.countAt(server.id())
+        : leader.metadata.read(view -> view.chunkCountAt(server.id()));
   }
 
   /** Why the feature level cannot rise to the newest. */

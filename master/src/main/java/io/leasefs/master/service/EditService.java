@@ -46,10 +46,8 @@ final class EditService {
     return loop.later(
         (leader, reply) -> {
           if (mayWrite(leader, file, opening -> opening.openNumber() == openNumber)) {
-            leader
-                .edits()
-                .prepareWrite(
-                    file, offset, deadline(leader), () -> prepared(leader, file, offset, reply));
+            leader.edits.prepareWrite(
+                file, offset, deadline(leader), () -> prepared(leader, file, offset, reply));
           } else {
             reply.complete(null);
           }
@@ -60,7 +58,7 @@ final class EditService {
   private static void prepared(
       LeaderState leader, FileId file, long offset, CompletableFuture<Void> reply) {
     leader
-        .edits()
+        .edits
         .copyFailureAt(file, offset)
         .filter(
             failure ->
@@ -106,22 +104,22 @@ final class EditService {
         id,
         new Edit(
             file,
-            (leader, then) -> leader.edits().prepareTruncate(file, length, deadline(leader), then),
+            (leader, then) -> leader.edits.prepareTruncate(file, length, deadline(leader), then),
             (leader, call) -> truncation(leader, call, file, length)));
   }
 
   private static Operation truncation(
       LeaderState leader, Operation.ClientCall call, FileId file, long length) {
-    Optional<LeaseFsException> noCopy = leader.edits().copyFailureOfTruncate(file, length);
+    Optional<LeaseFsException> noCopy = leader.edits.copyFailureOfTruncate(file, length);
     if (noCopy.isPresent()) {
       throw noCopy.get();
     }
-    if (!leader.edits().canTrim(file, length)) {
+    if (!leader.edits.canTrim(file, length)) {
       throw new LeaseFsException(
           ErrorCode.TOO_FEW_SERVERS,
           "too few replicas of the chunk at offset " + length + " are available");
     }
-    return new Operation.Truncate(call, file, length, leader.clock().wallMillis());
+    return new Operation.Truncate(call, file, length, leader.clock.wallMillis());
   }
 
   CompletableFuture<Void> makeHole(RequestId id, FileId file, HoleChange change) {
@@ -129,13 +127,13 @@ final class EditService {
         id,
         new Edit(
             file,
-            (leader, then) -> leader.edits().prepareHoles(file, change, deadline(leader), then),
+            (leader, then) -> leader.edits.prepareHoles(file, change, deadline(leader), then),
             (leader, call) -> {
-              leader.features().require(Feature.HOLES, call);
+              leader.features.require(Feature.HOLES, call);
               if (change instanceof HoleChange.Extend) {
-                leader.heap().requireRoom();
+                leader.heap.requireRoom();
               }
-              return new Operation.MakeHole(call, file, change, leader.clock().wallMillis());
+              return new Operation.MakeHole(call, file, change, leader.clock.wallMillis());
             }));
   }
 
@@ -155,16 +153,16 @@ final class EditService {
     return loop.later(
         (leader, reply) -> {
           Optional<SessionId> session =
-              leader.metadata().read(view -> ownSession(view, id.client(), caller));
-          boolean repeated = leader.metadata().read(view -> view.result(id)).isPresent();
+              leader.metadata.read(view -> ownSession(view, id.client(), caller));
+          boolean repeated = leader.metadata.read(view -> view.result(id)).isPresent();
           if (!repeated
               && mayWrite(
                   leader, file, opening -> session.equals(Optional.of(opening.session())))) {
-            leader.edits().beginTruncate(file);
+            leader.edits.beginTruncate(file);
             edit.prepare()
                 .accept(
                     leader,
-                    () -> log(id, caller, edit, reply, () -> leader.edits().endTruncate(file)));
+                    () -> log(id, caller, edit, reply, () -> leader.edits.endTruncate(file)));
           } else {
             log(id, caller, edit, reply, () -> {});
           }
@@ -225,7 +223,7 @@ final class EditService {
     return loop.later(
         (leader, reply) ->
             leader
-                .metadata()
+                .metadata
                 .read(view -> view.chunkAt(file, Long.MAX_VALUE))
                 .ifPresentOrElse(
                     last ->
@@ -234,18 +232,18 @@ final class EditService {
                             .await(
                                 last.handle(),
                                 now -> now.loggedLength().isPresent(),
-                                leader.clock().nanos() + SEAL_REPORT_NANOS,
+                                leader.clock.nanos() + SEAL_REPORT_NANOS,
                                 reply::complete),
                     () -> reply.complete(true)));
   }
 
   /** Checked first, so that a request that will be refused does not disturb other writers. */
   private static boolean mayWrite(LeaderState leader, FileId id, Predicate<FileEntry.Opening> own) {
-    if (leader.sites().stops(id)) {
+    if (leader.sites.stops(id)) {
       return false;
     }
     return leader
-        .metadata()
+        .metadata
         .read(view -> view.file(id))
         .filter(
             file ->
@@ -256,7 +254,7 @@ final class EditService {
   }
 
   private static long deadline(LeaderState leader) {
-    return leader.clock().nanos() + FileEdits.WAIT_NANOS;
+    return leader.clock.nanos() + FileEdits.WAIT_NANOS;
   }
 
   private static LeaseFsException deleted(FileId file) {

@@ -48,10 +48,8 @@ final class ExclusiveWriterService {
     return loop.urgently(
         (leader, reply) -> {
           // A late retry must not reopen a file that has been recovered.
-          var _ = leader.metadata().read(view -> opening(view, opened.file(), opened.openNumber()));
-          leader
-              .opener()
-              .prepareLast(opened.chunk(), false, 0, _ -> reply.complete(leader.metadata()));
+          var _ = leader.metadata.read(view -> opening(view, opened.file(), opened.openNumber()));
+          leader.opener.prepareLast(opened.chunk(), false, 0, _ -> reply.complete(leader.metadata));
         });
   }
 
@@ -88,9 +86,9 @@ final class ExclusiveWriterService {
 
   private static void awaitClosed(
       LeaderState leader, FileId file, CompletableFuture<Boolean> closed) {
-    Runnable answer = () -> closed.complete(leader.metadata().read(view -> isClosed(view, file)));
+    Runnable answer = () -> closed.complete(leader.metadata.read(view -> isClosed(view, file)));
     leader
-        .metadata()
+        .metadata
         .read(view -> OpenFileService.lastChunk(view, file))
         .ifPresentOrElse(
             last ->
@@ -99,7 +97,7 @@ final class ExclusiveWriterService {
                     .await(
                         last.handle(),
                         ChunkEntry::hasFinalLength,
-                        leader.clock().nanos() + FileEdits.WAIT_NANOS,
+                        leader.clock.nanos() + FileEdits.WAIT_NANOS,
                         _ -> answer.run()),
             answer);
   }

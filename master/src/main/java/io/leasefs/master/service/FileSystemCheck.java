@@ -106,7 +106,7 @@ final class FileSystemCheck {
   }
 
   void start() {
-    FileStatus top = leader.metadata().read(view -> view.stat(root));
+    FileStatus top = leader.metadata.read(view -> view.stat(root));
     if (!top.folder()) {
       current = top;
       run(
@@ -122,10 +122,10 @@ final class FileSystemCheck {
           this::finish);
       return;
     }
-    long entries = leader.metadata().read(this::entriesToWalk);
+    long entries = leader.metadata.read(this::entriesToWalk);
     Optional<ChunkSet> suspects =
         entries > SLICE
-            ? leader.replication().suspects().filter(set -> set.size() < entries / 10)
+            ? leader.replication.suspects().filter(set -> set.size() < entries / 10)
             : Optional.empty();
     if (suspects.isPresent()) {
       run(view -> checkSuspects(view, suspects.get()), this::startTrash);
@@ -141,10 +141,10 @@ final class FileSystemCheck {
   }
 
   private void startTrash() {
-    if (after.isEmpty() && leader.metadata().read(StateView::trashCount) > 0) {
-      leader.replication().refreshSuspects();
+    if (after.isEmpty() && leader.metadata.read(StateView::trashCount) > 0) {
+      leader.replication.refreshSuspects();
     }
-    ChunkSet suspects = leader.replication().suspectsInTrash();
+    ChunkSet suspects = leader.replication.suspectsInTrash();
     run(view -> checkTrash(view, suspects), () -> run(this::checkMixed, this::finish));
   }
 
@@ -154,8 +154,8 @@ final class FileSystemCheck {
 
   /** Runs slices until one returns false. */
   private void run(Function<StateView, Boolean> slice, Runnable next) {
-    if (leader.metadata().read(slice)) {
-      leader.tasks().background(reply, () -> run(slice, next));
+    if (leader.metadata.read(slice)) {
+      leader.tasks.background(reply, () -> run(slice, next));
     } else {
       next.run();
     }
@@ -279,7 +279,7 @@ final class FileSystemCheck {
   }
 
   private Slice slice() {
-    return new Slice(leader.clock(), SLICE);
+    return new Slice(leader.clock, SLICE);
   }
 
   /** Checks the remaining chunks of the current file; false if the slice ends first. */
@@ -314,7 +314,7 @@ final class FileSystemCheck {
   }
 
   private void checkChunk(ChunkEntry entry, BiConsumer<Severity, String> found) {
-    ReplicaCount replicas = leader.replication().count(entry);
+    ReplicaCount replicas = leader.replication.count(entry);
     Optional<String> deadServer = leader.reconfigurations().deadServerWait(entry.handle());
     if (deadServer.isPresent()) {
       found.accept(entry.isSealed() ? Severity.PENDING : Severity.UNAVAILABLE, deadServer.get());
@@ -327,15 +327,14 @@ final class FileSystemCheck {
           Severity.UNAVAILABLE,
           "no good replica is reachable; expected on "
               + names(entry.active())
-              + ChunkInspector.whyNotReconstructed(
-                  leader.metadata(), leader.replicaFacts(), entry));
+              + ChunkInspector.whyNotReconstructed(leader.metadata, leader.replicaFacts, entry));
     } else if (replicas.good() == 0 && !replicas.reconstructible()) {
       found.accept(
           Severity.PENDING,
           "every replica has corrupt blocks; reads and repair combine the intact ones");
     } else {
       leader
-          .repairExplainer()
+          .repairExplainer
           .explain(entry)
           .ifPresent(wait -> found.accept(Severity.PENDING, wait.what()));
     }
@@ -357,7 +356,7 @@ final class FileSystemCheck {
 
   private void checkLengths(ChunkEntry entry, long expected, BiConsumer<Severity, String> found) {
     leader
-        .replicas()
+        .replicas
         .of(entry.handle())
         .forEach(
             (server, report) -> {

@@ -78,18 +78,16 @@ public final class IdentityService implements IdentityApi {
     CompletableFuture<OperationResult> logged =
         loop.later(
             (leader, reply) ->
-                leader
-                    .log()
-                    .propose(
-                        new Operation.SetRevoked(name, revoked, leader.clock().wallMillis()),
-                        reply,
-                        (committed, failure) -> {
-                          if (committed == null) {
-                            reply.completeExceptionally(failure);
-                          } else {
-                            reply.complete(committed.result());
-                          }
-                        }));
+                leader.log.propose(
+                    new Operation.SetRevoked(name, revoked, leader.clock.wallMillis()),
+                    reply,
+                    (committed, failure) -> {
+                      if (committed == null) {
+                        reply.completeExceptionally(failure);
+                      } else {
+                        reply.complete(committed.result());
+                      }
+                    }));
     return logged.thenAccept(OperationResult::valueOrThrow);
   }
 }

@@ -104,7 +104,7 @@ final class LayoutService {
     long wait = Math.min(waitNanos, MAX_WAIT_NANOS);
     return loop.later(
         (leader, answer) -> {
-          long deadline = leader.clock().nanos() + wait;
+          long deadline = leader.clock.nanos() + wait;
           whenFresh(
               leader,
               answer,
@@ -121,7 +121,7 @@ final class LayoutService {
                                     && entry.active().primary().isPresent()),
                         deadline,
                         _ -> {
-                          boolean queued = leader.reconfigurator().waitsInBacklog(chunk);
+                          boolean queued = leader.reconfigurator.waitsInBacklog(chunk);
                           Requests.forward(currentLayout(chunk, caller, queued), answer);
                         });
               });
@@ -148,7 +148,7 @@ final class LayoutService {
   }
 
   private static ChunkEntry find(LeaderState leader, ChunkHandle chunk, Optional<Identity> caller) {
-    return leader.metadata().read(view -> find(view, chunk, caller));
+    return leader.metadata.read(view -> find(view, chunk, caller));
   }
 
   private static ChunkEntry find(StateView view, ChunkHandle chunk, Optional<Identity> caller) {
@@ -187,17 +187,14 @@ final class LayoutService {
     return loop.ask(
             leader -> {
               find(leader, chunk, caller);
-              if (leader
-                  .corruptionReports()
-                  .isNew(chunk, server, leader.replicas().find(chunk, server), block)) {
-                leader
-                    .events()
-                    .record(
-                        EventKind.REPLICA_DAMAGED,
-                        Optional.of(server),
-                        Optional.of(chunk),
-                        0,
-                        Map.of("block", Long.toString(block), "by", "reader"));
+              if (leader.corruptionReports.isNew(
+                  chunk, server, leader.replicas.find(chunk, server), block)) {
+                leader.events.record(
+                    EventKind.REPLICA_DAMAGED,
+                    Optional.of(server),
+                    Optional.of(chunk),
+                    0,
+                    Map.of("block", Long.toString(block), "by", "reader"));
               }
               return true;
             })
@@ -212,19 +209,17 @@ final class LayoutService {
       then.run();
       return;
     }
-    leader
-        .log()
-        .afterBarrier(
-            (good, failure) -> {
-              if (!good) {
-                answer.completeExceptionally(failure != null ? failure : loop.notServing());
-                return;
-              }
-              try {
-                then.run();
-              } catch (RuntimeException e) {
-                answer.completeExceptionally(e);
-              }
-            });
+    leader.log.afterBarrier(
+        (good, failure) -> {
+          if (!good) {
+            answer.completeExceptionally(failure != null ? failure : loop.notServing());
+            return;
+          }
+          try {
+            then.run();
+          } catch (RuntimeException e) {
+            answer.completeExceptionally(e);
+          }
+        });
   }
 }

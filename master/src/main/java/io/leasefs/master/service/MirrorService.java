@@ -42,7 +42,7 @@ final class MirrorService implements MirrorApi {
               (leader, taken) -> {
                 var _ =
                     leader
-                        .schedules()
+                        .schedules
                         .takeDueWithin(transition.directory())
                         .thenAccept(taken::complete);
               })
@@ -63,7 +63,7 @@ final class MirrorService implements MirrorApi {
           }
           if (transition.step() instanceof MirrorStep.Pair) {
             find(leader, transition.directory())
-                .ifPresent(mirror -> leader.mirrors().heard(mirror, Optional.empty()));
+                .ifPresent(mirror -> leader.mirrors.heard(mirror, Optional.empty()));
           }
           if (transition.step() instanceof MirrorStep.Restrict restrict) {
             find(leader, transition.directory())
@@ -76,21 +76,21 @@ final class MirrorService implements MirrorApi {
   private static Operation admit(
       LeaderState leader, Operation.ClientCall call, Transition transition) {
     FilePath directory = transition.directory();
-    leader.features().require(Feature.MIRRORS, call);
+    leader.features.require(Feature.MIRRORS, call);
     Optional<MirrorEntry> present = find(leader, directory);
-    new MirrorArguments(directory, leader.settings().terms()).check(transition.step(), present);
+    new MirrorArguments(directory, leader.settings.terms()).check(transition.step(), present);
     if (transition.step() instanceof MirrorStep.Promote) {
       MirrorEntry mirror = present.orElseThrow(() -> MirrorRules.notMirrored(directory));
       MirrorRules.checkCurrent(mirror, transition);
       requireLeaseEnded(leader, mirror);
     }
-    return new Operation.ChangeMirror(call, transition, leader.clock().wallMillis());
+    return new Operation.ChangeMirror(call, transition, leader.clock.wallMillis());
   }
 
   /** The mirror repeats the request, and completes its round only after a success. */
   private static void requireRestricted(
       LeaderState leader, MirrorEntry mirror, MirrorStep.Restrict step) {
-    if (!leader.sites().canKeep(mirror, step)) {
+    if (!leader.sites.canKeep(mirror, step)) {
       throw LeaseFsException.at(
           mirror.directory().text(),
           ErrorCode.OUTCOME_UNKNOWN,
@@ -101,7 +101,7 @@ final class MirrorService implements MirrorApi {
   /** In any other role, a round that is on its way to the log could still extend the lease. */
   private static void requireLeaseEnded(LeaderState leader, MirrorEntry mirror) {
     MirrorRules.requireRole(mirror, Role.PROMOTING);
-    long remainingNanos = leader.mirrors().status(mirror).remainingNanos();
+    long remainingNanos = leader.mirrors.status(mirror).remainingNanos();
     if (remainingNanos > 0) {
       throw LeaseFsException.at(
           mirror.directory().text(),
@@ -117,12 +117,12 @@ final class MirrorService implements MirrorApi {
     Optional<Identity> caller = Caller.current();
     return loop.later(
         (leader, reply) ->
-            leader.leaderCheck().answer(reply, () -> reply.complete(list(leader, caller))));
+            leader.leaderCheck.answer(reply, () -> reply.complete(list(leader, caller))));
   }
 
   private static List<Status> list(LeaderState leader, Optional<Identity> caller) {
-    return leader.metadata().read(view -> view.mirrors().visibleTo(view.access(caller))).stream()
-        .map(leader.mirrors()::status)
+    return leader.metadata.read(view -> view.mirrors().visibleTo(view.access(caller))).stream()
+        .map(leader.mirrors::status)
         .toList();
   }
 
@@ -137,7 +137,7 @@ final class MirrorService implements MirrorApi {
               find(leader, directory)
                   .filter(one -> one.admission().token() == token)
                   .orElseThrow(() -> MirrorRules.takenOver(directory));
-          leader.mirrors().heard(mirror, Optional.of(bounded));
+          leader.mirrors.heard(mirror, Optional.of(bounded));
           reply.complete(null);
         });
   }
@@ -148,6 +148,6 @@ final class MirrorService implements MirrorApi {
   }
 
   private static Optional<MirrorEntry> find(LeaderState leader, FilePath directory) {
-    return leader.metadata().read(view -> view.mirrors().find(directory));
+    return leader.metadata.read(view -> view.mirrors().find(directory));
   }
 }

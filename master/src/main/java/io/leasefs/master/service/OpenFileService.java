@@ -84,10 +84,10 @@ final class OpenFileService {
     return loop.mutate(
         id,
         (leader, call) -> {
-          leader.heap().requireRoom();
+          leader.heap.requireRoom();
           List<Placement> places =
               request.firstChunk()
-                  ? leader.placer().places(goal, capacity, Set.of(), writer)
+                  ? leader.placer.places(goal, capacity, Set.of(), writer)
                   : List.of();
           return new Operation.CreateFile(
               call,
@@ -99,7 +99,7 @@ final class OpenFileService {
               request.mode(),
               places,
               wallMillis.getAsLong(),
-              leader.term().number());
+              leader.term.number());
         },
         (leader, value) -> state.read(view -> created(leader, view, (Opened) value)));
   }
@@ -163,12 +163,12 @@ final class OpenFileService {
   private CompletableFuture<OpenFile> prepare(
       LeaderState leader, Opened opened, FilePath path, long token) {
     CompletableFuture<Boolean> prepared = new CompletableFuture<>();
-    leader.opener().prepareLast(opened.chunk(), opened.born(), token, prepared::complete);
+    leader.opener.prepareLast(opened.chunk(), opened.born(), token, prepared::complete);
     return prepared
-        .thenCombine(leader.edits().fence(opened.file(), token), Boolean::logicalAnd)
+        .thenCombine(leader.edits.fence(opened.file(), token), Boolean::logicalAnd)
         .thenApply(
             fenced -> {
-              if (!leader.term().serving()) {
+              if (!leader.term.serving()) {
                 throw loop.notServing();
               }
               if (!fenced) {
@@ -203,7 +203,7 @@ final class OpenFileService {
         opened.openNumber(),
         last.map(chunk -> layouts.chunk(view, chunk, loop.unreachable())),
         opened.born()
-            ? last.flatMap(chunk -> firstGrant(leader.metadata(), leader.servers(), chunk))
+            ? last.flatMap(chunk -> firstGrant(leader.metadata, leader.servers, chunk))
             : Optional.empty());
   }
 
@@ -247,7 +247,7 @@ final class OpenFileService {
                 id,
                 caller,
                 (leader, call) -> {
-                  if (leader.edits().isTruncating(file)) {
+                  if (leader.edits.isTruncating(file)) {
                     throw new LeaseFsException(ErrorCode.BUSY, "the file is being truncated");
                   }
                   return new AddChunk(
@@ -255,9 +255,8 @@ final class OpenFileService {
                       file,
                       afterIndex,
                       seal,
-                      leader
-                          .placer()
-                          .places(found.replication(), found.chunkBytes(), Set.of(), writer),
+                      leader.placer.places(
+                          found.replication(), found.chunkBytes(), Set.of(), writer),
                       wallMillis.getAsLong(),
                       neededBytes);
                 },
@@ -275,7 +274,7 @@ final class OpenFileService {
                         : Requests.gone(file));
     return new AddedChunk(
         layouts.at(view, chunk, new ChunkReference(file, added.index()), loop.unreachable()),
-        added.born() ? firstGrant(leader.metadata(), leader.servers(), chunk) : Optional.empty());
+        added.born() ? firstGrant(leader.metadata, leader.servers, chunk) : Optional.empty());
   }
 
   CompletableFuture<FileStatus> close(

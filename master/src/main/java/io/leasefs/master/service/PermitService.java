@@ -12,8 +12,7 @@ public final class PermitService {
   public static CompletableFuture<Long> permit(ControlLoop loop, Acknowledgement acknowledgement) {
     return loop.later(
         (leader, reply) ->
-            leader
-                .leaderCheck()
-                .answer(reply, () -> reply.complete(leader.sites().permitNanos(acknowledgement))));
+            leader.leaderCheck.answer(
+                reply, () -> reply.complete(leader.sites.permitNanos(acknowledgement))));
   }
 }

@@ -34,7 +34,7 @@ final class Recalls {
     return loop.later(
         (leader, reply) ->
             leader
-                .caches()
+                .caches
                 .gate()
                 .beforeLookup(
                     Optional.empty(), scope, reply, () -> Requests.forward(lookup.get(), reply)));
@@ -53,7 +53,7 @@ final class Recalls {
     return loop.later(
         (leader, reply) ->
             leader
-                .caches()
+                .caches
                 .gate()
                 .afterRecall(
                     view ->
@@ -63,6 +63,6 @@ final class Recalls {
                     holder,
                     Delegating.Demand.YIELD,
                     reply,
-                    answer -> request.accept(leader.locks(), answer)));
+                    answer -> request.accept(leader.locks, answer)));
   }
 }

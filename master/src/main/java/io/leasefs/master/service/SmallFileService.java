@@ -59,14 +59,13 @@ final class SmallFileService {
     return loop.mutate(
         id,
         (leader, call) -> {
-          avoid.stream().distinct().forEach(leader.servers()::clientComplained);
+          avoid.stream().distinct().forEach(leader.servers::clientComplained);
           return new Operation.ReserveChunks(
-              call, count, place(leader.placer(), replication, avoid, writer));
+              call, count, place(leader.placer, replication, avoid, writer));
         },
         (leader, value) ->
-            leader
-                .metadata()
-                .read(view -> ReservationReplies.of(view, (Reserved) value, layouts::address)));
+            leader.metadata.read(
+                view -> ReservationReplies.of(view, (Reserved) value, layouts::address)));
   }
 
   CompletableFuture<BatchResult> write(RequestId id, Batch batch) {
@@ -76,14 +75,14 @@ final class SmallFileService {
         (leader, call) -> {
           SmallFiles.verify(batch);
           if (Loops.any(batch.changes(), SmallFileService::needsChangeGroups)) {
-            leader.features().require(Feature.CHANGE_GROUPS, call);
+            leader.features.require(Feature.CHANGE_GROUPS, call);
           }
           return new Operation.WriteFiles(
               call,
               new Batch(withDefaults(batch.changes()), batch.released(), batch.endSession()),
-              noSpace(leader.heap()),
-              leader.clock().wallMillis(),
-              leader.term().number());
+              noSpace(leader.heap),
+              leader.clock.wallMillis(),
+              leader.term.number());
         },
         (view, value) -> reply(view, (FilesWritten) value));
   }

@@ -73,7 +73,7 @@ final class SnapshotService implements SnapshotApi {
             id,
             (leader, call) ->
                 new DeleteSnapshot(
-                    call, SnapshotApi.path(directory, name), leader.clock().wallMillis()),
+                    call, SnapshotApi.path(directory, name), leader.clock.wallMillis()),
             (_, value) -> value)
         .thenAccept(_ -> {});
   }
@@ -88,7 +88,7 @@ final class SnapshotService implements SnapshotApi {
                 call,
                 SnapshotApi.path(directory, from),
                 SnapshotApi.path(directory, to).name(),
-                leader.clock().wallMillis()));
+                leader.clock.wallMillis()));
   }
 
   @Override
@@ -132,7 +132,7 @@ final class SnapshotService implements SnapshotApi {
     return requests.mutateFile(
         id,
         (leader, call) -> {
-          leader.features().require(Feature.SNAPSHOT_SCHEDULES, call);
+          leader.features.require(Feature.SNAPSHOT_SCHEDULES, call);
           return new Operation.SetSnapshotSchedule(call, directory, schedule);
         });
   }
@@ -169,8 +169,8 @@ final class SnapshotService implements SnapshotApi {
 
   private static void checkLock(
       LeaderState leader, Operation.ClientCall call, FilePath directory, long millis) {
-    leader.features().require(Feature.LOCKED_SNAPSHOTS, call);
-    Duration limit = leader.settings().maxSnapshotLock();
+    leader.features.require(Feature.LOCKED_SNAPSHOTS, call);
+    Duration limit = leader.settings.retention().maxSnapshotLock();
     if (millis > limit.toMillis()) {
       throw invalid(
           "%s: a lock can last at most %s; check the duration, or raise the masters' snapshot.max-lock"
@@ -187,7 +187,7 @@ final class SnapshotService implements SnapshotApi {
           var request = new TreeCopies.Request(id, caller, kind, source.get(), target.get());
           // The pause of the source could keep a holder of either tree from sending its changes.
           leader
-              .caches()
+              .caches
               .gate()
               .afterRecall(
                   _ ->
@@ -195,7 +195,7 @@ final class SnapshotService implements SnapshotApi {
                   Optional.empty(),
                   Delegating.Demand.RETURN,
                   reply,
-                  answer -> forward(id, leader.copies().attempt(request), answer));
+                  answer -> forward(id, leader.copies.attempt(request), answer));
         });
   }
 

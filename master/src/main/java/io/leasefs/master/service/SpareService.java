@@ -36,22 +36,18 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
     return loop.mutate(
         id,
         (leader, call) -> {
-          leader.features().require(Feature.SPARE_CHUNKS, call);
+          leader.features.require(Feature.SPARE_CHUNKS, call);
           FileEntry entry =
-              leader
-                  .metadata()
-                  .read(view -> view.file(file))
-                  .orElseThrow(() -> Requests.gone(file));
+              leader.metadata.read(view -> view.file(file)).orElseThrow(() -> Requests.gone(file));
           return new Operation.AllocateSpare(
               call,
               file,
               predecessor,
-              leader.placer().places(entry.replication(), entry.chunkBytes(), Set.of(), writer));
+              leader.placer.places(entry.replication(), entry.chunkBytes(), Set.of(), writer));
         },
         (leader, value) ->
-            leader
-                .metadata()
-                .read(view -> allocated(leader.metadata(), leader.servers(), view, (Added) value)));
+            leader.metadata.read(
+                view -> allocated(leader.metadata, leader.servers, view, (Added) value)));
   }
 
   private AddedChunk allocated(
@@ -74,20 +70,20 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
     return loop.mutate(
         id,
         (leader, call) -> {
-          leader.features().require(Feature.SPARE_CHUNKS, call);
-          boolean usable = !leader.edits().isTruncating(file) && hasHealthyMembers(leader, spare);
+          leader.features.require(Feature.SPARE_CHUNKS, call);
+          boolean usable = !leader.edits.isTruncating(file) && hasHealthyMembers(leader, spare);
           return new Operation.AttachSpare(
               call, file, spare, predecessorSeal, usable, wallMillis.getAsLong());
         },
         (leader, value) ->
             value instanceof Added added
-                ? Optional.of(leader.metadata().read(view -> attached(view, file, added)))
+                ? Optional.of(leader.metadata.read(view -> attached(view, file, added)))
                 : Optional.empty());
   }
 
   /** A member in maintenance is accepted: it has the data, and the next chunk may need it too. */
   private static boolean hasHealthyMembers(LeaderState leader, ChunkHandle handle) {
-    var spare = leader.metadata().read(view -> view.spare(handle)).orElse(null);
+    var spare = leader.metadata.read(view -> view.spare(handle)).orElse(null);
     if (spare == null) {
       return true;
     }
@@ -96,8 +92,8 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
     return members.stream()
             .allMatch(
                 server ->
-                    leader.servers().status(server).mayTakeReplica()
-                        || leader.placer().standsIn(server, members.size(), capacityBytes))
+                    leader.servers.status(server).mayTakeReplica()
+                        || leader.placer.standsIn(server, members.size(), capacityBytes))
         && !canAvoidSlowMember(leader, members, capacityBytes);
   }
 
@@ -106,8 +102,8 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
    */
   private static boolean canAvoidSlowMember(
       LeaderState leader, List<ServerId> members, long capacityBytes) {
-    return members.stream().anyMatch(server -> leader.servers().status(server).isSlow())
-        && leader.placer().avoidsSlowServers(members.size(), capacityBytes);
+    return members.stream().anyMatch(server -> leader.servers.status(server).isSlow())
+        && leader.placer.avoidsSlowServers(members.size(), capacityBytes);
   }
 
   private ChunkLayout attached(StateView view, FileId file, Added added) {

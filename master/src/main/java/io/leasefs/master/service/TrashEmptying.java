@@ -48,9 +48,9 @@ final class TrashEmptying {
     return loop.later(
         (leader, reply) -> {
           Emptying key = new Emptying(id, caller);
-          if (leader.longRequests().has(key)
-              || leader.metadata().read(this::nextEntries).size() >= Removals.STEP) {
-            leader.longRequests().serve(key, reply, result -> step(leader, result));
+          if (leader.longRequests.has(key)
+              || leader.metadata.read(this::nextEntries).size() >= Removals.STEP) {
+            leader.longRequests.serve(key, reply, result -> step(leader, result));
           } else {
             finish(reply);
           }
@@ -58,24 +58,22 @@ final class TrashEmptying {
   }
 
   private void step(LeaderState leader, CompletableFuture<Integer> reply) {
-    List<Long> entries = leader.metadata().read(this::nextEntries);
+    List<Long> entries = leader.metadata.read(this::nextEntries);
     if (entries.size() < Removals.STEP) {
       finish(reply);
       return;
     }
-    leader
-        .log()
-        .propose(
-            new Operation.EvictVersions(entries, true),
-            reply,
-            (committed, failure) -> {
-              if (committed == null) {
-                reply.completeExceptionally(failure);
-                return;
-              }
-              deleted += ((OperationResult.Counted) committed.result().valueOrThrow()).count();
-              leader.tasks().background(reply, () -> step(leader, reply));
-            });
+    leader.log.propose(
+        new Operation.EvictVersions(entries, true),
+        reply,
+        (committed, failure) -> {
+          if (committed == null) {
+            reply.completeExceptionally(failure);
+            return;
+          }
+          deleted += ((OperationResult.Counted) committed.result().valueOrThrow()).count();
+          leader.tasks.background(reply, () -> step(leader, reply));
+        });
   }
 
   private void finish(CompletableFuture<Integer> reply) {

@@ -431,7 +431,7 @@ public final class TreeCopies {
         request.kind,
         request.source,
         request.target,
-        settings.copySlice(),
+        settings.limits().copySlice(),
         clock.wallMillis());
   }
 

@@ -16,15 +16,9 @@ import java.time.Duration;
  * @param clientTtlNanos the TTL of client sessions
  * @param chunkBytes the default capacity of a chunk
  * @param replication the default replication factor
- * @param trashExpiryMillis how long entries stay in the trash
- * @param quarantineNanos how long replicas of chunks that are not in the log are kept
  * @param repairDelays how long repair waits for a chunkserver that is down
- * @param maxPending the maximum number of client requests in progress; further ones get BUSY
- * @param copySlice the most inodes and chunks that one log entry of a snapshot or clone copies
  * @param copyRate applies unless an operator has set another
  * @param initialLevel the feature level of a new cluster
- * @param caches the limits on caching clients
- * @param maxSnapshotLock the longest lock that a request may put on a snapshot or schedule
  */
 public record ControlSettings(
     ServerId self,
@@ -34,15 +28,25 @@ public record ControlSettings(
     long clientTtlNanos,
     long chunkBytes,
     int replication,
-    long trashExpiryMillis,
-    long quarantineNanos,
+    Retention retention,
     RepairDelays repairDelays,
-    int maxPending,
-    int copySlice,
+    Limits limits,
     Copies.Rate copyRate,
-    FeatureLevel initialLevel,
-    CacheLimits caches,
-    Duration maxSnapshotLock) {
+    FeatureLevel initialLevel) {
+  /**
+   * How long data is kept.
+   *
+   * @param quarantineNanos for replicas of chunks that are not in the log
+   * @param maxSnapshotLock the longest lock that a request may put on a snapshot or schedule
+   */
+  public record Retention(long trashExpiryMillis, long quarantineNanos, Duration maxSnapshotLock) {}
+
+  /**
+   * @param maxPending the maximum number of client requests in progress; further ones get BUSY
+   * @param copySlice the most inodes and chunks that one log entry of a snapshot or clone copies
+   */
+  public record Limits(int maxPending, int copySlice, CacheLimits caches) {}
+
   /** A lock cannot be undone, so a mistyped duration must not hold space for years. */
   public static final Duration MAX_SNAPSHOT_LOCK = Duration.ofDays(90);
 

@@ -1874,7 +1874,7 @@ class ControlLoopTest {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = closed(world, "/f");
     var purge = new Operation.PurgeFiles(List.of(world.chunk(chunk).spec().file()));
-    var earlierTerm = world.get(world.loop.ask(LeaderState::log));
+    var earlierTerm = world.get(world.loop.ask(one -> one.log));
     world.log.lead();
     world.pass(30 * SECOND);
     world.get(world.client.delete(world.request(), FilePath.parse("/f"), false, true));

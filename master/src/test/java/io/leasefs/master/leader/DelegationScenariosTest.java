@@ -296,7 +296,7 @@ class DelegationScenariosTest {
     DelegationHolder holder = holder(1).holding("/top/d");
     RangeRequest lock = lockRequest(world);
     List<CompletableFuture<?>> waiting = new ArrayList<>();
-    for (int i = 0; i < world.settings.maxPending(); i++) {
+    for (int i = 0; i < world.settings.limits().maxPending(); i++) {
       waiting.add(mkdir(world, "/top/d/" + i));
       world.settle();
     }

@@ -82,6 +82,6 @@ class LateMessagesTest {
   /** The copies of the server that the master knows of. */
   private List<ChunkHandle> known() {
     return world.get(
-        world.loop.ask(leader -> leader.replicas().at(server.id, new ChunkHandle(0), 100)));
+        world.loop.ask(leader -> leader.replicas.at(server.id, new ChunkHandle(0), 100)));
   }
 }

@@ -27,7 +27,7 @@ class OverloadTest {
     FakeServer server = world.server("cs1");
     int answered = server.responses.size();
     List<CompletableFuture<Integer>> requests = new ArrayList<>();
-    for (int i = 0; i <= world.settings.maxPending(); i++) {
+    for (int i = 0; i <= world.settings.limits().maxPending(); i++) {
       requests.add(world.loop.ask(_ -> server.responses.size()));
     }
     server.send();

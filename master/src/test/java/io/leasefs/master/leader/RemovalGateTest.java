@@ -124,14 +124,14 @@ class RemovalGateTest {
   }
 
   private boolean admits(Removal removal) {
-    return world.get(world.loop.ask(leader -> leader.removals().admits(removal)));
+    return world.get(world.loop.ask(leader -> leader.removals.admits(removal)));
   }
 
   private boolean deletes(RemovalReason reason, FakeServer server) {
     var report = server.copy(chunk).report(server.disk);
     return world.get(
         world.loop.ask(
-            leader -> leader.removals().delete(reason, world.chunk(chunk), server.id, report)));
+            leader -> leader.removals.delete(reason, world.chunk(chunk), server.id, report)));
   }
 
   private List<ClusterEvent> refusals() {

@@ -82,8 +82,8 @@ class ToleranceTest {
         world.get(
             world.loop.ask(
                 leader -> {
-                  leader.replicas().forget(new ServerId("cs1"));
-                  return leader.tolerance().current();
+                  leader.replicas.forget(new ServerId("cs1"));
+                  return leader.tolerance.current();
                 }));
     assertThat(atOnce).isEmpty();
   }
@@ -128,7 +128,7 @@ class ToleranceTest {
         world.get(
             world.loop.ask(
                 leader ->
-                    leader.metadata().read(view -> view.unsealedChunks(new ChunkHandle(0), 7))));
+                    leader.metadata.read(view -> view.unsealedChunks(new ChunkHandle(0), 7))));
     assertThat(page).hasSize(7);
   }
 

@@ -150,15 +150,12 @@ final class World {
             ControlSettings.CLIENT_TTL_NANOS,
             64 << 20,
             3,
-            6 * 3_600_000L,
-            QUARANTINE,
+            new ControlSettings.Retention(
+                6 * 3_600_000L, QUARANTINE, ControlSettings.MAX_SNAPSHOT_LOCK),
             RepairDelays.defaults(terms),
-            1000,
-            COPY_SLICE,
+            new ControlSettings.Limits(1000, COPY_SLICE, CacheLimits.DEFAULT),
             Copies.Rate.DEFAULT,
-            initialLevel,
-            CacheLimits.DEFAULT,
-            ControlSettings.MAX_SNAPSHOT_LOCK);
+            initialLevel);
     MasterClock clock =
         new MasterClock(
             new Clock() {

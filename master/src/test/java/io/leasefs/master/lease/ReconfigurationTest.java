@@ -130,7 +130,7 @@ class ReconfigurationTest {
   void uncertainMemberThatCannotCatchUpMayBeCopiedAgain() {
     ChunkEntry chunk = afterPowerCut(Durability.REPLICATED, ChunkContent.OPEN);
     reconfiguration.giveUp(id("p")::equals);
-    reconfiguration.targetFailed(id("y"), X, MemberFailure.NEEDS_COPY);
+    reconfiguration.replies().targetFailed(id("y"), X, MemberFailure.NEEDS_COPY);
 
     assertThat(plan(chunk, 0).proposal()).isEmpty();
     assertThat(reconfiguration.search().loneSeed()).contains(id("y"));
@@ -178,7 +178,7 @@ class ReconfigurationTest {
   @Test
   void reportedMemberIsKeptThoughItPromisesLast() {
     ChunkEntry chunk = begun(ReconfigurationReason.MEMBER_FAILED);
-    reconfiguration.blame(id("x"));
+    reconfiguration.replies().blame(id("x"));
     sealed("p", 4, 10);
     sealed("y", 4, 10);
     assertThat(plan(chunk, 0).proposal()).isEmpty();
@@ -193,7 +193,7 @@ class ReconfigurationTest {
   @Test
   void reportedMemberIsWaitedForOnlyAHundredMilliseconds() {
     ChunkEntry chunk = begun(ReconfigurationReason.MEMBER_FAILED);
-    reconfiguration.blame(id("x"));
+    reconfiguration.replies().blame(id("x"));
     sealed("p", 4, 10);
     sealed("y", 4, 10);
 
@@ -254,8 +254,8 @@ class ReconfigurationTest {
     assertThat(plan.commands()).doesNotContainKey(id("y"));
     assertThat(plan.proposal()).isEmpty();
 
-    assertThat(reconfiguration.repaired(id("x"), X.replica())).isFalse();
-    assertThat(reconfiguration.repaired(id("y"), Y.replica())).isTrue();
+    assertThat(reconfiguration.replies().repaired(id("x"), X.replica())).isFalse();
+    assertThat(reconfiguration.replies().repaired(id("y"), Y.replica())).isTrue();
     assertThat(plan(begun(ReconfigurationReason.PRIMARY_LOST), 0).commands()).containsKey(id("y"));
 
     sealed("y", 3, 9);
@@ -308,10 +308,13 @@ class ReconfigurationTest {
         .isInstanceOfSatisfying(
             SealCommand.class, seal -> assertThat(seal.member()).isEqualTo(copy));
 
-    reconfiguration.sealed(
-        id("y"),
-        1,
-        new SealAnswer(CHUNK, copy.replica(), 5, 5, 1, 9, 0, 0, false, false, Certainty.CERTAIN));
+    reconfiguration
+        .replies()
+        .sealed(
+            id("y"),
+            1,
+            new SealAnswer(
+                CHUNK, copy.replica(), 5, 5, 1, 9, 0, 0, false, false, Certainty.CERTAIN));
     RecoverReconfiguration recover = recover(reconfiguration.plan(replacing, servers, caughtUp, 0));
     assertThat(recover.seed().server()).isEqualTo(id("x"));
     assertThat(recover.targets()).extracting(Participant::member).containsExactly(copy);
@@ -328,7 +331,7 @@ class ReconfigurationTest {
   void targetThatTheSeedsJournalDoesNotReachNeedsACopyAndIsNoTargetOfThatSeedAgain() {
     sealed("x", 4, 10);
     sealed("y", 4, 5);
-    reconfiguration.targetFailed(id("x"), Y, MemberFailure.NEEDS_COPY);
+    reconfiguration.replies().targetFailed(id("x"), Y, MemberFailure.NEEDS_COPY);
     assertThat(
             plan(recovering(ReconfigurationReason.PRIMARY_LOST, "x", "y"), 0)
                 .proposal()
@@ -461,14 +464,19 @@ class ReconfigurationTest {
 
   @Test
   void answerToAnotherVersionIsIgnored() {
-    assertThat(reconfiguration.sealed(id("x"), 1, answer("x", 4, 4, 10, Certainty.CERTAIN, 0)))
+    assertThat(
+            reconfiguration
+                .replies()
+                .sealed(id("x"), 1, answer("x", 4, 4, 10, Certainty.CERTAIN, 0)))
         .isFalse();
     assertThat(
-            reconfiguration.sealed(
-                id("x"),
-                1,
-                new SealAnswer(
-                    CHUNK, X.replica(), 5, 6, 4, 10, 0, 0, false, false, Certainty.CERTAIN)))
+            reconfiguration
+                .replies()
+                .sealed(
+                    id("x"),
+                    1,
+                    new SealAnswer(
+                        CHUNK, X.replica(), 5, 6, 4, 10, 0, 0, false, false, Certainty.CERTAIN)))
         .isFalse();
   }
 
@@ -613,7 +621,7 @@ class ReconfigurationTest {
     assertThat(plan(chunk, 0).proposal()).isEmpty();
     assertThat(plan(chunk, 6_000_000_000L).proposal()).isEmpty();
 
-    reconfiguration.damaged(id("x"));
+    reconfiguration.replies().damaged(id("x"));
     assertThat(plan(chunk, 6_000_000_000L).proposal().orElseThrow())
         .isInstanceOf(BeginReconfiguration.class);
   }
@@ -627,7 +635,7 @@ class ReconfigurationTest {
     started("y", 11);
     assertThat(plan(chunk, 0).proposal()).isEmpty();
 
-    reconfiguration.damaged(id("x"));
+    reconfiguration.replies().damaged(id("x"));
     assertThat(plan(chunk, 0).proposal().orElseThrow()).isInstanceOf(BeginReconfiguration.class);
   }
 
@@ -642,7 +650,7 @@ class ReconfigurationTest {
     started("a", 11);
     assertThat(plan(chunk, 0).proposal()).isEmpty();
 
-    reconfiguration.damaged(id("x"));
+    reconfiguration.replies().damaged(id("x"));
     Activate activate = (Activate) plan(chunk, 0).proposal().orElseThrow();
     assertThat(activate.members()).map(Participant::member).contains(member("a"));
   }
@@ -681,10 +689,12 @@ class ReconfigurationTest {
   @Test
   void earlySealWaitsForTheGateWhereAnOverwriteIsNotCommitted() {
     ChunkEntry chunk = withLease(recovering(ReconfigurationReason.EARLY_SEAL, "x", "y"), "p", true);
-    reconfiguration.sealed(
-        id("x"),
-        1,
-        new SealAnswer(CHUNK, X.replica(), 5, 5, 4, 10, 8, 0, false, true, Certainty.CERTAIN));
+    reconfiguration
+        .replies()
+        .sealed(
+            id("x"),
+            1,
+            new SealAnswer(CHUNK, X.replica(), 5, 5, 4, 10, 8, 0, false, true, Certainty.CERTAIN));
     startedSealed("x", 11, 1000);
     startedSealed("y", 11, 1000);
 
@@ -716,14 +726,14 @@ class ReconfigurationTest {
 
   @Test
   void isolatedRecoverySourceIsSkippedEvenIfItHasAcceptedMore() {
-    reconfiguration.blame(id("x")); // so p said
+    reconfiguration.replies().blame(id("x")); // so p said
     ChunkEntry chunk = recovering(ReconfigurationReason.MEMBER_FAILED, "p", "x", "y");
     started("p", 11);
     assertThat(plan(chunk, 0).proposal()).isEmpty();
     assertThat(plan(chunk, 1_900_000_000L).proposal()).isEmpty();
     assertThat(plan(chunk, 2_000_000_000L).proposal().orElseThrow())
         .isInstanceOf(BeginReconfiguration.class);
-    assertThat(reconfiguration.blamed()).containsExactly(id("p"));
+    assertThat(reconfiguration.replies().blamed()).containsExactly(id("p"));
 
     reconfiguration = new Reconfiguration(5, Set.of(id("p")), 0);
     sealed("p", 5, 11);
@@ -735,18 +745,18 @@ class ReconfigurationTest {
 
   @Test
   void sourceThatReportsAllTargetsUnreachableIsReplacedAtOnceButOnlyOnce() {
-    reconfiguration.blame(id("x"));
+    reconfiguration.replies().blame(id("x"));
     ChunkEntry chunk = recovering(ReconfigurationReason.MEMBER_FAILED, "p", "x", "y");
     started("p", 11);
-    reconfiguration.targetFailed(id("p"), X, MemberFailure.UNREACHABLE);
+    reconfiguration.replies().targetFailed(id("p"), X, MemberFailure.UNREACHABLE);
     assertThat(plan(chunk, 0).proposal()).isEmpty();
-    reconfiguration.targetFailed(id("p"), Y, MemberFailure.UNREACHABLE);
+    reconfiguration.replies().targetFailed(id("p"), Y, MemberFailure.UNREACHABLE);
     assertThat(plan(chunk, 0).proposal().orElseThrow()).isInstanceOf(BeginReconfiguration.class);
-    assertThat(reconfiguration.blamed()).containsExactly(id("p"));
+    assertThat(reconfiguration.replies().blamed()).containsExactly(id("p"));
 
     reconfiguration = new Reconfiguration(5, reconfiguration, 0);
     started("x", 11);
-    reconfiguration.targetFailed(id("x"), Y, MemberFailure.UNREACHABLE);
+    reconfiguration.replies().targetFailed(id("x"), Y, MemberFailure.UNREACHABLE);
     assertThat(plan(recovering(ReconfigurationReason.MEMBER_FAILED, "x", "y"), 0).proposal())
         .isEmpty();
   }
@@ -768,7 +778,7 @@ class ReconfigurationTest {
 
   @Test
   void amongUncertainMembersTheOneThatHasMostSeedsThoughItIsBlamed() {
-    reconfiguration.blame(id("y"));
+    reconfiguration.replies().blame(id("y"));
     sealed("x", 4, 10, Certainty.UNCERTAIN, 5);
     sealed("y", 4, 11, Certainty.UNCERTAIN, 5);
     sealed("p", 4, 9, Certainty.UNCERTAIN, 5);
@@ -781,7 +791,9 @@ class ReconfigurationTest {
   @Tag("F47")
   void recoveryThatStandsStillBeginsAnewWithoutTheLaggard() {
     sealed("x", 4, 10);
-    reconfiguration.blame(id("x")); // it was passed over already, and nobody else did better
+    reconfiguration
+        .replies()
+        .blame(id("x")); // it was passed over already, and nobody else did better
     ChunkEntry chunk = recovering(ReconfigurationReason.PRIMARY_LOST, "x", "y");
     started("x", 11);
     assertThat(plan(chunk, 0).proposal()).isEmpty();
@@ -790,7 +802,7 @@ class ReconfigurationTest {
     servers.stalled.add(id("y"));
     assertThat(plan(chunk, 6_000_000_000L).proposal().orElseThrow())
         .isInstanceOf(BeginReconfiguration.class);
-    assertThat(reconfiguration.blamed()).contains(id("y"));
+    assertThat(reconfiguration.replies().blamed()).contains(id("y"));
   }
 
   @Test
@@ -801,11 +813,11 @@ class ReconfigurationTest {
     started("p", 11);
     assertThat(plan(chunk, 0).proposal()).isEmpty();
 
-    reconfiguration.targetFailed(id("p"), X, MemberFailure.NEEDS_COPY);
+    reconfiguration.replies().targetFailed(id("p"), X, MemberFailure.NEEDS_COPY);
 
     // p and x are not two that can go on: known at once, and nobody's fault
     assertThat(plan(chunk, 0).proposal().orElseThrow()).isInstanceOf(BeginReconfiguration.class);
-    assertThat(reconfiguration.blamed()).isEmpty();
+    assertThat(reconfiguration.replies().blamed()).isEmpty();
 
     // the next version names no seed before there is a copy that can follow it
     reconfiguration = new Reconfiguration(5, reconfiguration, 0);
@@ -827,7 +839,7 @@ class ReconfigurationTest {
   @Test
   void whoNeedsACopyOfOneSeedMayFollowAnother() {
     sealed("x", 4, 8, Certainty.UNCERTAIN, 5);
-    reconfiguration.targetFailed(id("p"), X, MemberFailure.NEEDS_COPY);
+    reconfiguration.replies().targetFailed(id("p"), X, MemberFailure.NEEDS_COPY);
     servers.suspects.add(id("p"));
     sealed("y", 4, 10);
     assertThat(reconfiguration.lacks(X, servers)).isTrue();
@@ -839,7 +851,7 @@ class ReconfigurationTest {
     assertThat(reconfiguration.lacks(X, servers)).isFalse();
 
     servers.suspects.remove(id("p"));
-    reconfiguration.blame(id("y"));
+    reconfiguration.replies().blame(id("y"));
     sealed("p", 4, 10);
     assertThat(recover(plan(begun(ReconfigurationReason.PRIMARY_LOST), PATIENCE)).seed().server())
         .isEqualTo(id("p"));
@@ -849,7 +861,7 @@ class ReconfigurationTest {
   @Test
   void copyThatHasTakenRecordsSinceIsTriedAgain() {
     sealed("x", 4, 8, Certainty.UNCERTAIN, 5);
-    reconfiguration.targetFailed(id("p"), X, MemberFailure.NEEDS_COPY);
+    reconfiguration.replies().targetFailed(id("p"), X, MemberFailure.NEEDS_COPY);
     reconfiguration = new Reconfiguration(5, reconfiguration, 0);
     sealed("x", 4, 8, Certainty.UNCERTAIN, 5);
     assertThat(reconfiguration.needsCopy(X)).isTrue();
@@ -867,7 +879,7 @@ class ReconfigurationTest {
     started("x", 11);
     assertThat(plan(chunk, 0).proposal()).isEmpty();
 
-    reconfiguration.targetFailed(id("p"), Y, MemberFailure.UNREACHABLE);
+    reconfiguration.replies().targetFailed(id("p"), Y, MemberFailure.UNREACHABLE);
 
     assertThat(plan(chunk, 0).proposal().orElseThrow()).isInstanceOf(Activate.class);
   }
@@ -890,8 +902,9 @@ class ReconfigurationTest {
 
   private void sealed(
       String server, long accepted, long serial, Certainty certainty, long committed) {
-    reconfiguration.sealed(
-        id(server), 1, answer(server, 5, accepted, serial, certainty, committed));
+    reconfiguration
+        .replies()
+        .sealed(id(server), 1, answer(server, 5, accepted, serial, certainty, committed));
   }
 
   private static SealAnswer answer(
@@ -916,25 +929,29 @@ class ReconfigurationTest {
   }
 
   private void started(String server, long serial) {
-    reconfiguration.started(
-        id(server),
-        1,
-        new VersionStarted(
-            CHUNK, member(server).replica(), 5, id("x"), serial, 0, Optional.empty()));
+    reconfiguration
+        .replies()
+        .started(
+            id(server),
+            1,
+            new VersionStarted(
+                CHUNK, member(server).replica(), 5, id("x"), serial, 0, Optional.empty()));
   }
 
   private void startedSealed(String server, long serial, long length) {
-    reconfiguration.started(
-        id(server),
-        1,
-        new VersionStarted(
-            CHUNK,
-            member(server).replica(),
-            5,
-            id("x"),
-            serial,
-            length,
-            Optional.of(new ChunkSeal(serial, length, 77))));
+    reconfiguration
+        .replies()
+        .started(
+            id(server),
+            1,
+            new VersionStarted(
+                CHUNK,
+                member(server).replica(),
+                5,
+                id("x"),
+                serial,
+                length,
+                Optional.of(new ChunkSeal(serial, length, 77))));
   }
 
   private static ChunkEntry begun(ReconfigurationReason reason) {

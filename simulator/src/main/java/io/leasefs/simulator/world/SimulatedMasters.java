@@ -286,16 +286,16 @@ public final class SimulatedMasters {
             swarm.clientTtlNanos(),
             1 << 20,
             swarm.replication(),
-            6 * 3_600_000L,
-            10_000_000_000L,
+            new ControlSettings.Retention(
+                6 * 3_600_000L, 10_000_000_000L, ControlSettings.MAX_SNAPSHOT_LOCK),
             repairDelays,
-            10_000,
-            copySlice > 0 ? copySlice : ControlSettings.COPY_SLICE,
+            new ControlSettings.Limits(
+                10_000,
+                copySlice > 0 ? copySlice : ControlSettings.COPY_SLICE,
+                // So few that the small workloads revoke and recall over several tasks.
+                CacheLimits.DEFAULT.withSliceItems(2)),
             Copies.Rate.DEFAULT,
-            initialLevel,
-            // So few that the small workloads revoke and recall over several tasks.
-            CacheLimits.DEFAULT.withSliceItems(2),
-            ControlSettings.MAX_SNAPSHOT_LOCK);
+            initialLevel);
     Master master =
         new Master(
             settings,

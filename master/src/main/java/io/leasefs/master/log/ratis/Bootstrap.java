@@ -132,9 +132,9 @@ record Bootstrap(
         Map<ServerId, ServerAddress> members =
             new TreeMap<>(
                 known.stream()
-                    .filter(peer -> !peer.members().isEmpty())
+                    .filter(peer -> !peer.addresses().members().isEmpty())
                     .max(Comparator.comparingLong(PeerStatus::term))
-                    .map(PeerStatus::members)
+                    .map(peer -> peer.addresses().members())
                     .orElse(Map.of()));
         if (members.containsKey(settings.self())) {
           lost.set(true);

@@ -92,7 +92,7 @@ public final class GroupRestore {
         String obstacle = "";
         if (survivor.isPresent()) {
           obstacle = survivor.get().id() + " has a log";
-          if (canVote || known.stream().anyMatch(peer -> !peer.members().isEmpty())) {
+          if (canVote || known.stream().anyMatch(peer -> !peer.addresses().members().isEmpty())) {
             decline(obstacle);
             return false;
           }

@@ -146,9 +146,10 @@ final class LocalMember {
         term(),
         applied >= 0 || division.getRaftLog().getNextIndex() > 0,
         applied,
-        withAddresses && settled && leads() ? now.addresses : Map.of(),
-        withAddresses ? endpoints : Optional.empty(),
-        withAddresses ? admin : Optional.empty(),
+        withAddresses
+            ? new PeerStatus.Addresses(
+                settled && leads() ? now.addresses : Map.of(), endpoints, admin)
+            : PeerStatus.Addresses.NONE,
         Release.CURRENT,
         backups,
         ((LogStateMachine) division.getStateMachine()).receivedBytes(),

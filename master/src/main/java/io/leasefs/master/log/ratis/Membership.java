@@ -164,7 +164,7 @@ final class Membership {
   }
 
   private Set<ServerId> members() {
-    Set<ServerId> members = self.status(true).members().keySet();
+    Set<ServerId> members = self.status(true).addresses().members().keySet();
     if (members.isEmpty()) {
       throw self.leads() ? inProgress() : MasterGroup.notLeader();
     }

@@ -192,8 +192,8 @@ final class PeerMonitor implements AutoCloseable {
             new MasterStatus(
                 id,
                 reachable ? state(status) : MasterState.UNREACHABLE,
-                status.endpoints().map(side),
-                status.admin(),
+                status.addresses().endpoints().map(side),
+                status.addresses().admin(),
                 address(id),
                 status.term(),
                 status.appliedIndex(),
@@ -213,7 +213,8 @@ final class PeerMonitor implements AutoCloseable {
         || (self.leads() && !self.addresses().containsKey(status.id()))) {
       return MasterState.JOINING;
     }
-    boolean leads = self.leader().map(status.id()::equals).orElse(!status.members().isEmpty());
+    boolean leads =
+        self.leader().map(status.id()::equals).orElse(!status.addresses().members().isEmpty());
     return leads ? MasterState.LEADER : MasterState.FOLLOWER;
   }
 

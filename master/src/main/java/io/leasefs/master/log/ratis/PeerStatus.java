@@ -13,7 +13,6 @@ import java.util.Optional;
  * What a master tells its peers.
  *
  * @param cluster empty until the master knows its cluster
- * @param members empty unless this is the leader and no membership change is in progress
  * @param receivedBytes how much of the leader's checkpoint has arrived
  * @param wallMillis its wall clock; 0 if it reports none
  */
@@ -24,14 +23,22 @@ record PeerStatus(
     long term,
     boolean hasLog,
     long appliedIndex,
-    Map<ServerId, ServerAddress> members,
-    Optional<Endpoints> endpoints,
-    Optional<ServerAddress> admin,
+    Addresses addresses,
     Release release,
     BackupStatus backups,
     long receivedBytes,
     Vitals vitals,
     long wallMillis) {
+  /**
+   * @param members empty unless this is the leader and no membership change is in progress
+   */
+  record Addresses(
+      Map<ServerId, ServerAddress> members,
+      Optional<Endpoints> endpoints,
+      Optional<ServerAddress> admin) {
+    static final Addresses NONE = new Addresses(Map.of(), Optional.empty(), Optional.empty());
+  }
+
   enum Phase {
     /** Ratis is not running yet. */
     STARTING,
@@ -52,9 +59,7 @@ record PeerStatus(
         0,
         hasLog,
         -1,
-        Map.of(),
-        Optional.empty(),
-        Optional.empty(),
+        Addresses.NONE,
         Release.CURRENT,
         BackupStatus.NONE,
         0,

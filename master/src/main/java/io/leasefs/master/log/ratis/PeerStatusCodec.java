@@ -32,10 +32,17 @@ final class PeerStatusCodec {
             .setRelease(ProtoCodec.toProto(status.release()))
             .setAppliedIndex(status.appliedIndex());
     status
+        .addresses()
         .members()
         .forEach((id, address) -> to.putMembers(id.name(), ProtoCodec.toProto(address)));
-    status.endpoints().ifPresent(endpoints -> to.setEndpoints(ProtoCodec.toProto(endpoints)));
-    status.admin().ifPresent(address -> to.setAdminAddress(ProtoCodec.toProto(address)));
+    status
+        .addresses()
+        .endpoints()
+        .ifPresent(endpoints -> to.setEndpoints(ProtoCodec.toProto(endpoints)));
+    status
+        .addresses()
+        .admin()
+        .ifPresent(address -> to.setAdminAddress(ProtoCodec.toProto(address)));
     return to.build().toByteArray();
   }
 
@@ -56,13 +63,14 @@ final class PeerStatusCodec {
         from.getTerm(),
         from.getHasLog(),
         from.getAppliedIndex(),
-        members,
-        from.hasEndpoints()
-            ? Optional.of(ProtoCodec.toModel(from.getEndpoints()))
-            : Optional.empty(),
-        from.hasAdminAddress()
-            ? Optional.of(ProtoCodec.toModel(from.getAdminAddress()))
-            : Optional.empty(),
+        new PeerStatus.Addresses(
+            members,
+            from.hasEndpoints()
+                ? Optional.of(ProtoCodec.toModel(from.getEndpoints()))
+                : Optional.empty(),
+            from.hasAdminAddress()
+                ? Optional.of(ProtoCodec.toModel(from.getAdminAddress()))
+                : Optional.empty()),
         !from.hasRelease() && from.getKnowsCurrentRules()
             ? new Release("", FeatureLevel.AUTOMATIC)
             : ProtoCodec.toModel(from.getRelease()),

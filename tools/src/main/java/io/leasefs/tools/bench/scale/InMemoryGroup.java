@@ -126,15 +126,14 @@ final class InMemoryGroup {
         ControlSettings.CLIENT_TTL_NANOS,
         ChunkRange.CHUNK_BYTES,
         ChunkRange.REPLICATION,
-        Duration.ofHours(6).toMillis(),
-        Duration.ofHours(24).toNanos(),
+        new ControlSettings.Retention(
+            Duration.ofHours(6).toMillis(),
+            Duration.ofHours(24).toNanos(),
+            ControlSettings.MAX_SNAPSHOT_LOCK),
         RepairDelays.defaults(TERMS),
-        MAX_PENDING,
-        ControlSettings.COPY_SLICE,
+        new ControlSettings.Limits(MAX_PENDING, ControlSettings.COPY_SLICE, CacheLimits.DEFAULT),
         Copies.Rate.DEFAULT,
-        FeatureLevel.NEWEST,
-        CacheLimits.DEFAULT,
-        ControlSettings.MAX_SNAPSHOT_LOCK);
+        FeatureLevel.NEWEST);
   }
 
   /** One master process, with its view of the log. */
