@@ -1,6 +1,7 @@
 package io.leasefs.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -67,7 +68,10 @@ class PlantedBugsTest {
             .filter(bug -> bug.name().matches(System.getProperty("planted.name", ".*")))
             .toList();
     assertThat(bugs).as("files NAME.bug whose whole name matches planted.name").isNotEmpty();
-    bugs.forEach(PlantedBug::check); // else the last one might end hours of search
+    // Otherwise the last one might end hours of search.
+    bugs.forEach(PlantedBug::check);
+    assertThat(bugs)
+        .allSatisfy(bug -> assertThatCode(() -> bug.compiled(folder)).doesNotThrowAnyException());
 
     Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     Level level = root.getLevel();

@@ -47,14 +47,15 @@ class LateMessagesTest {
     for (FakeServer each : world.servers.values()) {
       each.sendsLate = true;
       each.sendInFull();
+      each.freeze(); // a later heartbeat would show that the list is old
     }
     ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
-    world.pass(SECOND);
     var lease = world.chunk(chunk).lease().orElseThrow();
 
     world.log.lead();
+    world.settle();
     world.servers.values().forEach(each -> each.late.run());
-    world.pass(SECOND);
+    world.settle();
 
     assertThat(world.chunk(chunk).lease()).contains(lease);
   }

@@ -53,23 +53,45 @@ class UnequalRacksTest {
     assertThat(chunks).allMatch(chunk -> racks(chunk) == 2);
   }
 
-  /** A server's rack is the first letter of its name. */
+  @Test
+  void lowerReplicationKeepsTheOnlyReplicaOfARack() {
+    startServers("a1 a2 b1");
+    ChunkHandle chunk = world.closed("/f");
+    World.Copy alone = world.server("b1").copy(chunk);
+
+    setReplication("/f", 2);
+    world.pass(20 * SECOND);
+
+    assertThat(world.chunk(chunk).active().members()).hasSize(2);
+    assertThat(racks(chunk)).isEqualTo(2);
+    assertThat(world.server("b1").copies.get(chunk)).isSameAs(alone);
+  }
+
   private List<ChunkHandle> writeOn(String servers) {
+    startServers(servers);
+    return IntStream.range(0, FILES).mapToObj(i -> world.closed("/f" + i)).toList();
+  }
+
+  /** A server's rack is the first letter of its name. */
+  private void startServers(String servers) {
     for (String name : servers.split(" ", -1)) {
       world.server(name).rack = name.substring(0, 1);
       world.server(name).start();
     }
     world.pass(2 * SECOND);
-    return IntStream.range(0, FILES).mapToObj(i -> world.closed("/f" + i)).toList();
   }
 
   private void setReplication(int replication) {
-    var attributes =
-        new MasterApi.Attributes(Optional.of(replication), Optional.empty(), Optional.empty());
     for (int i = 0; i < FILES; i++) {
-      world.get(world.client.setAttributes(world.request(), FilePath.parse("/f" + i), attributes));
+      setReplication("/f" + i, replication);
     }
     world.pass(20 * SECOND);
+  }
+
+  private void setReplication(String path, int replication) {
+    var attributes =
+        new MasterApi.Attributes(Optional.of(replication), Optional.empty(), Optional.empty());
+    world.get(world.client.setAttributes(world.request(), FilePath.parse(path), attributes));
   }
 
   private long racks(ChunkHandle chunk) {
