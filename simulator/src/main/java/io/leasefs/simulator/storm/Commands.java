@@ -53,7 +53,10 @@ final class Commands {
   }
 
   boolean drainDisk(ChunkNode node) {
-    String path = driver.pick(DISKS);
+    return drainDisk(node, driver.pick(DISKS));
+  }
+
+  boolean drainDisk(ChunkNode node, String path) {
     Futures.ignore(world.disks().change(node, DiskChange.DRAIN, path));
     timers.undoLater(() -> Futures.ignore(world.disks().change(node, DiskChange.UNDRAIN, path)));
     return true;
@@ -86,12 +89,15 @@ final class Commands {
 
   /** Never asks for one replica, because a fault may destroy one. */
   boolean changeReplication() {
-    Optional<Integer> replication = Optional.of(driver.random.nextInt(2, MAX_REPLICATION + 1));
-    Futures.ignore(
-        operator.change(
-            driver.pick(files.live()).path(),
-            new PathChange.SetAttributes(replication, Optional.empty(), Optional.empty())));
+    int replication = driver.random.nextInt(2, MAX_REPLICATION + 1);
+    Futures.ignore(setReplication(driver.pick(files.live()), replication));
     return true;
+  }
+
+  CompletableFuture<?> setReplication(StormFile file, int replication) {
+    return operator.change(
+        file.path(),
+        new PathChange.SetAttributes(Optional.of(replication), Optional.empty(), Optional.empty()));
   }
 
   boolean toggleSnapshot() {
@@ -137,7 +143,7 @@ final class Commands {
     }
   }
 
-  private void delete(FilePath path) {
+  void delete(FilePath path) {
     files.forget(path);
     Futures.ignore(operator.deleteTree(path));
   }

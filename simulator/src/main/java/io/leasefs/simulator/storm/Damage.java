@@ -10,6 +10,7 @@ import io.leasefs.simulator.world.SimulatedWorld;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Faults that destroy data. Each strikes only if the disks still hold every block afterwards, and
@@ -34,6 +35,14 @@ final class Damage {
   }
 
   boolean flipBit(ChunkNode node, List<String> suffixes) {
+    return flipBit(node, suffixes, driver.random::nextLong);
+  }
+
+  boolean flipLastByte(ChunkNode node, String suffix) {
+    return flipBit(node, List.of(suffix), length -> length - 1);
+  }
+
+  private boolean flipBit(ChunkNode node, List<String> suffixes, LongUnaryOperator positionIn) {
     List<String> names =
         node.disk().names().stream()
             .filter(name -> suffixes.stream().anyMatch(name::endsWith))
@@ -47,7 +56,7 @@ final class Damage {
       return false;
     }
     String name = driver.pick(names);
-    long position = driver.random.nextLong(node.disk().length(name));
+    long position = positionIn.applyAsLong(node.disk().length(name));
     flip(node, name, position);
     if (others.with(node).lostBlock(Sources.MEMBERS).isPresent()) {
       flip(node, name, position);

@@ -35,6 +35,7 @@ record StormPlan(
     long wireNanos,
     long logNanos,
     RepairDelays repairDelays,
+    Optional<Situation> situation,
     List<Fault> faults,
     long faultEveryNanos,
     int timedFaults,
@@ -67,10 +68,17 @@ record StormPlan(
         random.nextInt(4) == 0 ? 50 * MILLI : 2 * MILLI,
         new RepairDelays(
             random.nextInt(3) * SECOND / 2, SECOND, random.nextInt(3) == 0 ? SECOND : 30 * SECOND),
+        random.nextInt(3) == 0 ? Optional.of(drawSituation(random)) : Optional.empty(),
         faults,
         random.nextInt(150, 700) * MILLI,
         random.nextInt(3) * 6,
         random.nextInt(4, 10) * SECOND + (disksReturn ? DISK_RETURN_NANOS : 0));
+  }
+
+  /** The first has the most variants. */
+  private static Situation drawSituation(Random random) {
+    List<Situation> all = List.of(Situation.values());
+    return random.nextInt(3) == 0 ? all.getFirst() : all.get(random.nextInt(all.size()));
   }
 
   private static List<Fault> drawFaults(Random random) {

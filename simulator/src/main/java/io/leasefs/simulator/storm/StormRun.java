@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A run that stores a few files, lets a {@link Storm} pass, and demands a full recovery. */
@@ -32,6 +33,7 @@ public final class StormRun {
   private final SimulatedWorld world;
   private final Writers writers;
   private final Commands commands;
+  private final Situations situations;
   private final Storm storm;
   private final Aftermath aftermath;
 
@@ -57,6 +59,7 @@ public final class StormRun {
             damage,
             commands,
             writers);
+    this.situations = new Situations(driver, outages, damage, commands, writers);
     this.storm = new Storm(driver, plan, timers, injector, maxFaults);
     this.aftermath = new Aftermath(driver, plan, damage, commands, files);
     loop.note(plan.toString());
@@ -80,6 +83,7 @@ public final class StormRun {
     try {
       run.startCluster();
       run.storeFiles();
+      run.plan.situation().filter(_ -> maxFaults > 0).ifPresent(run.situations::produce);
       run.storm.run();
       run.aftermath.run();
     } catch (Driver.RunEnded _) {
@@ -128,7 +132,9 @@ public final class StormRun {
     }
     if (coded > 0) {
       driver.await("setting a policy", commands.setCoding(true));
-      driver.pass(random.nextLong(1_500 * MILLI));
+      if (!plan.situation().equals(Optional.of(Situation.EARLY_LOSS))) {
+        driver.pass(random.nextLong(1_500 * MILLI));
+      }
     }
   }
 
@@ -146,7 +152,7 @@ public final class StormRun {
         checks.leases.grants(),
         checks.acknowledgements.tenures(),
         checks.leases.failovers(),
-        List.of("STORM"),
+        Stream.concat(Stream.of("STORM"), plan.situation().stream().map(Situation::name)).toList(),
         plan.masters(),
         world.masters().elections(),
         checks.leases.handOverNanos(),

@@ -1,5 +1,7 @@
 package io.leasefs.simulator.storm;
 
+import static java.util.Objects.requireNonNull;
+
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.overwrite.AsyncEditor;
@@ -17,8 +19,11 @@ import java.util.concurrent.CompletableFuture;
 
 /** A client that creates the files, and during the storm overwrites them and appends to them. */
 final class Writers {
+  /** A replica of this size keeps a data file of its own. */
+  static final int UNPACKED_BYTES = 270_000;
+
   /** A replica that fits into a pack, one of two blocks, and one that is copied in parts. */
-  private static final List<Integer> SIZES = List.of(2_000, 2_000, 2_000, 70_000, 70_000, 270_000);
+  private static final List<Integer> SIZES = List.of(2_000, 2_000, 2_000, 70_000, 70_000, UNPACKED_BYTES);
 
   private static final int WRITE_BYTES = 500;
   private static final int MAX_FILES = 14;
@@ -53,9 +58,13 @@ final class Writers {
   }
 
   /** Writes a file of one chunk. If it stays open, later writes are record appends. */
-  CompletableFuture<?> create(FilePath directory, boolean staysOpen) {
+  CompletableFuture<StormFile> create(FilePath directory, boolean staysOpen) {
+    return create(directory, driver.pick(SIZES), staysOpen);
+  }
+
+  CompletableFuture<StormFile> create(FilePath directory, int bytes, boolean staysOpen) {
     FilePath path = directory.child("f" + created++);
-    ByteBuffer content = newBytes(driver.pick(SIZES));
+    ByteBuffer content = newBytes(bytes);
     StormFile file = new StormFile(path, content);
     return client
         .create(path)
@@ -64,7 +73,13 @@ final class Writers {
                 appender
                     .appendCut(content.duplicate(), /* endsChunk= */ !staysOpen)
                     .thenRun(() -> stored(file))
-                    .thenCompose(_ -> staysOpen ? keep(file, appender) : close(appender)));
+                    .thenCompose(_ -> staysOpen ? keep(file, appender) : close(appender)))
+        .thenApply(_ -> file);
+  }
+
+  /** Seals the chunk of a file that was left open. Later writes are overwrites. */
+  CompletableFuture<?> seal(StormFile file) {
+    return requireNonNull(appenders.remove(file)).seal();
   }
 
   private CompletableFuture<Void> keep(StormFile file, AsyncAppender appender) {
@@ -100,7 +115,10 @@ final class Writers {
 
   /** Begins a write to some file, and returns whether that was possible. */
   boolean write() {
-    StormFile file = driver.pick(files.live());
+    return write(driver.pick(files.live()));
+  }
+
+  boolean write(StormFile file) {
     if (!file.isWritable()) {
       return false;
     }
