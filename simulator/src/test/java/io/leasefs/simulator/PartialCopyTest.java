@@ -64,6 +64,22 @@ class PartialCopyTest {
   }
 
   @Test
+  void aDrainedReplicaCompletesTheCopiesEvenIfItReturnedUnderAnEarlierLeader() throws IOException {
+    damage(300_000);
+    dead.forEach(node -> script.world.masters().drain(node, false));
+    script.until(5 * SECOND, "the dead members are removed", () -> members().size() == 3);
+    script.world.chunkServers().restart(dead.getFirst());
+    script.until(5 * SECOND, "it has a session", () -> script.liveServers() == 4);
+    script.world.kill(script.world.masters().first());
+    script.restartMaster();
+    script.pass(40 * SECOND);
+    assertThat(members()).hasSize(3);
+    for (ChunkNode node : members()) {
+      assertThat(node.disk().bytes(data)).isEqualTo(content);
+    }
+  }
+
+  @Test
   void aDeadServerIsRemovedWithoutADrain() throws IOException {
     damage(200_000);
     script.pass(10 * SECOND);

@@ -108,15 +108,9 @@ public final class OccupiedTargets {
     }
     List<Member> left =
         entry.active().members().stream()
-            .filter(member -> !needsReplacement(health.of(entry, member, now)))
+            .filter(member -> !health.of(entry, member, now).needsReplacement())
             .toList();
     return left.size() == 1 && health.isUsable(entry, left.getFirst());
   }
 
-  private static boolean needsReplacement(Health health) {
-    return switch (health) {
-      case GOOD, DRAINING, AWAY, REPAIRING -> false;
-      case LOST, CORRUPT, DAMAGED, BEHIND -> true;
-    };
-  }
 }

@@ -105,7 +105,7 @@ public final class Readmission {
   /** Starts the next readmission, if any. Returns whether repair and collection must wait. */
   boolean check(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, boolean misplaced) {
     ChunkHandle chunk = entry.handle();
-    if (!returned.contains(chunk)) {
+    if (!returned.contains(chunk) && !(isLastResort(entry, reports) && reconsider(entry, reports))) {
       return false;
     }
     boolean retry = false;
@@ -137,6 +137,16 @@ public final class Readmission {
       forget(chunk);
     }
     return false;
+  }
+
+  /**
+   * Whether only a former replica can make the chunk whole again. It is then considered at every
+   * check, whenever it has returned.
+   */
+  private boolean isLastResort(ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
+    return reports.entrySet().stream().anyMatch(one -> isIntact(entry, one.getKey(), one.getValue()))
+        && health.needsAllReplaced(entry)
+        && replicaFacts.spareMembers(entry.handle()) < 0;
   }
 
   private boolean lacksReplicas(ChunkEntry entry) {

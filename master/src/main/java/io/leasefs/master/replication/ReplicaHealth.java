@@ -248,6 +248,12 @@ public final class ReplicaHealth {
         .count();
   }
 
+  /** Whether no member is good or can be expected to recover. */
+  boolean needsAllReplaced(ChunkEntry entry) {
+    long now = clock.nanos();
+    return entry.active().members().stream().allMatch(one -> of(entry, one, now).needsReplacement());
+  }
+
   boolean allowsPartialCopies() {
     return metadata.read(StateView::featureLevel).has(Feature.PARTIAL_COPIES);
   }

@@ -42,7 +42,15 @@ public final class ReplicationPlanner {
     /** Missing or untrustworthy. */
     DAMAGED,
     /** Has not confirmed data that it should have; the rest may be intact. */
-    BEHIND
+    BEHIND;
+
+    /** Whether the replica cannot be expected to become good again. */
+    boolean needsReplacement() {
+      return switch (this) {
+        case GOOD, DRAINING, AWAY, REPAIRING -> false;
+        case LOST, CORRUPT, DAMAGED, BEHIND -> true;
+      };
+    }
   }
 
   /** A replica, its condition, and whether its server is being drained. */
