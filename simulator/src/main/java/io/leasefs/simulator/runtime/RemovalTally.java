@@ -15,6 +15,9 @@ public final class RemovalTally {
   /** So many storm runs reach even the rarest reason about ten times or more. */
   static final long LONG_RANGE = 10_000;
 
+  /** It needs a thread that pauses between two statements, and storms pause no task. */
+  private static final String OUT_OF_REACH = DeletionReason.ORDERED_DURING_COPY.label();
+
   private final Map<String, Long> reaching = new LinkedHashMap<>();
   private long runs;
 
@@ -39,7 +42,7 @@ public final class RemovalTally {
     return runs < LONG_RANGE
         ? List.of()
         : reaching.keySet().stream()
-            .filter(reason -> reaching.getOrDefault(reason, 0L) == 0)
+            .filter(reason -> reaching.getOrDefault(reason, 0L) == 0 && !reason.equals(OUT_OF_REACH))
             .toList();
   }
 }

@@ -23,6 +23,9 @@ final class Damage {
   /** A server's session ends within this time, and its scrubber completes a round. */
   private static final long NOTICE_NANOS = 1_500 * MILLI;
 
+  /** The last few records of a journal. */
+  private static final int TAIL_BYTES = 160;
+
   private final Driver driver;
   private final SimulatedWorld world;
   private final Outages outages;
@@ -38,8 +41,8 @@ final class Damage {
     return flipBit(node, suffixes, driver.random::nextLong);
   }
 
-  boolean flipLastByte(ChunkNode node, String suffix) {
-    return flipBit(node, List.of(suffix), length -> length - 1);
+  boolean flipNearEnd(ChunkNode node, String suffix) {
+    return flipBit(node, List.of(suffix), length -> Math.max(0, length - driver.random.nextInt(1, TAIL_BYTES)));
   }
 
   private boolean flipBit(ChunkNode node, List<String> suffixes, LongUnaryOperator positionIn) {

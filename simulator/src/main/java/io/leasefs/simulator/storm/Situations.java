@@ -107,8 +107,8 @@ final class Situations {
     await(() -> target.entry().filter(ChunkEntry::isSealed).isPresent());
     kill(late);
     driver.pass(200 * MILLI);
-    // Without a later watermark, a corrupt last record looks like the end of the journal.
-    damage.flipLastByte(late, new ChunkNames(target.chunk).journal());
+    // Without a later watermark, a corrupt record looks like the end of the journal.
+    damage.flipNearEnd(late, new ChunkNames(target.chunk).journal());
     world.chunkServers().restart(late);
     if (random.nextBoolean()) {
       target.others().forEach(this::kill);

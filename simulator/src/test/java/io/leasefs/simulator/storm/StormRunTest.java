@@ -48,6 +48,12 @@ class StormRunTest {
   }
 
   @Test
+  void replicasAreRemovedForTheCommonReasons() {
+    assertThat(outcomes.stream().flatMap(run -> run.coverage().removed().keySet().stream()))
+        .contains("damaged", "replaced", "moved", "excess", "encoded", "former_replica", "purged");
+  }
+
+  @Test
   void noExemptionIsUsedTooOften() {
     ExemptionTally tally = ExemptionTally.ofStormRuns();
     outcomes.forEach(run -> tally.add(run.coverage()));
