@@ -112,5 +112,4 @@ public final class OccupiedTargets {
             .toList();
     return left.size() == 1 && health.isUsable(entry, left.getFirst());
   }
-
 }

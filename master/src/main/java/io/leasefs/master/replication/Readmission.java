@@ -105,7 +105,8 @@ public final class Readmission {
   /** Starts the next readmission, if any. Returns whether repair and collection must wait. */
   boolean check(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, boolean misplaced) {
     ChunkHandle chunk = entry.handle();
-    if (!returned.contains(chunk) && !(isLastResort(entry, reports) && reconsider(entry, reports))) {
+    if (!returned.contains(chunk)
+        && !(isLastResort(entry, reports) && reconsider(entry, reports))) {
       return false;
     }
     boolean retry = false;
@@ -144,7 +145,8 @@ public final class Readmission {
    * check, whenever it has returned.
    */
   private boolean isLastResort(ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
-    return reports.entrySet().stream().anyMatch(one -> isIntact(entry, one.getKey(), one.getValue()))
+    return reports.entrySet().stream()
+            .anyMatch(one -> isIntact(entry, one.getKey(), one.getValue()))
         && health.needsAllReplaced(entry)
         && replicaFacts.spareMembers(entry.handle()) < 0;
   }

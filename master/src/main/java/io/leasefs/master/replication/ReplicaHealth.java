@@ -251,7 +251,8 @@ public final class ReplicaHealth {
   /** Whether no member is good or can be expected to recover. */
   boolean needsAllReplaced(ChunkEntry entry) {
     long now = clock.nanos();
-    return entry.active().members().stream().allMatch(one -> of(entry, one, now).needsReplacement());
+    return entry.active().members().stream()
+        .allMatch(one -> of(entry, one, now).needsReplacement());
   }
 
   boolean allowsPartialCopies() {

@@ -42,7 +42,8 @@ public final class RemovalTally {
     return runs < LONG_RANGE
         ? List.of()
         : reaching.keySet().stream()
-            .filter(reason -> reaching.getOrDefault(reason, 0L) == 0 && !reason.equals(OUT_OF_REACH))
+            .filter(
+                reason -> reaching.getOrDefault(reason, 0L) == 0 && !reason.equals(OUT_OF_REACH))
             .toList();
   }
 }

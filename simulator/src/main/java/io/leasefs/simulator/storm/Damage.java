@@ -3,6 +3,7 @@ package io.leasefs.simulator.storm;
 import static io.leasefs.simulator.world.Driver.MILLI;
 
 import io.leasefs.master.state.StateView;
+import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.storm.Inventory.Sources;
 import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.Driver;
@@ -10,7 +11,6 @@ import io.leasefs.simulator.world.SimulatedWorld;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
-import java.util.function.LongUnaryOperator;
 
 /**
  * Faults that destroy data. Each strikes only if the disks still hold every block afterwards, and
@@ -22,9 +22,6 @@ import java.util.function.LongUnaryOperator;
 final class Damage {
   /** A server's session ends within this time, and its scrubber completes a round. */
   private static final long NOTICE_NANOS = 1_500 * MILLI;
-
-  /** The last few records of a journal. */
-  private static final int TAIL_BYTES = 160;
 
   private final Driver driver;
   private final SimulatedWorld world;
@@ -38,14 +35,6 @@ final class Damage {
   }
 
   boolean flipBit(ChunkNode node, List<String> suffixes) {
-    return flipBit(node, suffixes, driver.random::nextLong);
-  }
-
-  boolean flipNearEnd(ChunkNode node, String suffix) {
-    return flipBit(node, List.of(suffix), length -> Math.max(0, length - driver.random.nextInt(1, TAIL_BYTES)));
-  }
-
-  private boolean flipBit(ChunkNode node, List<String> suffixes, LongUnaryOperator positionIn) {
     List<String> names =
         node.disk().names().stream()
             .filter(name -> suffixes.stream().anyMatch(name::endsWith))
@@ -59,7 +48,7 @@ final class Damage {
       return false;
     }
     String name = driver.pick(names);
-    long position = positionIn.applyAsLong(node.disk().length(name));
+    long position = driver.random.nextLong(node.disk().length(name));
     flip(node, name, position);
     if (others.with(node).lostBlock(Sources.MEMBERS).isPresent()) {
       flip(node, name, position);
@@ -91,6 +80,15 @@ final class Damage {
     world.disks().wipe(node);
     outages.restartLater(node);
     return true;
+  }
+
+  /** Cuts the power of a machine whose disk has ignored fsyncs since the image was taken. */
+  void loseWritesSince(ChunkNode node, SimulatedDisk.Image image) {
+    if (risk(node)) {
+      world.power().cut(node);
+      node.disk().restore(image);
+      world.checks().lostDisk(node.id());
+    }
   }
 
   /** Returns whether a fault may now destroy any of this machine's data, and expects it to. */

@@ -6,7 +6,7 @@ enum Situation {
   OCCUPIED_SERVERS,
   /** The only running member of a chunk is corrupt, and the other one is drained. */
   PARTIAL_COPY,
-  /** A member loses the record that sealed its chunk. */
+  /** A member's disk loses its last writes, among them the seal of a chunk. */
   LOST_SEAL,
   /** A stripe loses a member while its chunks still have their old replicas. */
   EARLY_LOSS,

@@ -4,11 +4,11 @@ import static io.leasefs.simulator.world.Driver.MILLI;
 import static io.leasefs.simulator.world.Driver.SECOND;
 
 import io.leasefs.chunkserver.store.ChunkStore;
-import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.Driver;
@@ -103,12 +103,12 @@ final class Situations {
     Target target = newChunk(/* staysOpen= */ true);
     List<ChunkNode> members = target.members();
     ChunkNode late = members.getLast();
+    SimulatedDisk.Image unsealed = late.disk().image();
     Futures.ignore(writers.seal(target.file));
     await(() -> target.entry().filter(ChunkEntry::isSealed).isPresent());
-    kill(late);
     driver.pass(200 * MILLI);
-    // Without a later watermark, a corrupt record looks like the end of the journal.
-    damage.flipNearEnd(late, new ChunkNames(target.chunk).journal());
+    kill(late);
+    damage.loseWritesSince(late, unsealed);
     world.chunkServers().restart(late);
     if (random.nextBoolean()) {
       target.others().forEach(this::kill);
@@ -133,7 +133,9 @@ final class Situations {
 
   private Set<ChunkHandle> stripeMembers() {
     Set<ChunkHandle> members = new HashSet<>();
-    Inventory.chunks(world).stream().filter(this::isCoded).forEach(one -> members.add(one.handle()));
+    Inventory.chunks(world).stream()
+        .filter(this::isCoded)
+        .forEach(one -> members.add(one.handle()));
     return members;
   }
 
@@ -166,7 +168,8 @@ final class Situations {
     ChunkNode node = target.members().getLast();
     addSecondDisk(node);
     ChunkStore first = target.diskAt(node);
-    ChunkStore second = node.stores().stream().filter(disk -> disk != first).findAny().orElseThrow();
+    ChunkStore second =
+        node.stores().stream().filter(disk -> disk != first).findAny().orElseThrow();
     await(() -> first.packed(target.chunk) != null);
     target.others().forEach(this::kill);
     world.disks().timeOut(node, List.of(first));

@@ -23,7 +23,8 @@ final class Writers {
   static final int UNPACKED_BYTES = 270_000;
 
   /** A replica that fits into a pack, one of two blocks, and one that is copied in parts. */
-  private static final List<Integer> SIZES = List.of(2_000, 2_000, 2_000, 70_000, 70_000, UNPACKED_BYTES);
+  private static final List<Integer> SIZES =
+      List.of(2_000, 2_000, 2_000, 70_000, 70_000, UNPACKED_BYTES);
 
   private static final int WRITE_BYTES = 500;
   private static final int MAX_FILES = 14;

@@ -15,6 +15,8 @@ class RemovalTallyTest {
       tally.add(new Coverage());
     }
     assertThat(tally.runsReaching()).containsEntry("purged", 1L).containsEntry("excess", 0L);
-    assertThat(tally.missed()).contains("excess", "ordered").doesNotContain("purged", "ordered_during_copy");
+    assertThat(tally.missed())
+        .contains("excess", "ordered")
+        .doesNotContain("purged", "ordered_during_copy");
   }
 }
