@@ -39,10 +39,14 @@ final class Redundancy {
   /** The member's replica, if it has the logged content on a working disk of a running server. */
   Optional<ChunkServer.Copy> examine(Member member, ChunkEntry entry) {
     ChunkSeal seal = entry.seal().orElseThrow();
+    return sealed(member, entry).filter(held -> held.stored().committedSerial() >= seal.serial());
+  }
+
+  /** The same, but its disk may have yet to apply the commit of the records that it holds. */
+  private Optional<ChunkServer.Copy> sealed(Member member, ChunkEntry entry) {
     return Optional.ofNullable(cluster.replica(member, entry.handle()))
         .filter(held -> !cluster.hasFailed(member.server(), held.core().report().disk()))
-        .filter(held -> held.core().report().seal().equals(entry.seal()))
-        .filter(held -> held.stored().committedSerial() >= seal.serial());
+        .filter(held -> held.core().report().seal().equals(entry.seal()));
   }
 
   /** Whether the member cannot be examined, and the master may not know that yet. */
@@ -63,7 +67,7 @@ final class Redundancy {
   List<Member> remaining(StateView view, ChunkEntry entry, Predicate<Member> leftOut) {
     return entry.active().members().stream()
         .filter(one -> !leftOut.test(one) && hasSession(view, one.server()))
-        .filter(one -> examine(one, entry).isPresent() || seemsIntact(view, one, entry))
+        .filter(one -> sealed(one, entry).isPresent() || seemsIntact(view, one, entry))
         .toList();
   }
 
@@ -74,7 +78,7 @@ final class Redundancy {
           >= least;
     }
     List<Member> remaining = remaining(view, entry, leftOut);
-    return remaining.stream().filter(one -> examine(one, entry).isPresent()).count() >= least
+    return remaining.stream().filter(one -> sealed(one, entry).isPresent()).count() >= least
         || loop.exempts(Exemption.I29_UNEXAMINED, remaining.size() >= least);
   }
 

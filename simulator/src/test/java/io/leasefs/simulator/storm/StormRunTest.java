@@ -35,6 +35,15 @@ class StormRunTest {
         run -> assertThat(run.violation()).as("seed %d: %s", run.seed(), run.drawn()).isEmpty());
   }
 
+  /** The members that stay have reported the seal, and their disks have yet to apply its commit. */
+  @Test
+  void replicationMayBeLoweredJustAfterASeal() {
+    Outcome run = StormRun.run(1130);
+
+    assertThat(run.workloads()).contains(Situation.OCCUPIED_SERVERS.name());
+    assertThat(run.violation()).isEmpty();
+  }
+
   @Test
   void theseSeedsHaveEveryFault() {
     assertThat(outcomes.stream().flatMap(run -> run.struck().stream()).map(Fault::valueOf))
