@@ -15,6 +15,7 @@ import io.leasefs.master.cache.CacheLeases;
 import io.leasefs.master.gc.ClientCollector;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.mirror.lease.LateReplies;
 import io.leasefs.master.reconfig.ChunkCloser;
@@ -36,11 +37,24 @@ import io.leasefs.master.term.WritePauses;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-/** Logs client requests exactly once. */
+/** Logs client requests exactly once. {@link #run} lists the steps. Control loop only. */
 final class ClientMutations {
   private record Request(ClientId client, long sequence) {}
+
+  /** One arrival of a request. Its operation is built anew whenever the steps start again. */
+  private record Attempt(
+      RequestId id,
+      Optional<Identity> caller,
+      Function<ClientCall, Operation> operation,
+      CompletableFuture<OperationResult> result) {
+    Request request() {
+      return new Request(id.client(), id.sequence());
+    }
+  }
 
   /** The attempts that are waiting for the log. */
   private final Multiset<Request> pending = HashMultiset.create();
@@ -97,140 +111,197 @@ final class ClientMutations {
       Optional<Identity> caller,
       Function<ClientCall, Operation> operation,
       CompletableFuture<OperationResult> result) {
-    mutate(id, caller, operation, result, /* maySealFirst= */ true);
+    run(new Attempt(id, caller, operation, result), /* maySealFirst= */ true);
   }
 
-  private void mutate(
-      RequestId id,
-      Optional<Identity> caller,
-      Function<ClientCall, Operation> operation,
-      CompletableFuture<OperationResult> result,
-      boolean maySealFirst) {
-    Optional<OperationResult> known =
-        metadata.read(
-            view -> {
-              checkCaller(view, id, caller);
-              return view.result(id);
-            });
-    if (known.isPresent()) {
-      sessions.clientActive(id.client());
-      leaderCheck.answer(
-          result,
-          () ->
-              replies.complete(
-                  id.client(), result, known.get(), () -> operation.apply(call(id, caller))));
+  /** A step that returns true has taken over: it answers the request, or runs the steps again. */
+  private void run(Attempt attempt, boolean maySealFirst) {
+    if (repeatKnownResult(attempt)) {
       return;
     }
-    if (isOverloaded(id.client())) {
-      result.completeExceptionally(
-          new LeaseFsException(
-              ErrorCode.BUSY,
-              "the master is overloaded: " + pending.size() + " changes are waiting for its log",
-              "try again"));
+    Operation operation = admit(attempt);
+    if (operation == null
+        || waitForPause(attempt, operation)
+        || (maySealFirst && sealFirst(attempt, operation))) {
       return;
     }
-    Request request = new Request(id.client(), id.sequence());
-    ClientCall call = call(id, caller);
-    Operation made;
-    try {
-      if (metadata.read(view -> view.client(id.client())).isEmpty()) {
-        ClientCollector.requireRoom(metadata, heap);
-      }
-      made = operation.apply(call);
-      checkRestoredFiles(made);
-    } catch (LeaseFsException e) {
-      if (pending.contains(request)) {
-        // That attempt may be applied, so no refusal is final yet.
-        leaderCheck.refuse(result, stillLogging());
-      } else if (e.code().reaction() == ErrorCode.Reaction.TELL) {
-        logRefusal(call, e, result);
-      } else {
-        leaderCheck.refuse(result, e);
-      }
-      return;
-    }
-    pending.add(request);
-    if (writePauses.delays(made)) {
-      writePauses.await(
-          resumed -> {
-            pending.remove(request);
-            if (resumed) {
-              mutate(id, caller, operation, result);
-            } else {
-              result.completeExceptionally(SnapshotGuard.paused());
-            }
-          });
-      return;
-    }
-    Function<StateView, List<ChunkEntry>> toSeal =
-        view -> TimeChanges.chunksToSeal(made, caller, view);
-    if (maySealFirst && !metadata.read(toSeal).isEmpty()) {
-      edits.sealAll(
-          toSeal,
-          clock.nanos() + FileEdits.WAIT_NANOS,
-          () -> {
-            pending.remove(request);
-            leaderCheck.answer(
-                result, () -> mutate(id, caller, operation, result, /* maySealFirst= */ false));
-          });
-      return;
-    }
-    log.propose(
-        made,
-        result,
-        (committed, failure) -> {
-          pending.remove(request);
-          if (committed == null) {
-            result.completeExceptionally(failure);
-            return;
-          }
-          sessions.clientActive(id.client());
-          List<FileId> expired =
-              metadata.read(
-                  view -> ExpiredOpenings.blocking(made, committed.result(), caller, view));
-          if (expired.isEmpty()) {
-            Runnable reply =
-                () ->
-                    replies.complete(
-                        id.client(), result, committed.result(), () -> made, committed.ordinal());
-            edits.sealUnused(
-                committed.effects().toSeal(),
-                () -> caches.allowances().reclaim(committed.result(), reply));
-          } else {
-            recover(expired, result, () -> mutate(id, caller, operation, result));
+    propose(
+        attempt,
+        operation,
+        committed -> {
+          if (!recoverExpiredOpenings(attempt, operation, committed.result())) {
+            reply(attempt, operation, committed);
           }
         });
   }
 
-  private ClientCall call(RequestId id, Optional<Identity> caller) {
+  private boolean repeatKnownResult(Attempt attempt) {
+    Optional<OperationResult> known =
+        metadata.read(
+            view -> {
+              checkCaller(view, attempt.id, attempt.caller);
+              return view.result(attempt.id);
+            });
+    if (known.isEmpty()) {
+      return false;
+    }
+    ClientId client = attempt.id.client();
+    sessions.clientActive(client);
+    leaderCheck.answer(
+        attempt.result,
+        () ->
+            replies.complete(
+                client, attempt.result, known.get(), () -> attempt.operation.apply(call(attempt))));
+    return true;
+  }
+
+  /** Builds the operation, or refuses the request and returns null. */
+  private @Nullable Operation admit(Attempt attempt) {
+    if (isOverloaded(attempt.id.client())) {
+      attempt.result.completeExceptionally(
+          new LeaseFsException(
+              ErrorCode.BUSY,
+              "the master is overloaded: " + pending.size() + " changes are waiting for its log",
+              "try again"));
+      return null;
+    }
+    ClientCall call = call(attempt);
+    try {
+      if (metadata.read(view -> view.client(attempt.id.client())).isEmpty()) {
+        ClientCollector.requireRoom(metadata, heap);
+      }
+      Operation operation = attempt.operation.apply(call);
+      checkRestoredFiles(operation);
+      return operation;
+    } catch (LeaseFsException e) {
+      if (pending.contains(attempt.request())) {
+        // That attempt may be applied, so no refusal is final yet.
+        leaderCheck.refuse(attempt.result, stillLogging());
+      } else if (e.code().reaction() == ErrorCode.Reaction.TELL) {
+        logRefusal(attempt, call, e);
+      } else {
+        leaderCheck.refuse(attempt.result, e);
+      }
+      return null;
+    }
+  }
+
+  /** Waits while a snapshot or a clone has paused the writes that the operation would make. */
+  private boolean waitForPause(Attempt attempt, Operation operation) {
+    if (!writePauses.delays(operation)) {
+      return false;
+    }
+    pending.add(attempt.request());
+    writePauses.await(
+        resumed -> {
+          pending.remove(attempt.request());
+          if (resumed) {
+            run(attempt, /* maySealFirst= */ true);
+          } else {
+            attempt.result.completeExceptionally(SnapshotGuard.paused());
+          }
+        });
+    return true;
+  }
+
+  /** Seals the open chunks of a file whose modification time the operation sets. */
+  private boolean sealFirst(Attempt attempt, Operation operation) {
+    Function<StateView, List<ChunkEntry>> toSeal =
+        view -> TimeChanges.chunksToSeal(operation, attempt.caller, view);
+    if (metadata.read(toSeal).isEmpty()) {
+      return false;
+    }
+    pending.add(attempt.request());
+    edits.sealAll(
+        toSeal,
+        clock.nanos() + FileEdits.WAIT_NANOS,
+        () -> {
+          pending.remove(attempt.request());
+          leaderCheck.answer(attempt.result, () -> run(attempt, /* maySealFirst= */ false));
+        });
+    return true;
+  }
+
+  /** Fails the request unless the operation is logged. */
+  private void propose(Attempt attempt, Operation operation, Consumer<Committed> logged) {
+    pending.add(attempt.request());
+    log.propose(
+        operation,
+        attempt.result,
+        (committed, failure) -> {
+          pending.remove(attempt.request());
+          if (committed == null) {
+            attempt.result.completeExceptionally(failure);
+          } else {
+            sessions.clientActive(attempt.id.client());
+            logged.accept(committed);
+          }
+        });
+  }
+
+  /**
+   * Ends the expired openings that made the log reject the operation, and seals their chunks, which
+   * fences the former writer.
+   */
+  private boolean recoverExpiredOpenings(
+      Attempt attempt, Operation operation, OperationResult result) {
+    List<FileId> files =
+        metadata.read(view -> ExpiredOpenings.blocking(operation, result, attempt.caller, view));
+    if (files.isEmpty()) {
+      return false;
+    }
+    Runnable again = () -> run(attempt, /* maySealFirst= */ true);
+    log.propose(
+        new Operation.EndExpiredOpenings(files),
+        attempt.result,
+        (committed, failure) -> {
+          if (committed == null) {
+            attempt.result.completeExceptionally(failure);
+            return;
+          }
+          List<ChunkHandle> last = metadata.read(view -> ExpiredOpenings.chunksToSeal(files, view));
+          last.forEach(closer::closeIfUnused);
+          edits.sealUnused(last, () -> leaderCheck.answer(attempt.result, again));
+        });
+    return true;
+  }
+
+  /** If a quota has rejected the operation, first frees what is only reserved in that quota. */
+  private void reply(Attempt attempt, Operation operation, Committed committed) {
+    OperationResult result = committed.result();
+    Runnable reply =
+        () ->
+            replies.complete(
+                attempt.id.client(), attempt.result, result, () -> operation, committed.ordinal());
+    edits.sealUnused(
+        committed.effects().toSeal(), () -> caches.allowances().reclaim(result, reply));
+  }
+
+  private ClientCall call(Attempt attempt) {
     return new ClientCall(
-        id, settings.clientTtlNanos(), term.number(), caller, true, features.upgradesRules());
+        attempt.id,
+        settings.clientTtlNanos(),
+        term.number(),
+        attempt.caller,
+        true,
+        features.upgradesRules());
   }
 
   /** Stores a definite refusal, so that every leader repeats it even after its cause has gone. */
-  private void logRefusal(
-      ClientCall call, LeaseFsException refusal, CompletableFuture<OperationResult> result) {
-    Request request = new Request(call.id().client(), call.id().sequence());
+  private void logRefusal(Attempt attempt, ClientCall call, LeaseFsException refusal) {
     var rejected = new OperationResult.Rejected(refusal);
     boolean ownTag = metadata.read(StateView::featureLevel).has(Feature.REFUSAL_TAG);
-    pending.add(request);
-    log.propose(
+    propose(
+        attempt,
         new Operation.RefuseRequest(call, rejected, ownTag),
-        result,
-        (committed, failure) -> {
-          pending.remove(request);
-          if (committed == null) {
-            result.completeExceptionally(failure);
-            return;
-          }
-          sessions.clientActive(request.client);
+        committed -> {
           if (committed.result().equals(rejected)) {
-            result.completeExceptionally(refusal); // The stored result has no hint.
+            attempt.result.completeExceptionally(refusal); // The stored result has no hint.
           } else {
             // An earlier attempt was logged first, and its operation can no longer be built.
             replies.complete(
-                request.client,
-                result,
+                attempt.id.client(),
+                attempt.result,
                 committed.result(),
                 () -> {
                   throw refusal;
@@ -243,22 +314,6 @@ final class ClientMutations {
   private boolean isOverloaded(ClientId client) {
     int limit = settings.limits().maxPending();
     return pending.size() >= limit && (pending.size() >= 2L * limit || !caches.isRecalling(client));
-  }
-
-  /** Ends expired openings and seals their chunks, which fences the former writer. */
-  private void recover(List<FileId> files, CompletableFuture<?> result, Runnable retry) {
-    log.propose(
-        new Operation.EndExpiredOpenings(files),
-        result,
-        (committed, failure) -> {
-          if (committed == null) {
-            result.completeExceptionally(failure);
-            return;
-          }
-          List<ChunkHandle> last = metadata.read(view -> ExpiredOpenings.chunksToSeal(files, view));
-          last.forEach(closer::closeIfUnused);
-          edits.sealUnused(last, () -> leaderCheck.answer(result, retry));
-        });
   }
 
   private static LeaseFsException stillLogging() {

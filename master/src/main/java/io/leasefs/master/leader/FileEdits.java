@@ -2,6 +2,7 @@ package io.leasefs.master.leader;
 
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.edge.Clock;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
@@ -94,7 +95,7 @@ public final class FileEdits {
     Runnable again = () -> prepareWrite(file, offset, deadline, then);
     boolean immutable = metadata.isImmutable(chunk);
     if (immutable && within < chunk.loggedLength().orElse(0)) {
-      copies.copy(chunk, deadline, copied -> (copied ? again : then).run());
+      copyAndWait(chunk, deadline, again, then);
     } else if (!immutable && requestWritable(chunk, within)) {
       afterChange(chunk, deadline, again, then);
     } else {
@@ -159,24 +160,37 @@ public final class FileEdits {
   }
 
   /**
-   * Seals the chunks that a truncation affects; calls back when that is done or at the deadline.
+   * Seals the chunks that a truncation affects, and copies the one with the new end if it is
+   * shared. Calls back when nothing is left to do, when a step fails, or at the deadline.
    */
   public void prepareTruncate(FileId file, long length, long deadline, Runnable then) {
-    ChunkEntry busy = null;
-    for (ChunkEntry chunk : metadata.read(view -> view.busyAmong(view.chunksFrom(file, length)))) {
-      if (term.serving()) {
-        seal(chunk);
-        busy = chunk;
-      }
-    }
     Runnable again = () -> prepareTruncate(file, length, deadline, then);
+    List<ChunkEntry> busy = metadata.read(view -> view.busyAmong(view.chunksFrom(file, length)));
     Optional<ChunkEntry> shared = shortenedChunk(file, length).filter(metadata::isImmutable);
-    if (busy != null) {
-      afterChange(busy, deadline, again, then);
+    if (!busy.isEmpty() && term.serving()) {
+      sealAndWait(busy, deadline, again, then);
     } else if (shared.isPresent()) {
-      copies.copy(shared.get(), deadline, copied -> (copied ? again : then).run());
+      copyAndWait(shared.get(), deadline, again, then);
     } else {
       then.run();
+    }
+  }
+
+  /** Throws if the chunk with the new end could not be copied, or cannot be trimmed now. */
+  public void checkTruncate(FileId file, long length) {
+    ChunkEntry chunk = shortenedChunk(file, length).orElse(null);
+    if (chunk == null) {
+      return;
+    }
+    Optional<LeaseFsException> noCopy = copyFailure(chunk);
+    if (noCopy.isPresent()) {
+      throw noCopy.get();
+    }
+    // A restored chunk without replicas has nothing to trim.
+    if (!driver.canBeReopened(chunk) && !restored.isMissing(chunk)) {
+      throw new LeaseFsException(
+          ErrorCode.TOO_FEW_SERVERS,
+          "too few replicas of the chunk at offset " + length + " are available");
     }
   }
 
@@ -190,10 +204,19 @@ public final class FileEdits {
     List<ChunkEntry> busy = metadata.read(query);
     if (busy.isEmpty() || !term.serving()) {
       then.run();
-      return;
+    } else {
+      sealAndWait(busy, deadline, () -> sealAll(query, deadline, then), then);
     }
+  }
+
+  private void sealAndWait(
+      List<ChunkEntry> busy, long deadline, Runnable changed, Runnable otherwise) {
     busy.forEach(this::seal);
-    afterChange(busy.getLast(), deadline, () -> sealAll(query, deadline, then), then);
+    afterChange(busy.getLast(), deadline, changed, otherwise);
+  }
+
+  private void copyAndWait(ChunkEntry shared, long deadline, Runnable copied, Runnable otherwise) {
+    copies.copy(shared, deadline, done -> (done ? copied : otherwise).run());
   }
 
   /**
@@ -208,26 +231,16 @@ public final class FileEdits {
                         chunk ->
                             offset - view.fileOffset(file, chunk.index())
                                 < chunk.loggedLength().orElse(0)))
-        .filter(metadata::isImmutable)
-        .flatMap(copies::failure);
+        .flatMap(this::copyFailure);
   }
 
-  /** Like {@link #copyFailureAt}, for the chunk that a truncation shortens. */
-  public Optional<LeaseFsException> copyFailureOfTruncate(FileId file, long length) {
-    return shortenedChunk(file, length).filter(metadata::isImmutable).flatMap(copies::failure);
+  private Optional<LeaseFsException> copyFailure(ChunkEntry chunk) {
+    return metadata.isImmutable(chunk) ? copies.failure(chunk) : Optional.empty();
   }
 
   /** What the writers of a shared chunk are waiting for, if anything. */
   public Optional<String> explainCopy(ChunkHandle chunk) {
     return copies.explain(chunk);
-  }
-
-  /** Whether enough replicas are available to trim the chunk that holds the new end. */
-  public boolean canTrim(FileId file, long length) {
-    return shortenedChunk(file, length)
-        // A restored chunk without replicas has nothing to trim.
-        .map(chunk -> driver.canBeReopened(chunk) || restored.isMissing(chunk))
-        .orElse(true);
   }
 
   /** The chunk of which a truncation keeps only a part. */

@@ -1,6 +1,7 @@
 package io.leasefs.master.service;
 
 import io.leasefs.common.api.HoleChange;
+import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -25,6 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the requests for writing at an offset, truncating and making holes. Thread-safe and
@@ -102,71 +105,67 @@ final class EditService {
   CompletableFuture<Void> truncate(RequestId id, FileId file, long length) {
     return edit(
         id,
-        new Edit(
-            file,
-            (leader, then) -> leader.edits.prepareTruncate(file, length, deadline(leader), then),
-            (leader, call) -> truncation(leader, call, file, length)));
-  }
-
-  private static Operation truncation(
-      LeaderState leader, Operation.ClientCall call, FileId file, long length) {
-    Optional<LeaseFsException> noCopy = leader.edits.copyFailureOfTruncate(file, length);
-    if (noCopy.isPresent()) {
-      throw noCopy.get();
-    }
-    if (!leader.edits.canTrim(file, length)) {
-      throw new LeaseFsException(
-          ErrorCode.TOO_FEW_SERVERS,
-          "too few replicas of the chunk at offset " + length + " are available");
-    }
-    return new Operation.Truncate(call, file, length, leader.clock.wallMillis());
+        file,
+        (leader, then) -> leader.edits.prepareTruncate(file, length, deadline(leader), then),
+        (leader, call) -> {
+          leader.edits.checkTruncate(file, length);
+          return new Operation.Truncate(call, file, length, leader.clock.wallMillis());
+        });
   }
 
   CompletableFuture<Void> makeHole(RequestId id, FileId file, HoleChange change) {
     return edit(
         id,
-        new Edit(
-            file,
-            (leader, then) -> leader.edits.prepareHoles(file, change, deadline(leader), then),
-            (leader, call) -> {
-              leader.features.require(Feature.HOLES, call);
-              if (change instanceof HoleChange.Extend) {
-                leader.heap.requireRoom();
-              }
-              return new Operation.MakeHole(call, file, change, leader.clock.wallMillis());
-            }));
+        file,
+        (leader, then) -> leader.edits.prepareHoles(file, change, deadline(leader), then),
+        (leader, call) -> {
+          leader.features.require(Feature.HOLES, call);
+          if (change instanceof HoleChange.Extend) {
+            leader.heap.requireRoom();
+          }
+          return new Operation.MakeHole(call, file, change, leader.clock.wallMillis());
+        });
   }
 
   /**
-   * A change of a file's list of chunks.
+   * Changes a file's list of chunks: keeps its writers out, seals the chunks that are in the way,
+   * logs the operation, lets the writers in again, and replies. The effects of the entry then have
+   * replicas trimmed or deleted.
    *
-   * @param prepare seals the chunks that are in its way, and then calls back
+   * @param seal calls back when it is done or has given up; the log rejects a premature operation
    */
-  private record Edit(
+  private CompletableFuture<Void> edit(
+      RequestId id,
       FileId file,
-      BiConsumer<LeaderState, Runnable> prepare,
-      BiFunction<LeaderState, Operation.ClientCall, Operation> operation) {}
-
-  private CompletableFuture<Void> edit(RequestId id, Edit edit) {
+      BiConsumer<LeaderState, Runnable> seal,
+      BiFunction<LeaderState, Operation.ClientCall, Operation> operation) {
     Optional<Identity> caller = Caller.current();
-    FileId file = edit.file();
+    Supplier<CompletableFuture<?>> log =
+        () -> loop.mutate(id, caller, operation, (_, done) -> done);
     return loop.later(
         (leader, reply) -> {
-          Optional<SessionId> session =
-              leader.metadata.read(view -> ownSession(view, id.client(), caller));
-          boolean repeated = leader.metadata.read(view -> view.result(id)).isPresent();
-          if (!repeated
-              && mayWrite(
-                  leader, file, opening -> session.equals(Optional.of(opening.session())))) {
-            leader.edits.beginTruncate(file);
-            edit.prepare()
-                .accept(
-                    leader,
-                    () -> log(id, caller, edit, reply, () -> leader.edits.endTruncate(file)));
-          } else {
-            log(id, caller, edit, reply, () -> {});
+          if (!isNewRequestOfWriter(leader, id, caller, file)) {
+            // The log has the answer, and no writer is disturbed.
+            var _ = log.get().whenComplete((_, failure) -> answer(reply, failure));
+            return;
           }
+          CompletableFuture<Void> sealed = new CompletableFuture<>();
+          leader.edits.beginTruncate(file);
+          seal.accept(leader, () -> sealed.complete(null));
+          var _ =
+              sealed
+                  .thenCompose(_ -> log.get())
+                  .whenComplete((_, _) -> leader.edits.endTruncate(file))
+                  .whenComplete((_, failure) -> answer(reply, failure));
         });
+  }
+
+  private static boolean isNewRequestOfWriter(
+      LeaderState leader, RequestId id, Optional<Identity> caller, FileId file) {
+    Optional<SessionId> session =
+        leader.metadata.read(view -> ownSession(view, id.client(), caller));
+    return leader.metadata.read(view -> view.result(id)).isEmpty()
+        && mayWrite(leader, file, opening -> session.equals(Optional.of(opening.session())));
   }
 
   private static Optional<SessionId> ownSession(
@@ -176,24 +175,12 @@ final class EditService {
     return client.flatMap(ClientEntry::session);
   }
 
-  private void log(
-      RequestId id,
-      Optional<Identity> caller,
-      Edit edit,
-      CompletableFuture<Void> reply,
-      Runnable whenDone) {
-
-    var _ =
-        loop.mutate(id, caller, edit.operation(), (_, done) -> done)
-            .whenComplete(
-                (_, failure) -> {
-                  whenDone.run();
-                  if (failure == null) {
-                    reply.complete(null);
-                  } else {
-                    reply.completeExceptionally(retriable(failure));
-                  }
-                });
+  private static void answer(CompletableFuture<Void> reply, @Nullable Throwable failure) {
+    if (failure == null) {
+      reply.complete(null);
+    } else {
+      reply.completeExceptionally(retriable(Causes.unwrap(failure)));
+    }
   }
 
   /** Makes the client retry, until its timeout, a request that is waiting for a seal. */

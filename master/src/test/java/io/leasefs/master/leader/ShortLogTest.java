@@ -214,6 +214,32 @@ class ShortLogTest {
   }
 
   @Test
+  void purgeOfAChunkDoesNotDeleteItsQuarantinedReplica() {
+    World world = World.with("cs1", "cs2", "cs3", "cs4");
+    ChunkHandle chunk = closed(world, "/f");
+    FakeServer outside =
+        world.servers.values().stream()
+            .filter(server -> !server.copies.containsKey(chunk))
+            .findFirst()
+            .orElseThrow();
+    loseTheEnd(world, 100);
+    world.pass(world.terms.grantorValidityNanos());
+    world.get(world.operator.raiseGeneration());
+    Copy ahead = new Copy(world.chunk(chunk).spec());
+    ahead.replica = new ReplicaId(world.state.lastApplied() + 60);
+    ahead.accepted = 1_000_000_005;
+    outside.copies.put(chunk, ahead);
+    world.pass(30 * SECOND);
+    assertThat(world.get(world.operator.status()).quarantined()).isEqualTo(1);
+
+    world.get(world.client.delete(world.request(), FilePath.parse("/f"), false, true));
+    world.pass(6 * SECOND);
+
+    assertThat(world.state.chunk(chunk)).isEmpty();
+    assertThat(outside.copies).containsKey(chunk);
+  }
+
+  @Test
   @Tag("slow")
   void copiesThatOnlyTheLostPartKnewAreKeptForEverAndGoByOrder() {
     World world = World.with("cs1", "cs2", "cs3", "cs4");
