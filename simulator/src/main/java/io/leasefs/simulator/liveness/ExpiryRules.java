@@ -9,7 +9,7 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
-import io.leasefs.simulator.world.Driver;
+import io.leasefs.simulator.workload.Driver;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -6,7 +6,7 @@ import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.simulator.runtime.Swarm;
-import io.leasefs.simulator.world.Driver;
+import io.leasefs.simulator.workload.Driver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.leasefs.simulator.liveness;
 
 import io.leasefs.simulator.workload.ClientStack;
+import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.workload.StoredFiles;
-import io.leasefs.simulator.world.Driver;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

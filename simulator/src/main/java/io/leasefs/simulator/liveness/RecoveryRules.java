@@ -1,7 +1,7 @@
 package io.leasefs.simulator.liveness;
 
+import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.workload.StoredFiles;
-import io.leasefs.simulator.world.Driver;
 import java.util.Optional;
 import java.util.function.Supplier;
 

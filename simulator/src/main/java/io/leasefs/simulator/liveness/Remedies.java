@@ -3,8 +3,8 @@ package io.leasefs.simulator.liveness;
 import io.leasefs.common.api.Problem;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.runtime.Exemption;
+import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
-import io.leasefs.simulator.world.Driver;
 
 /**
  * Does what the status asks for. It ignores the advice for problems that the cluster must resolve

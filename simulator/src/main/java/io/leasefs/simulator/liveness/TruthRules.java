@@ -4,10 +4,10 @@ import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.ClusterHealth;
 import io.leasefs.common.api.Problem;
 import io.leasefs.simulator.runtime.Exemption;
+import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.workload.StoredFiles;
 import io.leasefs.simulator.world.BrokenDisk;
 import io.leasefs.simulator.world.ChunkNode;
-import io.leasefs.simulator.world.Driver;
 import java.util.List;
 import java.util.Optional;
 

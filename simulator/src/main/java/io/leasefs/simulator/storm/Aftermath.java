@@ -1,6 +1,6 @@
 package io.leasefs.simulator.storm;
 
-import static io.leasefs.simulator.world.Driver.SECOND;
+import static io.leasefs.simulator.workload.Driver.SECOND;
 
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
@@ -9,8 +9,8 @@ import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.simulator.rules.ConvergenceRules;
 import io.leasefs.simulator.rules.StripeRules;
 import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
-import io.leasefs.simulator.world.Driver;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.List;

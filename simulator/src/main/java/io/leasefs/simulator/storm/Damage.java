@@ -1,12 +1,12 @@
 package io.leasefs.simulator.storm;
 
-import static io.leasefs.simulator.world.Driver.MILLI;
+import static io.leasefs.simulator.workload.Driver.MILLI;
 
 import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.storm.Inventory.Sources;
+import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
-import io.leasefs.simulator.world.Driver;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,12 +1,12 @@
 package io.leasefs.simulator.storm;
 
-import static io.leasefs.simulator.world.Driver.SECOND;
+import static io.leasefs.simulator.workload.Driver.SECOND;
 
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.DiskFaults;
-import io.leasefs.simulator.world.Driver;
 import java.util.EnumSet;
 import java.util.List;
 

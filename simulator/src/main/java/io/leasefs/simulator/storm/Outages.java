@@ -1,12 +1,12 @@
 package io.leasefs.simulator.storm;
 
-import static io.leasefs.simulator.world.Driver.MILLI;
-import static io.leasefs.simulator.world.Driver.SECOND;
+import static io.leasefs.simulator.workload.Driver.MILLI;
+import static io.leasefs.simulator.workload.Driver.SECOND;
 
 import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
-import io.leasefs.simulator.world.Driver;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package io.leasefs.simulator.storm;
 
-import static io.leasefs.simulator.world.Driver.SECOND;
+import static io.leasefs.simulator.workload.Driver.SECOND;
 
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.SimulatedNetwork;
+import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
-import io.leasefs.simulator.world.Driver;
 import java.util.List;
 
 /** Separates a chunkserver from a part of the cluster for a while. */

@@ -1,7 +1,7 @@
 package io.leasefs.simulator.storm;
 
-import static io.leasefs.simulator.world.Driver.MILLI;
-import static io.leasefs.simulator.world.Driver.SECOND;
+import static io.leasefs.simulator.workload.Driver.MILLI;
+import static io.leasefs.simulator.workload.Driver.SECOND;
 
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.client.edge.Futures;
@@ -10,8 +10,8 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.SecondDisk;
+import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
-import io.leasefs.simulator.world.Driver;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -2,8 +2,8 @@ package io.leasefs.simulator.storm;
 
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
+import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
-import io.leasefs.simulator.world.Driver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -1,8 +1,8 @@
 package io.leasefs.simulator.storm;
 
 import io.leasefs.common.model.FilePath;
+import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.workload.PlainClient;
-import io.leasefs.simulator.world.Driver;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,7 +1,7 @@
 package io.leasefs.simulator.storm;
 
-import static io.leasefs.simulator.world.Driver.MILLI;
-import static io.leasefs.simulator.world.Driver.SECOND;
+import static io.leasefs.simulator.workload.Driver.MILLI;
+import static io.leasefs.simulator.workload.Driver.SECOND;
 
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.Durability;

@@ -1,6 +1,6 @@
 package io.leasefs.simulator.storm;
 
-import static io.leasefs.simulator.world.Driver.MILLI;
+import static io.leasefs.simulator.workload.Driver.MILLI;
 
 import io.leasefs.common.api.DiskChange;
 import io.leasefs.simulator.Outcome;
@@ -9,8 +9,8 @@ import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Rates;
 import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.runtime.SplitMixRandom;
+import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
-import io.leasefs.simulator.world.Driver;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.leasefs.simulator.storm;
 
-import static io.leasefs.simulator.world.Driver.MILLI;
+import static io.leasefs.simulator.workload.Driver.MILLI;
 
-import io.leasefs.simulator.world.Driver;
+import io.leasefs.simulator.workload.Driver;
 import java.util.Random;
 
 /** Runs the later steps of faults, unless the storm has ended by then. */

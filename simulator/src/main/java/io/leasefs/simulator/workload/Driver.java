@@ -1,4 +1,4 @@
-package io.leasefs.simulator.world;
+package io.leasefs.simulator.workload;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.LeaseFsException;
@@ -6,7 +6,7 @@ import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
-import io.leasefs.simulator.workload.ClientStack;
+import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
