@@ -12,9 +12,9 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.Slice;
+import io.leasefs.master.term.SlicedJob;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
-import io.leasefs.master.term.TermTasks;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -39,11 +39,10 @@ public final class ReplicationMonitor {
   /** Events are collected for this long, so that one check serves several. */
   private static final long BATCH_NANOS = 5_000_000;
 
-  private boolean scheduled;
   private int routineChanges;
   private final Clock clock;
   private final StateReads metadata;
-  private final TermTasks tasks;
+  private final SlicedJob checks;
   private final ServerView servers;
   private final ReplicaMap replicas;
   private final CheckQueue queue;
@@ -70,7 +69,7 @@ public final class ReplicationMonitor {
       ChunkCheck check) {
     this.clock = context.clock();
     this.metadata = context.metadata();
-    this.tasks = context.tasks();
+    this.checks = new SlicedJob(context.tasks(), this::work);
     this.servers = servers;
     this.replicas = replicas;
     this.queue = queue;
@@ -183,21 +182,12 @@ public final class ReplicationMonitor {
   /** Runs the checks that are due, soon. */
   public void schedule() {
     routineChanges = 0;
-    if (!scheduled) {
-      scheduled = true;
-      tasks.after(BATCH_NANOS, this::work);
-    }
+    checks.runAfter(BATCH_NANOS);
   }
 
-  private void work() {
-    boolean more = false;
-    try {
-      more = !membership.isFull() && runSlice(clock.nanos());
-    } finally {
-      scheduled = more;
-    }
-    if (more) {
-      tasks.background(this::work);
+  private void work(SlicedJob job) {
+    if (!membership.isFull() && runSlice(clock.nanos())) {
+      job.continueLater();
     }
   }
 
