@@ -7,6 +7,7 @@ import static io.leasefs.master.gc.Verdict.refuseUnless;
 import static io.leasefs.master.gc.Verdict.waitUnless;
 
 import io.leasefs.common.api.AdminApi.QuarantineReason;
+import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.model.ChunkHandle;
@@ -70,7 +71,7 @@ public final class RemovalProofs {
     return switch (one.reason()) {
       case FAILED_COPY, UNNEEDED_COPY ->
           refuseUnless(entry.learner(one.server(), one.replica()).isPresent());
-      case DAMAGED -> leaves(one, 1);
+      case DAMAGED -> ofDamagedMember(one);
       case INCOMPLETE -> leaves(one, ControlSettings.minReplicas(wanted(entry)));
       case REPLACED, MOVED -> leaves(one, wanted(entry));
       case EXCESS -> facts.reliesOnDegradedStripe(one.chunk()) ? WAIT : leaves(one, wanted(entry));
@@ -91,6 +92,20 @@ public final class RemovalProofs {
   }
 
   // ---------------------------------------------------------------- members
+
+  private Verdict ofDamagedMember(OfReplica one) {
+    // Its server has an intact former replica in its place, which stays as an orphan.
+    if (intact(one.entry(), others(one)).isEmpty()
+        && report(one)
+            .filter(
+                held ->
+                    !held.replica().equals(one.replica())
+                        && ReplicaFacts.isWhole(one.entry(), held))
+            .isPresent()) {
+      return PROVEN;
+    }
+    return needsVerification(one) ? leavesVerifiedMember(one) : leaves(one, 1);
+  }
 
   private Verdict leaves(OfReplica one, int count) {
     return hasMembers(one.entry(), others(one), count);
@@ -116,8 +131,7 @@ public final class RemovalProofs {
     if (remains != PROVEN) {
       return remains;
     }
-    // Chunkservers from before readmission do not verify replicas on command.
-    if (!metadata.read(StateView::featureLevel).has(Feature.READMISSION)) {
+    if (!serversCanVerify()) {
       return WAIT;
     }
     Member staying = intact(entry, others(one)).getFirst();
@@ -125,6 +139,33 @@ public final class RemovalProofs {
     return waitUnless(
         verifier.verify(staying.server(), one.chunk(), staying.replica(), bytes, true)
             == ReplicaVerifier.Result.INTACT);
+  }
+
+  /**
+   * Whether a damaged replica that may have the logged seal would leave a single member. It may be
+   * intact on a disk that has failed, and then has the blocks that the other one has lost
+   * unnoticed.
+   */
+  private boolean needsVerification(OfReplica one) {
+    ChunkEntry entry = one.entry();
+    return entry.seal().isPresent()
+        && report(one)
+            .map(held -> held.seal().equals(entry.seal()))
+            .orElseGet(() -> hasFailedDisk(one.server()))
+        && intact(entry, others(one)).size() == 1
+        && wanted(entry) > 1
+        && serversCanVerify();
+  }
+
+  /** A server does not report the packed replicas of such a disk. */
+  private boolean hasFailedDisk(ServerId id) {
+    var server = servers.find(id);
+    return server != null && server.disks().stream().anyMatch(DiskReport::failed);
+  }
+
+  /** Chunkservers from before readmission do not verify replicas on command. */
+  private boolean serversCanVerify() {
+    return metadata.read(StateView::featureLevel).has(Feature.READMISSION);
   }
 
   /** The member's server is dead, and enough others hold the blocks that are left of the chunk. */
@@ -174,6 +215,9 @@ public final class RemovalProofs {
     int margin = sources.minReplicas(entry);
     if (ReplicaFacts.hasBlocks(entry, orphan)) {
       return waitUnless(intact >= margin && !facts.reliesOnDegradedStripe(one.chunk()));
+    }
+    if (needsVerification(one)) {
+      return leavesVerifiedMember(one);
     }
     // An irreparable replica may go as soon as a replacement can be copied.
     boolean irreparable = orphan.state() == ReplicaState.DAMAGED && !orphan.mendable();

@@ -8,6 +8,7 @@ import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.gc.ReplicaVerifier;
@@ -105,6 +106,9 @@ public final class Readmission {
   /** Starts the next readmission, if any. Returns whether repair and collection must wait. */
   boolean check(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, boolean misplaced) {
     ChunkHandle chunk = entry.handle();
+    if (isLastResort(entry, reports)) {
+      dropDisplacedMember(entry, reports);
+    }
     if (!returned.contains(chunk)
         && !(isLastResort(entry, reports) && reconsider(entry, reports))) {
       return false;
@@ -149,6 +153,22 @@ public final class Readmission {
             .anyMatch(one -> isIntact(entry, one.getKey(), one.getValue()))
         && health.needsAllReplaced(entry)
         && replicaFacts.spareMembers(entry.handle()) < 0;
+  }
+
+  /**
+   * A disk may return with an intact former replica, which its server keeps instead of a damaged
+   * member. That member must leave the log before the replica can be readmitted.
+   */
+  private void dropDisplacedMember(ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
+    for (Member member : entry.active().members()) {
+      ReplicaReport report = reports.get(member.server());
+      if (report != null
+          && !ReplicaHealth.isActive(entry)
+          && entry.active().members().size() > 1
+          && isIntact(entry, member.server(), report)) {
+        membership.remove(entry, member, RemovalReason.DAMAGED);
+      }
+    }
   }
 
   private boolean lacksReplicas(ChunkEntry entry) {

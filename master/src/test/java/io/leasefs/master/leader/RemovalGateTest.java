@@ -112,6 +112,35 @@ class RemovalGateTest {
     assertThat(cs3.commands).noneMatch(Heartbeat.DeleteCommand.class::isInstance);
   }
 
+  @Test
+  void memberThatMayStillHaveBlocksIsKeptUntilTheLastOtherIsVerified() {
+    world.servers.values().forEach(server -> server.answersVerify = false);
+    cs2.kill();
+    world.pass(15 * SECOND);
+    damage(cs3);
+    world.pass(5 * SECOND);
+    assertThat(world.chunk(chunk).active().memberAt(cs3.id)).isPresent();
+
+    cs1.answersVerify = true;
+    world.pass(5 * SECOND);
+    assertThat(cs3.copies).doesNotContainKey(chunk);
+  }
+
+  @Test
+  void intactFormerReplicaThatHasDisplacedAMemberIsReadmitted() {
+    for (FakeServer server : List.of(cs1, cs2)) {
+      server.copy(chunk).mendable = true;
+      damage(server);
+    }
+    cs3.copy(chunk).replica = new ReplicaId(1);
+    cs3.sendInFull();
+
+    world.pass(120 * SECOND);
+    assertThat(world.chunk(chunk).active().memberAt(cs3.id).map(Member::replica))
+        .contains(new ReplicaId(1));
+    assertThat(refusals()).isEmpty();
+  }
+
   private void damage(FakeServer server) {
     server.makesCopies = false;
     server.copy(chunk).state = Heartbeat.ReplicaState.DAMAGED;
