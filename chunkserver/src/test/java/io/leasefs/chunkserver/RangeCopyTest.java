@@ -45,6 +45,7 @@ class RangeCopyTest {
   private final VirtualTime time = new VirtualTime();
   private final byte[] content = new byte[2 * HALF];
   private final List<Snapshot> installed = new ArrayList<>();
+  private byte[] sent = content;
   private long version = 1;
   private boolean abandoned;
   private Runnable betweenRanges = () -> {};
@@ -70,6 +71,15 @@ class RangeCopyTest {
   @Test
   void anOverwriteOfTheLastRangeEndsTheCopyToo() {
     assertAbandonedAfterAnOverwriteAt(HALF);
+  }
+
+  @Test
+  void bytesThatDoNotMatchTheSealAreNotInstalled() {
+    sent = content.clone();
+    sent[0]++;
+    copy();
+    assertThat(installed).isEmpty();
+    assertThat(abandoned).isTrue();
   }
 
   private void assertAbandonedAfterAnOverwriteAt(int offset) {
@@ -133,7 +143,7 @@ class RangeCopyTest {
       ByteBuffer image = SnapshotCodec.encode(snapshot());
       parts.accept(new CopyPart(true, 0, Checksums.of(image, Frame.PIECE), image));
     }
-    ByteBuffer bytes = ByteBuffer.wrap(content).slice(offset, HALF);
+    ByteBuffer bytes = ByteBuffer.wrap(sent).slice(offset, HALF);
     parts.accept(new CopyPart(false, offset, Checksums.of(bytes, Frame.PIECE), bytes));
     return CompletableFuture.completedFuture(
         new CopyEnd(seal().serial(), content.length, Optional.of(seal())));

@@ -12,7 +12,10 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.master.gc.Removal;
 import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.leader.World.FakeServer;
+import io.leasefs.master.log.Operation.BeginReconfiguration;
+import io.leasefs.master.log.Operation.ReconfigurationReason;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -138,6 +141,23 @@ class RemovalGateTest {
     world.pass(120 * SECOND);
     assertThat(world.chunk(chunk).active().memberAt(cs3.id).map(Member::replica))
         .contains(new ReplicaId(1));
+    assertThat(refusals()).isEmpty();
+  }
+
+  @Test
+  void orphanIsKeptWhileAReconfigurationIsPending() {
+    cs1.freeze();
+    cs2.freeze();
+    long next = world.chunk(chunk).lastVersion() + 1;
+    world.log.follow(
+        new BeginReconfiguration(
+            chunk, next, ReconfigurationReason.REOPEN, false, false, Optional.empty()));
+    cs3.copy(chunk).replica = new ReplicaId(1);
+    cs3.sendInFull();
+
+    assertThat(world.chunk(chunk).pending()).isPresent();
+    assertThat(cs3.copies).containsKey(chunk);
+    assertThat(admits(RemovalReason.FORMER_REPLICA, cs3)).isFalse();
     assertThat(refusals()).isEmpty();
   }
 

@@ -22,6 +22,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.leader.World.FakeServer;
 import io.leasefs.master.log.Operation;
@@ -366,6 +367,27 @@ class SnapshotScenariosTest {
   }
 
   @Test
+  void copyOfOtherContentDoesNotReplaceASharedChunk() {
+    OpenFile open = open("/d/f");
+    snapshot();
+    world.servers.values().forEach(server -> server.makesCopies = false);
+    var _ = world.client.locateWrite(open.status().id(), open.openNumber(), 0);
+    world.settle();
+    ChunkHandle copy = world.state.reservedCopies().iterator().next();
+    List<ServerId> servers = replicas(handle(open)).stream().map(server -> server.id).toList();
+    ChunkSeal current = world.chunk(handle(open)).seal().orElseThrow();
+    ChunkSeal older =
+        new ChunkSeal(current.serial() - 1, current.lengthBytes(), current.checksum() + 1);
+
+    for (ChunkSeal copied : List.of(older, current)) {
+      world.log.follow(
+          new Operation.ReplaceChunk(
+              open.status().id(), 0, handle(open), copied, copy, servers, false));
+      assertThat(chunks(FILE)).containsExactly(copied.equals(current) ? copy : handle(open));
+    }
+  }
+
+  @Test
   void truncateFreesACopyThatWasLoggedJustBeforeIt() {
     OpenFile open = open("/d/f");
     FileId file = open.status().id();
@@ -457,6 +479,20 @@ class SnapshotScenariosTest {
     assertThat(world.servers.values())
         .flatMap(server -> server.copies.keySet())
         .containsOnly(handle(open));
+  }
+
+  @Test
+  void sharedChunkIsKeptAsItsMostDemandingFileAsks() {
+    OpenFile open = open("/d/f");
+    close(open);
+    snapshot();
+    world.get(
+        world.client.setAttributes(
+            world.request(),
+            FILE,
+            new Attributes(Optional.of(1), Optional.empty(), Optional.empty())));
+    world.pass(10 * SECOND);
+    assertThat(replicas(handle(open))).hasSize(3);
   }
 
   @Test

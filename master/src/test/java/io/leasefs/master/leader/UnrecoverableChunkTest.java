@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.AdminApi.Finding;
 import io.leasefs.common.api.AdminApi.Severity;
 import io.leasefs.common.api.Heartbeat.Certainty;
+import io.leasefs.common.api.Heartbeat.CopyCommand;
+import io.leasefs.common.api.Heartbeat.DeleteCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
@@ -39,6 +41,30 @@ class UnrecoverableChunkTest {
     world.pass(20 * World.SECOND);
 
     assertThat(severities()).doesNotContain(Severity.UNAVAILABLE);
+  }
+
+  @Test
+  void damagedMemberIsReplacedOnlyFromAnUncertainSeedWithAllItsRecords() {
+    assertThat(replacesEightRecordsFrom(8)).isTrue();
+    assertThat(replacesEightRecordsFrom(5)).isFalse();
+  }
+
+  private static boolean replacesEightRecordsFrom(long seedSerial) {
+    World two = World.with("cs1", "cs2");
+    ChunkHandle chunk = two.create("/f", 2).last().orElseThrow().handle();
+    two.pass(World.SECOND);
+    two.servers.values().forEach(FakeServer::kill);
+    World.Copy damaged = two.server("cs1").copy(chunk);
+    damaged.lastSerial = 8;
+    damaged.state = ReplicaState.DAMAGED;
+    damaged.certainty = Certainty.DAMAGED;
+    World.Copy seed = two.server("cs2").copy(chunk);
+    seed.lastSerial = seedSerial;
+    seed.certainty = Certainty.UNCERTAIN;
+    two.servers.values().forEach(FakeServer::start);
+    two.pass(30 * World.SECOND);
+    return two.server("cs1").commands.stream()
+        .anyMatch(one -> one instanceof CopyCommand || one instanceof DeleteCommand);
   }
 
   @Test
