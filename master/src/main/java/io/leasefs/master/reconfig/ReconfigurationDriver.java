@@ -407,8 +407,20 @@ public final class ReconfigurationDriver {
     Waiting on = waiting.get(chunk);
     if (on != null) {
       noteUnavailable(chunk, on, clock.nanos());
-      abandonReopening(entry, on, clock.nanos());
+      if (lacksMember(entry)) {
+        abandonReopening(entry);
+      }
     }
+  }
+
+  /** Whether a member has reported that its replica is missing or damaged. */
+  private boolean lacksMember(ChunkEntry entry) {
+    Reconfiguration reconfiguration = moving.get(entry.handle());
+    return reconfiguration != null
+        && entry.active().members().stream()
+            .anyMatch(
+                member ->
+                    reconfiguration.lacks(member, servers) && !reconfiguration.needsCopy(member));
   }
 
   /** Time that working replicas needed to catch up does not count, however slow they were. */
@@ -427,11 +439,12 @@ public final class ReconfigurationDriver {
   }
 
   /**
-   * Abandons a reopening that is stuck on a missing replica, because it blocks that replica's
-   * repair. Replicas may have started earlier attempts, but none was activated, so they still hold
+   * Abandons the chunk's reopening if it is stuck, for the sake of a repair that needs the chunk at
+   * rest. Replicas may have started earlier attempts, but none was activated, so they still hold
    * the seal.
    */
-  private void abandonReopening(ChunkEntry entry, Waiting on, long now) {
+  public void abandonReopening(ChunkEntry entry) {
+    Waiting on = waiting.get(entry.handle());
     Reconfiguration reconfiguration = moving.get(entry.handle());
     Pending pending = entry.pending().orElse(null);
     if (reconfiguration != null
@@ -439,12 +452,9 @@ public final class ReconfigurationDriver {
         && pending.version() == reconfiguration.version()
         && pending.reason() == ReconfigurationReason.REOPEN
         && pending.seed().isEmpty()
+        && on != null
         && on.untilNanos() == Long.MAX_VALUE
-        && now - reconfiguration.begunNanos() >= UNAVAILABLE_NANOS
-        && entry.active().members().stream()
-            .anyMatch(
-                member ->
-                    reconfiguration.lacks(member, servers) && !reconfiguration.needsCopy(member))
+        && clock.nanos() - reconfiguration.begunNanos() >= UNAVAILABLE_NANOS
         && !proposals.isPaused(entry.handle())) {
       logger.info(
           "reopening abandoned chunk={} version={} why=\"waits for {}\"",

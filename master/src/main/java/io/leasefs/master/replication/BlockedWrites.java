@@ -161,6 +161,32 @@ public final class BlockedWrites {
   }
 
   /**
+   * Gives up a stuck reopening if an orphan has the logged seal. Such an orphan may occupy the only
+   * server for a copy, or be the last whole replica, and it is readmitted or replaced only while
+   * the chunk is at rest.
+   */
+  void abandonReopeningForOrphan(ChunkEntry entry) {
+    boolean stuck =
+        entry.learners().isEmpty()
+            && driver
+                .moving(entry.handle())
+                .filter(reconfiguration -> !reconfiguration.search().expectsPromises())
+                .isPresent();
+    if (stuck && hasWholeOrphan(entry)) {
+      driver.abandonReopening(entry);
+    }
+  }
+
+  private boolean hasWholeOrphan(ChunkEntry entry) {
+    return replicas.of(entry.handle()).entrySet().stream()
+        .anyMatch(
+            one ->
+                servers.status(one.getKey()).isResponsive()
+                    && facts.isOutside(entry, one.getKey(), one.getValue())
+                    && ReplicaFacts.isWhole(entry, one.getValue()));
+  }
+
+  /**
    * Frees a server when intact orphans of a sealed chunk occupy every possible target. The
    * collector keeps them until the chunk is repaired, so repair would never start.
    */

@@ -123,6 +123,7 @@ public final class RepairScheduler {
     if (!restored.reconcile(entry) || metadata.isDeleted(entry)) {
       return;
     }
+    blockedWrites.abandonReopeningForOrphan(entry);
     Facts facts = facts(entry, now);
     if (facts.members().stream().noneMatch(copy -> isBad(copy.health()))) {
       blockedWrites.resetExclusions(chunk);
