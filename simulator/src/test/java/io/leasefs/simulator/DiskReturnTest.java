@@ -87,6 +87,32 @@ class DiskReturnTest {
     }
   }
 
+  /** The server keeps the replica whose disk returns first, which is not the one in the log. */
+  @Test
+  void lastReplicaIsReadmittedInPlaceOfTheMemberOnItsServer() {
+    try (Script script = new Script(1, 3)) {
+      storePackedChunk(script);
+      Member old = script.chunk().active().members().getFirst();
+      ChunkNode node = script.world.chunkServers().node(old.server());
+      var added = script.world.disks().change(node, DiskChange.ADD, SecondDisk.PATH);
+      script.until(SECOND, "the disk is added", added::isDone);
+      script.world.disks().timeOut(node, List.of(node.stores().getFirst()));
+      script.until(3 * SECOND, "the old replica is replaced", () -> !isMember(script, old));
+      script.pass(2 * SECOND);
+      assertThat(script.chunk().active().memberAt(old.server())).isPresent();
+      script.world.disks().timeOut(node, List.of(node.stores().getLast()));
+      List<ChunkNode> others =
+          script.world.chunkServers().nodes().stream().filter(one -> one != node).toList();
+      others.forEach(other -> script.world.kill(other.host()));
+
+      script.until(60 * SECOND, "the old replica is readmitted", () -> isMember(script, old));
+
+      others.forEach(script.world.chunkServers()::restart);
+      var _ = script.writer(1).appendAndWait(20 * SECOND);
+      script.atRest();
+    }
+  }
+
   private static void storePackedChunk(Script script) {
     Script.Writer writer = script.writer(1);
     var _ = writer.appendAndWait(5 * SECOND);
