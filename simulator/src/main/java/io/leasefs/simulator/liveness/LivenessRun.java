@@ -110,7 +110,8 @@ public final class LivenessRun {
         driver.poll(SETUP_NANOS, () -> world.liveServers() == nodes.size()),
         "the cluster does not start");
     for (ChunkNode node : nodes.subList(0, plan.secondDisks())) {
-      driver.await("adding a disk", world.disks().change(node, DiskChange.ADD, SecondDisk.PATH));
+      driver.awaitOnceStarted(
+          "adding a disk", () -> world.disks().change(node, DiskChange.ADD, SecondDisk.PATH));
     }
     driver.pass(2 * Driver.SECOND);
   }

@@ -111,7 +111,8 @@ public final class StormRun {
     driver.require(
         Aftermath.NAME, world.liveServers() == nodes.size(), "the cluster does not start");
     for (ChunkNode node : nodes.subList(0, plan.secondDisks())) {
-      driver.await("adding a disk", world.disks().change(node, DiskChange.ADD, SecondDisk.PATH));
+      driver.awaitOnceStarted(
+          "adding a disk", () -> world.disks().change(node, DiskChange.ADD, SecondDisk.PATH));
     }
     driver.pass(400 * MILLI);
   }

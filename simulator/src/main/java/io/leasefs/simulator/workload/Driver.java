@@ -1,6 +1,7 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.client.edge.Futures;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
@@ -12,6 +13,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /** Lets sequential code wait for the simulated cluster, and checks the safety rules meanwhile. */
 public final class Driver {
@@ -23,6 +25,9 @@ public final class Driver {
 
   /** Several times a client's timeout. */
   private static final long CALL_LIMIT_NANOS = 120 * SECOND;
+
+  /** Several heartbeats, the first of which tells a new server the cluster's feature level. */
+  private static final long STARTING_LIMIT_NANOS = 2 * SECOND;
 
   /** Most events of these runs are idle ticks. */
   private static final int CHECK_EVERY = 2_000;
@@ -107,6 +112,18 @@ public final class Driver {
     failureOf(what, call)
         .ifPresent(failure -> fail(RECOVERY, what + " fails: " + failure.getMessage()));
     return call.join();
+  }
+
+  /** Like {@link #await}, but repeats the call while a new server answers that it is starting. */
+  public <T> T awaitOnceStarted(String what, Supplier<CompletableFuture<T>> attempt) {
+    long limit = loop.now() + STARTING_LIMIT_NANOS;
+    CompletableFuture<T> call = attempt.get();
+    while (failureOf(what, call).filter(why -> why.code() == ErrorCode.STARTING).isPresent()
+        && loop.now() < limit) {
+      pass(100 * MILLI);
+      call = attempt.get();
+    }
+    return await(what, call);
   }
 
   public void require(String invariant, boolean holds, String otherwise) {

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.leasefs.simulator.Outcome;
 import io.leasefs.simulator.runtime.ExemptionTally;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
@@ -42,6 +43,20 @@ class StormRunTest {
 
     assertThat(run.workloads()).contains(Situation.OCCUPIED_SERVERS.name());
     assertThat(run.violation()).isEmpty();
+  }
+
+  /** With a slow log, a server has registered but has yet to learn the feature level. */
+  @Test
+  void secondDiskIsAddedOnceItsServerHasStarted() {
+    List<String> trace = new ArrayList<>();
+    Outcome run = StormRun.run(77000687, trace::add, 0, Long.MAX_VALUE);
+
+    assertThat(run.violation()).isEmpty();
+    String added =
+        trace.stream().filter(line -> line.contains("DISK ADD")).findFirst().orElseThrow();
+    assertThat(Double.parseDouble(added.strip().split(" ", 2)[0]))
+        .as("the first attempt, at 0.7 s, is refused")
+        .isGreaterThan(0.8);
   }
 
   @Test
