@@ -125,6 +125,9 @@ final class ReplicaLoop {
    */
   private volatile long activeAt = Long.MIN_VALUE;
 
+  /** When the replica was loaded, or its pack record last proved unreadable. */
+  private volatile long readAt;
+
   ReplicaLoop(
       Context context,
       ReplicaCore core,
@@ -140,6 +143,7 @@ final class ReplicaLoop {
     this.executor = executor;
     this.payloads = new PayloadLedger(context.payloads());
     this.stall = new StallTracker(context.stalledReplicas());
+    this.readAt = context.clock().nanos();
     if (storage instanceof StoredChunk stored) {
       stored.queue().tell(this::post);
       markActive();
@@ -197,6 +201,15 @@ final class ReplicaLoop {
   /** Records activity, which postpones unloading the replica. May be called from any thread. */
   void markActive() {
     activeAt = context.clock().nanos();
+  }
+
+  /** Whether the replica failed in the pack store, and was last read this long ago. Any thread. */
+  boolean isDueForReread(long pauseNanos) {
+    return report.condemned() && stored() == null && context.clock().nanos() - readAt >= pauseNanos;
+  }
+
+  void rereadFailed() {
+    readAt = context.clock().nanos();
   }
 
   /** Whether the replica is sealed, fully committed and has been idle for this long. Any thread. */

@@ -4,6 +4,7 @@ import io.leasefs.chunkserver.pack.PackEntry;
 import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.store.StoredChunk;
+import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.error.Causes;
@@ -12,6 +13,7 @@ import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -31,6 +33,9 @@ final class ReplicaRetirer {
    */
   private static final int MAX_RUNNING = 32;
 
+  /** Long enough for the master to replace a damaged replica first, if it has another one. */
+  private static final int REREAD_TTLS = 6;
+
   private final ReplicaTable table;
 
   private final Consumer<HeartbeatUpdate> updates;
@@ -49,7 +54,8 @@ final class ReplicaRetirer {
   synchronized void tick() {
     if (waiting.isEmpty()) {
       for (ReplicaLoop loop : table.all()) {
-        if (!running.contains(loop) && (isUnavailable(loop) || loop.isSealedAndIdle(idleNanos()))) {
+        if (!running.contains(loop)
+            && (isUnavailable(loop) || isDueForReread(loop) || loop.isSealedAndIdle(idleNanos()))) {
           waiting.add(loop);
         }
       }
@@ -75,6 +81,13 @@ final class ReplicaRetirer {
         && report.state() == Heartbeat.ReplicaState.DAMAGED
         && !report.mendable()
         && !report.condemned();
+  }
+
+  /** The replicas of a disk that is out of service are loaded anew when it returns. */
+  private boolean isDueForReread(ReplicaLoop loop) {
+    return loop.isDueForReread(REREAD_TTLS * idleNanos())
+        && loop.volume().health().failure().isEmpty()
+        && !hangs(loop);
   }
 
   private synchronized void startWaiting() {
@@ -108,12 +121,43 @@ final class ReplicaRetirer {
     if (atRest && stored == null) {
       table.unload(loop);
     } else if (!loop.isClosed() && isUnavailable(loop)) {
-      table.unload(loop);
-      Optional.ofNullable(table.report(loop.handle()))
-          .map(HeartbeatUpdate.Changed::new)
-          .ifPresent(updates);
+      unloadAndReport(loop);
+    } else if (!loop.isClosed() && isDueForReread(loop)) {
+      reread(loop);
     }
     done(loop);
+  }
+
+  private void unloadAndReport(ReplicaLoop loop) {
+    table.unload(loop);
+    Optional.ofNullable(table.report(loop.handle()))
+        .map(HeartbeatUpdate.Changed::new)
+        .ifPresent(updates);
+  }
+
+  /**
+   * An I/O error counts as corruption, but it may pass without the disk going out of service. The
+   * replica then returns as after a restart, because it may be the last one of its chunk.
+   */
+  private void reread(ReplicaLoop loop) {
+    SealedReplica sealed = loop.volume().sealed(loop.handle());
+    if (sealed == null) {
+      loop.rereadFailed();
+      return;
+    }
+    try {
+      List<Long> bad = sealed.badBlocks(0, Long.MAX_VALUE);
+      if (bad.isEmpty()) {
+        logger.info("replica resumed chunk={} why=\"it can be read again\"", loop.handle());
+        unloadAndReport(loop);
+      } else {
+        table.unload(loop);
+        table.corruptionFound(sealed, "blocks " + bad + " do not match");
+      }
+    } catch (IOException | RuntimeException e) {
+      logger.debug("replica stays failed chunk={} reason=\"{}\"", loop.handle(), e.toString());
+      loop.rereadFailed();
+    }
   }
 
   private void write(ReplicaLoop loop, StoredChunk stored, ReplicaImage image) {

@@ -6,9 +6,11 @@ import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
+import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.world.ChunkNode;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -111,6 +113,36 @@ class DiskReturnTest {
       var _ = script.writer(1).appendAndWait(20 * SECOND);
       script.atRest();
     }
+  }
+
+  /** The errors end before the server tests the disk, so the disk stays in service. */
+  @Test
+  void lastReplicaServesAgainAfterBriefReadErrors() {
+    try (Script script = new Script(1, 3)) {
+      storePackedChunk(script);
+      ChunkHandle chunk = script.chunk().handle();
+      List<ChunkNode> nodes = script.world.chunkServers().nodes();
+      ChunkNode node = nodes.getFirst();
+      ChunkStore disk = node.stores().getFirst();
+      nodes.subList(1, 3).forEach(other -> script.world.kill(other.host()));
+      script.world.disks().breakDisk(node, disk.diskId(), Set.of(SimulatedDisk.Operation.READ));
+      var inspected = script.server(node).inspect(chunk, /* verify= */ true);
+      script.until(SECOND, "the read fails", inspected::isDone);
+      script.world.disks().mend(node);
+      script.pass(2 * SECOND);
+      assertThat(disk.health().failure()).isEmpty();
+      assertThat(isCondemned(script, node, chunk)).isTrue();
+
+      script.until(20 * SECOND, "it is intact", () -> !isCondemned(script, node, chunk));
+
+      nodes.subList(1, 3).forEach(script.world.chunkServers()::restart);
+      var _ = script.writer(1).appendAndWait(20 * SECOND);
+      script.atRest();
+    }
+  }
+
+  private static boolean isCondemned(Script script, ChunkNode node, ChunkHandle chunk) {
+    return script.report(node, chunk).condemned();
   }
 
   private static void storePackedChunk(Script script) {
