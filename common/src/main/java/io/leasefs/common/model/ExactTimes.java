@@ -3,6 +3,7 @@ package io.leasefs.common.model;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
@@ -64,7 +65,7 @@ public record ExactTimes(Optional<Instant> accessed, Optional<Instant> modified)
   }
 
   private static boolean hasFractionOfMilli(Instant time) {
-    return time.getNano() % 1_000_000 != 0;
+    return !time.truncatedTo(ChronoUnit.MILLIS).equals(time);
   }
 
   private static void checkRange(long seconds, long nanos) {

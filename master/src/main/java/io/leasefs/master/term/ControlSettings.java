@@ -42,6 +42,8 @@ public record ControlSettings(
   public record Retention(long trashExpiryMillis, long quarantineNanos, Duration maxSnapshotLock) {}
 
   /**
+   * Bounds on the work of the control loop.
+   *
    * @param maxPending the maximum number of client requests in progress; further ones get BUSY
    * @param copySlice the most inodes and chunks that one log entry of a snapshot or clone copies
    */
