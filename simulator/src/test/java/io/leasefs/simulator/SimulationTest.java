@@ -110,8 +110,8 @@ class SimulationTest {
   @Test
   @Tag("slow")
   void writersDoNotRepeatDataToLeaveASlowServerThatEveryChunkNeeds() {
-    overloadedClusterSlowsDownWithoutFailing(68_000_397);
-    assertReached(68_000_397, "EVERY_CHUNK_NEEDS_THE_SLOW_SERVER");
+    overloadedClusterSlowsDownWithoutFailing(3_433);
+    assertReached(3_433, "EVERY_CHUNK_NEEDS_THE_SLOW_SERVER");
   }
 
   @Test

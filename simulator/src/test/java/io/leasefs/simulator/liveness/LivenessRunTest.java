@@ -83,7 +83,7 @@ class LivenessRunTest {
             "the best replica after a power cut is on an unreachable server",
             "RECOVERY UNCERTAIN_MEMBER UNREACHABLE_MEMBER DRAINING_UNREACHABLE_SERVER"),
         kept(
-            87001448,
+            13771,
             "a leader fails just after its clock has jumped backwards",
             "STEP_LOST_MASTER LEADER_CLOCK_BEHIND",
             "ELECTION FOLLOWER_CLOCK_BEHIND"),
@@ -101,7 +101,7 @@ class LivenessRunTest {
             "all peers that probe a working server are unreachable",
             "RECOVERY TWO_UNREACHABLE_SERVERS NO_WORKING_DISK ONE_USABLE_MEMBER"),
         kept(
-            6168,
+            19873,
             "a master starts with a clock that is behind, leads briefly and fails",
             "START_WITH_WRONG_CLOCK",
             "ELECTION LEADER_CLOCK_BEHIND",
