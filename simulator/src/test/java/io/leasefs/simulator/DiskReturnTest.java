@@ -128,7 +128,7 @@ class DiskReturnTest {
       script.world.disks().breakDisk(node, disk.diskId(), Set.of(SimulatedDisk.Operation.READ));
       var inspected = script.server(node).inspect(chunk, /* verify= */ true);
       script.until(SECOND, "the read fails", inspected::isDone);
-      script.world.disks().mend(node);
+      script.world.disks().repair(node);
       script.pass(2 * SECOND);
       assertThat(disk.health().failure()).isEmpty();
       assertThat(isCondemned(script, node, chunk)).isTrue();

@@ -61,7 +61,7 @@ final class Aftermath {
     world.masters().startAll();
     damage.awaitNotice();
     world.network().healAll();
-    survivors.forEach(world.disks()::mend);
+    survivors.forEach(world.disks()::repair);
     world.hosts().forEach(Host::thaw);
     survivors.forEach(ChunkNode::spare);
     ChunkNode victim = driver.pick(survivors);

@@ -34,7 +34,7 @@ final class DiskOutages {
   boolean failOperations(ChunkNode node) {
     disks.breakDisk(
         node, driver.pick(node.stores()).diskId(), EnumSet.allOf(SimulatedDisk.Operation.class));
-    timers.undoLater(() -> disks.mend(node));
+    timers.undoLater(() -> disks.repair(node));
     return true;
   }
 

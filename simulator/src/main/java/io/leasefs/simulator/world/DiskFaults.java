@@ -78,9 +78,9 @@ public final class DiskFaults {
   }
 
   /** Makes the server's broken data directories work again. */
-  public void mend(ChunkNode node) {
+  public void repair(ChunkNode node) {
     if (!node.broken.isEmpty()) {
-      loop.note("MENDED are the disks of " + node.host);
+      loop.note("DISKS REPAIRED at " + node.host);
       node.broken.clear();
     }
   }
