@@ -140,14 +140,10 @@ final class LocalDeletionRules {
   private Inventory inventory(ServerId server, List<ChunkStore> stores) {
     Map<ChunkHandle, List<Held>> replicas = new LinkedHashMap<>();
     for (ChunkStore store : stores) {
-      for (Optional<ChunkHandle> next = store.handleAfter(new ChunkHandle(0));
-          next.isPresent();
-          next = store.handleAfter(next.get())) {
-        ReplicaContent content = content(store, next.get());
+      for (ChunkHandle chunk : handles(store).toList()) {
+        ReplicaContent content = content(store, chunk);
         if (content != null) {
-          replicas
-              .computeIfAbsent(next.get(), _ -> new ArrayList<>())
-              .add(new Held(store, content, -1));
+          replicas.computeIfAbsent(chunk, _ -> new ArrayList<>()).add(new Held(store, content, -1));
         }
       }
     }
@@ -172,9 +168,18 @@ final class LocalDeletionRules {
   private static long size(List<ChunkStore> stores) {
     long size = 0;
     for (ChunkStore store : stores) {
-      size += store.count();
+      size += store.health().failure().isEmpty() ? store.count() : handles(store).count();
     }
     return size;
+  }
+
+  /** Unlike the store's count, this includes the packed replicas of a disk out of service. */
+  private static Stream<ChunkHandle> handles(ChunkStore store) {
+    return Stream.iterate(
+            store.handleAfter(new ChunkHandle(0)),
+            Optional::isPresent,
+            last -> store.handleAfter(last.orElseThrow()))
+        .map(Optional::orElseThrow);
   }
 
   private static boolean isSame(Held one, Held other) {

@@ -176,6 +176,10 @@ public final class ReplicaRules {
           answer.accepted());
     }
     request.replicasGone().forEach(chunk -> isGone(request.server(), chunk));
+    request.replicas().forEach(report -> reported(request.server(), report));
+    request
+        .page()
+        .ifPresent(page -> page.replicas().forEach(one -> reported(request.server(), one)));
     for (Heartbeat.VersionStarted start : request.versionStarts()) {
       forces.tells(request.server(), start, cluster.core(request.server(), start.chunk()));
       Heartbeat.LeaseName version = new Heartbeat.LeaseName(start.chunk(), start.version());
@@ -184,6 +188,24 @@ public final class ReplicaRules {
           new ReplicaName(request.server(), start.chunk(), start.replica()),
           start.version(),
           start.version());
+    }
+  }
+
+  /**
+   * A better duplicate from a returning disk may take a member's place without being loaded. A
+   * later deletion then concerns that duplicate. {@link LocalDeletionRules} judges the exchange.
+   */
+  private void reported(ServerId server, Heartbeat.ReplicaReport report) {
+    Map<ChunkHandle, ReplicaCore> last = lastReplicas.get(server);
+    ChunkHandle chunk = report.spec().handle();
+    ReplicaCore core = last == null ? null : last.get(chunk);
+    if (last != null
+        && core != null
+        && !core.self().replica().equals(report.replica())
+        && cluster.keepsInPack(server, chunk, report.replica())
+        && !cluster.keepsInPack(server, chunk, core.self().replica())
+        && !isKept(core)) {
+      last.remove(chunk);
     }
   }
 
