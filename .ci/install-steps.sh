@@ -209,8 +209,8 @@ step_install_previous() {
   step_add_user
 }
 
-expect_new_servers() { # how many masters and chunkservers support feature level 3
-  on desk "[[ \$({ leasefs node ls; leasefs masters ls -o wide; } | grep -c 'up to level 3') == $1 ]]"
+expect_new_servers() { # how many masters and chunkservers support feature level 4
+  on desk "[[ \$({ leasefs node ls; leasefs masters ls -o wide; } | grep -c 'up to level 4') == $1 ]]"
 }
 
 step_upgrade() {
@@ -262,7 +262,7 @@ step_finalize() {
     refused "too old" leasefs upgrade finalize'
   page reference/deployment "Restart all servers"
   page operating/upgrade Finalize
-  on desk 'leasefs status | grep "^features level 3"'
+  on desk 'leasefs status | grep "^features level 4"'
   check_writer
 }
 

@@ -29,7 +29,11 @@ public enum Feature {
   SHARED_SNAPSHOTS(3, "snapshots that share unchanged directories"),
   LOCKED_SNAPSHOTS(3, "locked snapshots"),
   MIRRORS(3, "mirrors"),
-  TIMES_SET_WHILE_OPEN(3, "keeping a modification time that was set while the file was open");
+  TIMES_SET_WHILE_OPEN(3, "keeping a modification time that was set while the file was open"),
+  UNDOABLE_REMOVAL(4, "keeping what a mount removes in the trash"),
+  RESTORE_BY_VERSION(4, "restoring or purging a chosen entry of the trash"),
+  SCHEDULE_TIERS(4, "snapshot schedules with several tiers"),
+  SNAPSHOT_SHARES(4, "limits on snapshots by owner");
 
   private final int level;
   private final String description;

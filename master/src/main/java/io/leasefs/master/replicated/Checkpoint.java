@@ -36,6 +36,7 @@ public final class Checkpoint {
       case 0, 1 -> 10;
       case 2 -> 11;
       case 3 -> 12;
+      case 4 -> 13;
       default -> throw new IllegalArgumentException("feature level " + level + " has no format");
     };
   }

@@ -56,7 +56,7 @@ class DirectoryIdentityTest {
 
   @Test
   void newerFormatIsRefusedWhateverElseItHolds() {
-    String body = "format: 11\nwhatever the future wants\n";
+    String body = "format: 12\nwhatever the future wants\n";
     CRC32C crc = new CRC32C();
     crc.update(body.getBytes(UTF_8));
     byte[] newer = (body + String.format("crc32c: %08x\n", crc.getValue())).getBytes(UTF_8);
@@ -65,14 +65,14 @@ class DirectoryIdentityTest {
             LeaseFsException.class, () -> DirectoryIdentity.fromBytes(newer, FILE));
     assertThat(e)
         .hasMessage(
-            "/data/VERSION: the directory has format 11, this program knows formats up to 10");
+            "/data/VERSION: the directory has format 12, this program knows formats up to 11");
     assertThat(e.hint()).contains("newer");
   }
 
   @Test
   void chunkserversFolderOfTheMastersFormatIsNewer() {
-    byte[] newer = new DirectoryIdentity(6, "chunkserver", "cs1", Optional.empty()).toBytes();
+    byte[] newer = new DirectoryIdentity(7, "chunkserver", "cs1", Optional.empty()).toBytes();
     assertThatThrownBy(() -> DirectoryIdentity.fromBytes(newer, FILE))
-        .hasMessageContaining("format 6, this program knows formats up to 5");
+        .hasMessageContaining("format 7, this program knows formats up to 6");
   }
 }
