@@ -200,7 +200,7 @@ class DamageTest {
       var _ = records.append(ByteBuffer.wrap(record));
       corruptTwoCopies("/records");
       awaitGoodCopies("/records", 3);
-      awaitRepairs("[0]", "[1]");
+      awaitFirstRepair();
       var _ = records.append(ByteBuffer.wrap(record));
       awaitGoodCopies("/records", 3);
     }
@@ -208,10 +208,6 @@ class DamageTest {
         .isEqualTo(Bytes.concat(record, record));
   }
 
-  /**
-   * The write needs two replicas, so it goes on after the first repair. The other corrupt replica
-   * is then left out of the new version, and may be copied whole before its own repair has begun.
-   */
   @Test
   void writeToAChunkWithOneWholeCopyOfThreeWaitsForARepair() throws Exception {
     stop();
@@ -224,7 +220,7 @@ class DamageTest {
       var _ = records.append(ByteBuffer.wrap(record));
       corruptTwoCopies("/records");
       var _ = records.append(ByteBuffer.wrap(record));
-      assertThat(repairedBlocks()).isNotEmpty().isSubsetOf("[0]", "[1]");
+      awaitFirstRepair();
       awaitGoodCopies("/records", 3);
     }
     assertThat(shell.run("cat", "/records").mustBe(0).outBytes())
@@ -237,6 +233,15 @@ class DamageTest {
     flip(only(holders.get(0), ".data"), 10);
     flip(only(holders.get(2), ".data"), 70_000);
     shell.run("chunk", "verify", path).mustBe(7);
+  }
+
+  /**
+   * Even an idle appender asks for a new primary. The new version needs two replicas, so it starts
+   * after the first repair. It may leave out the other corrupt replica, which is then copied whole.
+   */
+  private void awaitFirstRepair() {
+    await("a repair of block 0 or 1", () -> !repairedBlocks().isEmpty());
+    assertThat(repairedBlocks()).isSubsetOf("[0]", "[1]");
   }
 
   /** A repaired block can be read some time before the repair is durable and recorded. */
