@@ -15,6 +15,7 @@ import io.leasefs.chunkserver.session.Observer;
 import io.leasefs.chunkserver.session.RevocationUpdater;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.DiskMeter;
 import io.leasefs.chunkserver.store.directory.DiskCall;
 import io.leasefs.chunkserver.store.directory.DiskProgress;
 import io.leasefs.chunkserver.store.directory.DiskState;
@@ -55,6 +56,7 @@ import io.leasefs.server.config.Config;
 import io.leasefs.server.config.ConfigKey;
 import io.leasefs.server.diagnostics.ChunkServerDiagnostics;
 import io.leasefs.server.disk.DescriptorBudget;
+import io.leasefs.server.disk.DirectorySizes;
 import io.leasefs.server.disk.HugePages;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLines;
@@ -89,6 +91,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -433,6 +436,13 @@ public final class ChunkServerMain {
       return opened.values().stream().map(one -> one.directory.lock().path()).toList();
     }
 
+    Map<ChunkStore, DirectorySizes> sizes() {
+      Map<ChunkStore, DirectorySizes> sizes = new HashMap<>();
+      opened.forEach(
+          (store, one) -> sizes.put(store, new DirectorySizes(one.directory.lock().path())));
+      return sizes;
+    }
+
     /** Opens a store at start. Gives up on a hanging disk, unless it is the only one. */
     ChunkStore openWatched(Directory directory) throws IOException {
       DiskProgress progress = new DiskProgress(directory.disk(), host.clock());
@@ -668,7 +678,11 @@ public final class ChunkServerMain {
         endpoint(process, server, servers, host.threads().data(), tokens)
             .with(
                 new ChunkServerDiagnostics(
-                    process, host.clock(), storage.machine()::paths, config.get(MASTER)));
+                    process,
+                    host.clock(),
+                    storage.machine()::paths,
+                    config.get(MASTER),
+                    cursor -> DiskMeter.measure(storage.machine().sizes(), cursor, host.clock())));
     ServerAddress bound = servers.listen(config.get(LISTEN), endpoint);
     Optional<ServerAddress> boundExternal =
         config.find(ServerKeys.LISTEN_EXTERNAL).map(external -> servers.listen(external, endpoint));

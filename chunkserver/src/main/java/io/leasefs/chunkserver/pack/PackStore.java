@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * that they have in flight.
  */
 public final class PackStore {
+  public static final String DIRECTORY = Pack.DIRECTORY;
+
   private static final int GROUP_BYTES = 1 << 20;
 
   /** An append of up to this size that needs no fsync does not wake a disk thread. */
@@ -91,6 +93,13 @@ public final class PackStore {
 
   public long count() {
     return index.size();
+  }
+
+  /** The size of the records that are not deleted, and of the content in them. */
+  public record Totals(long recordBytes, long contentBytes) {}
+
+  public Totals totals() {
+    return index.totals();
   }
 
   /** Sets who is told of a record that compaction cannot read, and why. */

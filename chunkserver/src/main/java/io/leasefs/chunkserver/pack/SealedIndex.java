@@ -41,6 +41,8 @@ final class SealedIndex {
   private final Map<ChunkHandle, ChunkOrigin> origins = new HashMap<>();
 
   private long size;
+  private long recordBytes;
+  private long contentBytes;
 
   SealedIndex() {
     pages.put(Long.MIN_VALUE, new Page());
@@ -48,6 +50,15 @@ final class SealedIndex {
 
   synchronized long size() {
     return size;
+  }
+
+  synchronized PackStore.Totals totals() {
+    return new PackStore.Totals(recordBytes, contentBytes);
+  }
+
+  private void count(PackEntry entry, int sign) {
+    recordBytes += (long) sign * entry.recordBytes();
+    contentBytes += (long) sign * entry.summary().packedBytes();
   }
 
   synchronized @Nullable PackEntry get(ChunkHandle handle) {
@@ -65,7 +76,10 @@ final class SealedIndex {
     if (old == null) {
       row = -row - 1;
       size++;
+    } else {
+      count(old, -1);
     }
+    count(entry, 1);
     page.splice(row, old == null ? row : row + 1, new long[] {handle}, encode(entry));
     ChunkOrigin origin = entry.summary().spec().origin();
     origins.compute(entry.handle(), (_, _) -> origin.isEmpty() ? null : ORIGINS.intern(origin));
@@ -92,6 +106,7 @@ final class SealedIndex {
     page.splice(row, row + 1, new long[0], new byte[0]);
     origins.remove(handle);
     size--;
+    count(old, -1);
     mergeWithNext(found);
     mergeWithNext(pages.lowerEntry(found.getKey()));
     return old;

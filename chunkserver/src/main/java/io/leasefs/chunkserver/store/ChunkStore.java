@@ -425,6 +425,10 @@ public final class ChunkStore {
     return chunks.size() + (health.failure().isPresent() ? 0 : packs.count());
   }
 
+  PackStore.Totals packTotals() {
+    return packs.totals();
+  }
+
   public long packCompactions() {
     return packs.compactions();
   }

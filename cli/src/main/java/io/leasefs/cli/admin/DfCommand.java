@@ -5,21 +5,34 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.space.SpaceReport;
+import io.leasefs.client.space.SpaceSurvey;
 import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.DiagnosticsApi.Target;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.rpc.DiagnosticsClient;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 @Command(
-    description = "Show the disk space of each chunkserver.",
+    description = "Show the disk space of each chunkserver, or what uses it.",
     footer =
         """
 
         DISK USED includes files of other programs, and a disk shared by several chunkservers
-        is shown for each. For the data in LeaseFS, see 'leasefs du -s /'.
+        is shown for each.
+
+        --report divides the stored bytes into files, snapshots, trash and deleted files that
+        are still open, by subdirectory and by owner. The RM columns tell what deleting these
+        permanently would free, which leaves out the data that anything else shares. For /,
+        an administrator also sees the overhead. The report visits every chunk in the cluster.
 
         Examples:
           leasefs df -h
           leasefs df --json
+          leasefs df --report -h /
         """)
 final class DfCommand extends BaseCommand {
   @Option(
@@ -27,8 +40,45 @@ final class DfCommand extends BaseCommand {
       description = "Sizes in KiB, MiB, GiB.")
   private boolean human;
 
+  @Option(
+      names = "--report",
+      description = "Show what uses the space, and what deleting would free.")
+  private boolean report;
+
+  @Parameters(
+      paramLabel = "PATH",
+      arity = "0..1",
+      description = "The directory of the report. Default: /")
+  private @Nullable String path;
+
   @Override
   protected int run() {
+    if (report) {
+      printReport(path == null ? FilePath.ROOT : FilePath.parse(path));
+    } else if (path != null) {
+      throw usageError("a path needs --report");
+    } else {
+      printServers();
+    }
+    return ExitCode.DONE;
+  }
+
+  private void printReport(FilePath directory) {
+    client().checkAccess(directory.text(), 0); // Fails before the disks are measured.
+    try (var servers = DiagnosticsClient.open(settings().clientConfig().credentials())) {
+      SpaceReport result =
+          new SpaceSurvey(
+                  client().admin(),
+                  node -> servers.diagnostics(Target.chunkserver(node.server(), node.address())),
+                  () -> {})
+              .run(directory);
+      new SpaceTables(out(), human).print(result);
+      out().flush();
+      result.warnings().forEach(this::warn);
+    }
+  }
+
+  private void printServers() {
     Listing listing = out().listing("NODE", ">DISK SIZE", ">DISK USED", ">FREE", ">USE");
     for (AdminApi.NodeStatus node : await(client().admin().nodes())) {
       long used = node.totalBytes() - node.freeBytes();
@@ -46,6 +96,5 @@ final class DfCommand extends BaseCommand {
           node.totalBytes() == 0 ? "-" : 100 * used / node.totalBytes() + "%");
     }
     listing.finish();
-    return ExitCode.DONE;
   }
 }

@@ -13,14 +13,19 @@ import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.model.RetainedBytes;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -37,7 +42,7 @@ import picocli.CommandLine.Parameters;
         each entry of a directory is shown, as by 'hdfs dfs -du'.
 
         Data that files share through 'cp --reflink' is stored once, and counts once in STORED.
-        What only snapshots still hold is not in the table, but in a note below it.
+        What only snapshots and the trash still hold is not in the table, but in notes below it.
 
         Examples:
           leasefs du -h /
@@ -97,6 +102,7 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
     }
     Listing listing = out().listing(">BYTES", ">STORED", ">FILES", "PATH");
     List<FilePath> shown = new ArrayList<>();
+    Set<FilePath> directories = new LinkedHashSet<>();
     int exit =
         each(
             glob.expand(this, paths),
@@ -105,6 +111,9 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
               findSnapshots(top);
               show(listing, top);
               shown.add(path);
+              if (top.folder()) {
+                directories.add(path);
+              }
             });
     if (total) {
       addTotal(listing, shown);
@@ -112,6 +121,7 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
     listing.finish();
     out().flush();
     shown.stream().distinct().forEach(this::noteSnapshots);
+    directories.forEach(this::noteTrash);
     return exit;
   }
 
@@ -148,6 +158,22 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
                   Quantities.count(snapshots.count(), "snapshot stores", "snapshots store"),
                   Quantities.human(snapshots.storedBytes()),
                   Printable.shellWord(path.text())));
+    }
+  }
+
+  private void noteTrash(FilePath directory) {
+    Supplier<Optional<QuotaUsage>> usage =
+        () -> Tolerated.ifSupported(() -> client().quota(directory.text()));
+    long trashBytes =
+        Tolerated.get(usage, ErrorCode.PERMISSION, ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY)
+            .flatMap(known -> known.flatMap(QuotaUsage::retained))
+            .map(RetainedBytes::trashBytes)
+            .orElse(0L);
+    if (trashBytes > 0) {
+      note(
+          "%s: the trash holds %s more, before replication; see 'leasefs df --report %s'"
+              .formatted(
+                  directory, Quantities.human(trashBytes), Printable.shellWord(directory.text())));
     }
   }
 

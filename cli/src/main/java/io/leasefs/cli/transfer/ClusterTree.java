@@ -231,7 +231,8 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   /**
-   * An open chunk counts against a quota at its full size, so a file can be refused and yet fit.
+   * Unfinished uploads count against a quota, and so do the files that they will replace. A file
+   * can therefore be refused while others are being written, and yet fit afterwards.
    */
   @Override
   public boolean mayWriteAlone(Throwable failure) {

@@ -9,6 +9,7 @@ import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ErasurePolicy;
@@ -68,6 +69,11 @@ public final class RoutedAdmin implements AdminApi {
   @Override
   public CompletableFuture<Space> space() {
     return Futures.ifUnsupported(ask("free space", 0, AdminApi::space), AdminApi.super::space);
+  }
+
+  @Override
+  public CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request) {
+    return ask("report on the space", 0, admin -> admin.countSpace(request));
   }
 
   @Override

@@ -384,6 +384,12 @@ public interface AdminApi {
     return nodes().thenApply(Space::of);
   }
 
+  /** One page of what the chunks store for a directory, as far as the caller may list it. */
+  @Internal
+  default CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("countSpace"));
+  }
+
   /** One chunkserver. */
   record NodeStatus(
       ServerId server,

@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** What {@code leasefs doctor} asks a server. No call needs a leader or changes anything. */
+/**
+ * What {@code leasefs doctor} and {@code leasefs df --report} ask a server. No call needs a leader
+ * or changes anything.
+ */
 public interface DiagnosticsApi {
   /** The most servers that one call connects to. */
   int MAX_TARGETS = 32;
@@ -32,6 +35,12 @@ public interface DiagnosticsApi {
 
   /** Makes a chunkserver connect to these servers and to the masters in its settings. */
   default CompletableFuture<List<Link>> probeLinks(List<Target> targets) {
+    return servedOnlyBy("chunkservers");
+  }
+
+  /** Makes a chunkserver measure the next files in its data directories. */
+  @Internal
+  default CompletableFuture<SpaceUsage.DiskPage> measureDisks(SpaceUsage.DiskCursor cursor) {
     return servedOnlyBy("chunkservers");
   }
 

@@ -252,6 +252,13 @@ public final class ReplicaMap {
             .toList();
   }
 
+  /** At most {@code limit} chunks above {@code after} with a replica anywhere, ascending. */
+  public List<ChunkHandle> chunksAfter(ChunkHandle after, int limit) {
+    return Arrays.stream(byChunk.keysAfter(after.value(), limit))
+        .mapToObj(ChunkHandle::new)
+        .toList();
+  }
+
   public int countAt(ServerId server) {
     Inventory inventory = byServer.get(server);
     return inventory == null ? 0 : inventory.chunks.size();

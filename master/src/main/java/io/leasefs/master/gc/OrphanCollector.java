@@ -134,6 +134,10 @@ public final class OrphanCollector {
     return quarantine.size();
   }
 
+  public boolean isQuarantined(ServerId server, ReplicaReport report) {
+    return quarantineReason(metadata.chunk(report.spec().handle()), server, report).isPresent();
+  }
+
   /** One page of the quarantine, ordered by server and chunk. */
   public List<QuarantinedCopy> quarantined(Optional<CopyName> after, int limit) {
     List<QuarantinedCopy> page = new ArrayList<>();

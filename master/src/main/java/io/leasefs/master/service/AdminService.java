@@ -8,6 +8,7 @@ import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -21,6 +22,8 @@ import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.leader.ControlLoop;
@@ -114,6 +117,15 @@ public final class AdminService implements AdminApi {
   @Override
   public CompletableFuture<Space> space() {
     return space.recent();
+  }
+
+  @Override
+  public CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request) {
+    Optional<Identity> caller = Caller.current();
+    return loop.later(
+        (leader, reply) ->
+            leader.leaderCheck.answer(
+                reply, () -> new SpaceCount(leader, request, caller, reply).start()));
   }
 
   @Override

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
@@ -115,10 +116,13 @@ public abstract class HostDiagnostics implements DiagnosticsApi {
   }
 
   private <T> CompletableFuture<T> inBackground(Supplier<T> work) {
+    return inBackground(work, Thread::startVirtualThread);
+  }
+
+  final <T> CompletableFuture<T> inBackground(Supplier<T> work, Executor thread) {
     if (!calls.tryAcquire()) {
       throw new LeaseFsException(ErrorCode.BUSY, "too many checks are running", "try again later");
     }
-    return CompletableFuture.supplyAsync(work, Thread::startVirtualThread)
-        .whenComplete((_, _) -> calls.release());
+    return CompletableFuture.supplyAsync(work, thread).whenComplete((_, _) -> calls.release());
   }
 }

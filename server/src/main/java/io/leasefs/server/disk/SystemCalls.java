@@ -17,6 +17,11 @@ import java.nio.file.Path;
 /** The calls of Linux that the JDK does not offer. */
 final class SystemCalls {
   private static final int O_CLOEXEC = 0x80000;
+  private static final int AT_FDCWD = -100;
+  private static final int AT_SYMLINK_NOFOLLOW = 0x100;
+  private static final int STATX_BLOCKS = 0x400;
+  private static final int STATX_BYTES = 256;
+  private static final int STATX_BLOCKS_OFFSET = 48;
   private static final int POSIX_FADV_WILLNEED = 3;
   private static final int POSIX_FADV_DONTNEED = 4;
 
@@ -55,14 +60,33 @@ final class SystemCalls {
   }
 
   static int open(Path path, int flags) throws IOException {
-    byte[] name =
-        (path + "\0").getBytes(Charset.forName(System.getProperty("native.encoding"), UTF_8));
+    byte[] name = nativeName(path);
     return call(
         "open",
         (arena, state) ->
             (int)
                 OPEN.invokeExact(
                     state, arena.allocateFrom(ValueLayout.JAVA_BYTE, name), flags | O_CLOEXEC));
+  }
+
+  private static byte[] nativeName(Path path) {
+    return (path + "\0").getBytes(Charset.forName(System.getProperty("native.encoding"), UTF_8));
+  }
+
+  /** The size of the blocks that a file has. It does not follow a symbolic link. */
+  static long allocatedBytes(Path path) throws IOException {
+    try (Arena results = Arena.ofConfined()) {
+      MemorySegment status = results.allocate(STATX_BYTES, Long.BYTES);
+      MemorySegment name = results.allocateFrom(ValueLayout.JAVA_BYTE, nativeName(path));
+      var _ =
+          call(
+              "statx",
+              (_, state) ->
+                  (int)
+                      Statx.HANDLE.invokeExact(
+                          state, AT_FDCWD, name, AT_SYMLINK_NOFOLLOW, STATX_BLOCKS, status));
+      return 512 * status.get(ValueLayout.JAVA_LONG, STATX_BLOCKS_OFFSET);
+    }
   }
 
   static void syncfs(int descriptor) throws IOException {
@@ -103,6 +127,21 @@ final class SystemCalls {
                 ValueLayout.JAVA_INT,
                 ValueLayout.JAVA_LONG,
                 ValueLayout.JAVA_LONG),
+            ERRNO);
+  }
+
+  /** Unlike that of stat, its result has the same layout on every architecture. */
+  private static final class Statx {
+    static final MethodHandle HANDLE =
+        function(
+            "statx",
+            FunctionDescriptor.of(
+                ValueLayout.JAVA_INT,
+                ValueLayout.JAVA_INT,
+                ValueLayout.ADDRESS,
+                ValueLayout.JAVA_INT,
+                ValueLayout.JAVA_INT,
+                ValueLayout.ADDRESS),
             ERRNO);
   }
 

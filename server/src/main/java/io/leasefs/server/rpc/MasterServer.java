@@ -11,6 +11,7 @@ import io.leasefs.common.rpc.table.LockRpcs;
 import io.leasefs.common.rpc.table.MasterRpcs;
 import io.leasefs.common.rpc.table.MirrorRpcs;
 import io.leasefs.common.rpc.table.SnapshotRpcs;
+import io.leasefs.common.rpc.table.SpaceRpcs;
 import io.leasefs.common.security.Caller;
 import io.leasefs.proto.v1.ClusterServiceGrpc;
 import io.leasefs.proto.v1.HeartbeatRequest;
@@ -57,6 +58,7 @@ public final class MasterServer extends RpcService {
         MirrorRpcs.TABLE.bind(master).build(),
         SnapshotRpcs.TABLE.bind(master).build(),
         AdminRpcs.TABLE.bind(admin).build(),
+        SpaceRpcs.TABLE.bind(admin).build(),
         clusterService);
   }
 

@@ -10,6 +10,7 @@ import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ErasurePolicy;
@@ -25,6 +26,7 @@ import io.leasefs.common.rpc.codec.ErasureCodec;
 import io.leasefs.common.rpc.codec.MasterCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.RebalanceCodec;
+import io.leasefs.common.rpc.codec.SpaceCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.AcceptMixedFilesRequest;
 import io.leasefs.proto.v1.AdminServiceGrpc;
@@ -127,6 +129,11 @@ public interface AdminRpcs extends AdminApi {
   @Override
   default CompletableFuture<Space> space() {
     return SPACE.call(calls(), SpaceRequest.getDefaultInstance());
+  }
+
+  @Override
+  default CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request) {
+    return SpaceRpcs.COUNT.call(calls(), SpaceCodec.toProto(request));
   }
 
   Rpc<DrainRequest, Void> DRAIN =

@@ -4,12 +4,15 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.api.DiagnosticsApi;
 import io.leasefs.common.api.SmallFiles.Target;
+import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.DiagnosticsCodec;
+import io.leasefs.common.rpc.codec.SpaceCodec;
 import io.leasefs.proto.v1.CheckLinksRequest;
 import io.leasefs.proto.v1.DescribeHostRequest;
 import io.leasefs.proto.v1.DiagnosticsServiceGrpc;
+import io.leasefs.proto.v1.DiskCursorProto;
 import io.leasefs.proto.v1.ListRegisteredRequest;
 import io.leasefs.proto.v1.ListRegisteredResponse;
 import io.leasefs.proto.v1.ProbeLinksRequest;
@@ -105,5 +108,18 @@ public record DiagnosticsRpcs(RemoteCalls calls) implements DiagnosticsApi {
             .addAllTargets(each(targets, DiagnosticsCodec::toProto))
             .build(),
         HOP_NANOS);
+  }
+
+  private static final MethodTable.Rpc<DiskCursorProto, SpaceUsage.DiskPage> MEASURE_DISKS =
+      TABLE.add(
+          DiagnosticsServiceGrpc.getMeasureDisksMethod(),
+          Access.ADMINS,
+          (api, request) -> api.measureDisks(SpaceCodec.toModel(request)),
+          SpaceCodec::toProto,
+          SpaceCodec::toModel);
+
+  @Override
+  public CompletableFuture<SpaceUsage.DiskPage> measureDisks(SpaceUsage.DiskCursor cursor) {
+    return MEASURE_DISKS.call(calls, SpaceCodec.toProto(cursor), HOP_NANOS);
   }
 }

@@ -17,6 +17,7 @@ import io.leasefs.common.rpc.table.MasterRpcs;
 import io.leasefs.common.rpc.table.MastersRpcs;
 import io.leasefs.common.rpc.table.MirrorRpcs;
 import io.leasefs.common.rpc.table.SnapshotRpcs;
+import io.leasefs.common.rpc.table.SpaceRpcs;
 import io.leasefs.common.rpc.table.StatisticsRpcs;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
@@ -45,6 +46,7 @@ public final class AccessPolicy {
             IdentityRpcs.TABLE,
             ClusterRpcs.TABLE,
             StatisticsRpcs.TABLE,
+            SpaceRpcs.TABLE,
             DiagnosticsRpcs.TABLE,
             ChunkRpcs.TABLE)
         .forEach(table -> RULES.putAll(table.access()));

@@ -1,0 +1,131 @@
+package io.leasefs.cli.admin;
+
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Output;
+import io.leasefs.cli.output.OutputFormat;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.space.SpaceReport;
+import io.leasefs.client.space.SpaceReport.Row;
+import io.leasefs.common.api.SpaceUsage.Freed;
+import io.leasefs.common.api.SpaceUsage.Stored;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** Prints a {@link SpaceReport}. */
+record SpaceTables(Output out, boolean human) {
+  void print(SpaceReport report) {
+    if (out.isJson()) {
+      out.answer(json(report), "");
+      return;
+    }
+    List<Row> directories = new ArrayList<>(report.directories());
+    if (out.format() == OutputFormat.NAME) {
+      directories.forEach(row -> out.name(row.name()));
+      return;
+    }
+    directories.add(new Row("total", report.total()));
+    printShares("DIRECTORY", directories);
+    out.line("");
+    printShares("OWNER", report.owners());
+    report.disks().ifPresent(disks -> printDisks(report.total().stored(), disks));
+  }
+
+  private void printShares(String title, List<Row> rows) {
+    Listing listing =
+        out.listing(
+            ">FILES",
+            ">SNAPSHOTS",
+            ">TRASH",
+            ">OPEN",
+            ">RM-FILES",
+            ">RM-SNAPSHOTS",
+            ">RM-TRASH",
+            ">RM-ALL",
+            title);
+    for (Row row : rows) {
+      Stored stored = row.share().stored();
+      Freed freed = row.share().freed();
+      listing.add(
+          row.name(),
+          Map.of(),
+          size(stored.files()),
+          size(stored.snapshots()),
+          size(stored.trash()),
+          size(stored.open()),
+          size(freed.files()),
+          size(freed.snapshots()),
+          size(freed.trash()),
+          size(freed.all()),
+          row.name());
+    }
+    listing.finish();
+  }
+
+  private void printDisks(Stored stored, SpaceReport.Disks disks) {
+    out.line("");
+    Listing listing = out.listing(">STORED", "USE");
+    add(listing, stored.files(), "files");
+    add(listing, stored.snapshots(), "snapshots");
+    add(listing, stored.trash(), "trash");
+    add(listing, stored.open(), "deleted files that are still open");
+    disks.overhead().forEach(part -> add(listing, part.bytes(), "overhead: " + part.description()));
+    add(listing, disks.accountedBytes(), "total");
+    add(listing, disks.measuredBytes(), "measured in the data directories");
+    add(listing, disks.otherBytes(), "other data on the same disks");
+    listing.finish();
+  }
+
+  private void add(Listing listing, long bytes, String use) {
+    listing.add(use, Map.of(), size(bytes), use);
+  }
+
+  private String size(long bytes) {
+    return Quantities.size(bytes, human);
+  }
+
+  private static Map<String, Object> json(SpaceReport report) {
+    Map<String, Object> object = json("path", new Row(report.path().text(), report.total()));
+    object.put("directories", report.directories().stream().map(row -> json("path", row)).toList());
+    object.put("owners", report.owners().stream().map(row -> json("owner", row)).toList());
+    report
+        .disks()
+        .ifPresent(
+            disks -> {
+              Map<String, Object> parts = Json.object();
+              disks.overhead().forEach(part -> parts.put(part.name(), part.bytes()));
+              object.putAll(
+                  Json.object(
+                      "overhead", parts,
+                      "overheadBytes", disks.overheadBytes(),
+                      "accountedBytes", disks.accountedBytes(),
+                      "measuredBytes", disks.measuredBytes(),
+                      "otherBytes", disks.otherBytes()));
+            });
+    object.put("warnings", report.warnings());
+    return object;
+  }
+
+  private static Map<String, Object> json(String key, Row row) {
+    Stored stored = row.share().stored();
+    Freed freed = row.share().freed();
+    return Json.object(
+        key,
+        row.name(),
+        "fileBytes",
+        stored.files(),
+        "snapshotBytes",
+        stored.snapshots(),
+        "trashBytes",
+        stored.trash(),
+        "openBytes",
+        stored.open(),
+        "freed",
+        Json.object(
+            "fileBytes", freed.files(),
+            "snapshotBytes", freed.snapshots(),
+            "trashBytes", freed.trash(),
+            "allBytes", freed.all()));
+  }
+}

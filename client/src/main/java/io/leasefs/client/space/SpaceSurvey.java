@@ -1,0 +1,202 @@
+package io.leasefs.client.space;
+
+import com.google.common.collect.Iterables;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.api.DiagnosticsApi;
+import io.leasefs.common.api.SpaceUsage;
+import io.leasefs.common.api.SpaceUsage.DiskCursor;
+import io.leasefs.common.api.SpaceUsage.DiskPage;
+import io.leasefs.common.api.SpaceUsage.Measured;
+import io.leasefs.common.api.SpaceUsage.Overhead;
+import io.leasefs.common.api.SpaceUsage.Share;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.security.Identity;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Collects the pages of one {@link SpaceReport}. For an administrator it first has the chunkservers
+ * measure their disks, and passes on to the master what they know about open chunks and holes.
+ */
+public final class SpaceSurvey {
+  private static final int PARALLEL_SERVERS = 32;
+  private static final int MAX_MEASURED_CHUNKS = 250_000;
+  private static final int MAX_NAMED_SERVERS = 5;
+
+  /** A chunkserver that is being measured, and its next page. */
+  private record Pending(NodeStatus node, CompletableFuture<DiskPage> page) {}
+
+  private final NavigableMap<ChunkHandle, Measured> measured = new TreeMap<>();
+  private final Map<String, Long> usedByFileSystem = new HashMap<>();
+  private final Map<Overhead, Long> overhead = new EnumMap<>(Overhead.class);
+  private final Map<String, Share> directories = new HashMap<>();
+  private final Map<String, Share> owners = new HashMap<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
+  private Share total = Share.NONE;
+  private long measuredBytes;
+
+  private final AdminApi admin;
+  private final Function<NodeStatus, DiagnosticsApi> servers;
+  private final Runnable betweenPages;
+
+  /**
+   * Prepares one report.
+   *
+   * @param servers is used only if the caller is an administrator
+   * @param betweenPages may throw to give up
+   */
+  public SpaceSurvey(
+      AdminApi admin, Function<NodeStatus, DiagnosticsApi> servers, Runnable betweenPages) {
+    this.admin = admin;
+    this.servers = servers;
+    this.betweenPages = betweenPages;
+  }
+
+  /** Blocks until all chunks are counted. Call it once. */
+  public SpaceReport run(FilePath directory) {
+    boolean superuser =
+        LeaseFs.join(admin.identities().whoAmI()).map(Identity::isSuperuser).orElse(true);
+    if (superuser) {
+      measureServers();
+    }
+    countChunks(directory);
+    return new SpaceReport(
+        directory,
+        total,
+        rows(directories, name -> (name.isEmpty() ? directory : directory.child(name)).text()),
+        rows(owners, FileStatus::displayName),
+        superuser && directory.isRoot() ? Optional.of(disks()) : Optional.empty(),
+        List.copyOf(warnings));
+  }
+
+  private void measureServers() {
+    Deque<NodeStatus> waiting = new ArrayDeque<>();
+    List<String> missing = new ArrayList<>();
+    for (NodeStatus node : LeaseFs.join(admin.nodes())) {
+      if (node.state() == AdminApi.NodeState.DEAD) {
+        missing.add(node.server().name());
+      } else {
+        waiting.add(node);
+      }
+    }
+    Deque<Pending> running = new ArrayDeque<>();
+    while (!waiting.isEmpty() || !running.isEmpty()) {
+      while (!waiting.isEmpty() && running.size() < PARALLEL_SERVERS) {
+        running.add(ask(waiting.remove(), DiskCursor.START));
+      }
+      Pending oldest = running.remove();
+      DiskPage page =
+          LeaseFs.join(
+                  oldest.page.thenApply(Optional::of).exceptionally(failure -> Optional.empty()))
+              .orElse(null);
+      if (page == null) {
+        missing.add(oldest.node.server().name());
+      } else {
+        add(page);
+        page.next().ifPresent(next -> running.add(ask(oldest.node, next)));
+      }
+      betweenPages.run();
+    }
+    if (!missing.isEmpty()) {
+      warnings.add(
+          "could not measure the disks of "
+              + String.join(", ", Iterables.limit(missing, MAX_NAMED_SERVERS))
+              + (missing.size() > MAX_NAMED_SERVERS ? " and others" : "")
+              + "; their replicas count at their full length, and their overhead is missing");
+    }
+  }
+
+  private Pending ask(NodeStatus node, DiskCursor cursor) {
+    return new Pending(node, servers.apply(node).measureDisks(cursor));
+  }
+
+  private void add(DiskPage page) {
+    measuredBytes += page.storedBytes();
+    usedByFileSystem.put(page.fileSystem(), page.fileSystemUsedBytes());
+    page.overhead().forEach((part, bytes) -> overhead.merge(part, bytes, Long::sum));
+    page.replicaBytes()
+        .forEach(
+            (chunk, bytes) -> {
+              if (measured.size() < MAX_MEASURED_CHUNKS || measured.containsKey(chunk)) {
+                measured.merge(chunk, new Measured(1, bytes), Measured::plus);
+              } else {
+                warnings.add(
+                    "too many chunks have holes or are compressed; some count at their full length");
+              }
+            });
+  }
+
+  private void countChunks(FilePath directory) {
+    long unmeasured = 0;
+    for (Optional<ChunkHandle> after = Optional.of(new ChunkHandle(0)); after.isPresent(); ) {
+      betweenPages.run();
+      Map<ChunkHandle, Measured> next = new HashMap<>();
+      Iterables.limit(measured.tailMap(after.get(), false).entrySet(), SpaceUsage.PAGE_CHUNKS)
+          .forEach(one -> next.put(one.getKey(), one.getValue()));
+      SpaceUsage.Page page =
+          LeaseFs.join(admin.countSpace(new SpaceUsage.Request(directory, after.get(), next)));
+      total = total.plus(page.total());
+      page.directories().forEach((name, share) -> directories.merge(name, share, Share::plus));
+      page.owners().forEach((name, share) -> owners.merge(name, share, Share::plus));
+      page.overhead().forEach((part, bytes) -> overhead.merge(part, bytes, Long::sum));
+      unmeasured += page.unmeasuredChunks();
+      after = page.next();
+    }
+    if (unmeasured > 0) {
+      warnings.add(
+          "the newest bytes of "
+              + unmeasured
+              + (unmeasured == 1 ? " open chunk" : " open chunks")
+              + " are not counted");
+    }
+  }
+
+  private static List<SpaceReport.Row> rows(
+      Map<String, Share> shares, Function<String, String> label) {
+    return shares.entrySet().stream()
+        .map(one -> new SpaceReport.Row(label.apply(one.getKey()), one.getValue()))
+        .sorted(
+            Comparator.comparingLong((SpaceReport.Row row) -> -row.share().stored().total())
+                .thenComparing(SpaceReport.Row::name))
+        .toList();
+  }
+
+  private SpaceReport.Disks disks() {
+    // A part can be below zero if a pack was compacted while its disk was measured.
+    List<SpaceReport.Part> parts =
+        Stream.of(Overhead.values())
+            .map(
+                part ->
+                    new SpaceReport.Part(
+                        part.text(),
+                        part.description(),
+                        Math.max(0, overhead.getOrDefault(part, 0L))))
+            .toList();
+    long overheadBytes = parts.stream().mapToLong(SpaceReport.Part::bytes).sum();
+    long usedBytes = usedByFileSystem.values().stream().mapToLong(Long::longValue).sum();
+    return new SpaceReport.Disks(
+        parts,
+        overheadBytes,
+        total.stored().total() + overheadBytes,
+        measuredBytes,
+        Math.max(0, usedBytes - measuredBytes));
+  }
+}

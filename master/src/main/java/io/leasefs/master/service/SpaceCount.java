@@ -1,0 +1,230 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.SpaceUsage;
+import io.leasefs.common.api.SpaceUsage.Measured;
+import io.leasefs.common.api.SpaceUsage.Overhead;
+import io.leasefs.common.api.SpaceUsage.Share;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.state.SpaceReads;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.Stripe;
+import io.leasefs.master.state.namespace.ChunkUses;
+import io.leasefs.master.state.namespace.ChunkUses.Kind;
+import io.leasefs.master.state.namespace.ChunkUses.Use;
+import io.leasefs.master.state.session.Reservations;
+import io.leasefs.master.term.Slice;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/**
+ * Produces one page of the report on space, in short slices on the control loop. It visits chunks
+ * by handle instead of files, so that a chunk counts once however many files share it.
+ */
+final class SpaceCount {
+  private static final int SLICE = 500;
+  private static final int MAX_SLICES = SpaceUsage.PAGE_CHUNKS / SLICE;
+
+  /** A chunk with many clones can add a row for each. */
+  private static final int MAX_ROWS = 10_000;
+
+  private final Map<String, Share> directories = new TreeMap<>();
+  private final Map<String, Share> owners = new TreeMap<>();
+  private final Map<Overhead, Long> overhead = new EnumMap<>(Overhead.class);
+  private Share total = Share.NONE;
+  private long unmeasuredChunks;
+  private ChunkHandle after;
+  private int slices;
+
+  private final LeaderState leader;
+  private final SpaceUsage.Request request;
+  private final Optional<Identity> caller;
+  private final CompletableFuture<SpaceUsage.Page> reply;
+  private final FilePath directory;
+  private final boolean withOverhead;
+
+  /** Fails unless the caller may list the directory. */
+  SpaceCount(
+      LeaderState leader,
+      SpaceUsage.Request request,
+      Optional<Identity> caller,
+      CompletableFuture<SpaceUsage.Page> reply) {
+    this.leader = leader;
+    this.request = request;
+    this.caller = caller;
+    this.reply = reply;
+    after = request.after();
+    directory =
+        leader.metadata.read(
+            view -> new SpaceReads(view).requireListable(request.directory(), caller));
+    withOverhead = directory.isRoot() && caller.map(Identity::isSuperuser).orElse(true);
+  }
+
+  /** Before the first page, mounts send the changes that they have delayed. */
+  void start() {
+    if (after.value() == 0) {
+      leader
+          .caches
+          .gate()
+          .beforeLookup(Optional.empty(), new Scope(directory, true), reply, this::run);
+    } else {
+      run();
+    }
+  }
+
+  private void run() {
+    boolean more = leader.metadata.read(this::countSlice);
+    if (more && ++slices < MAX_SLICES && directories.size() + owners.size() < MAX_ROWS) {
+      leader.tasks.background(reply, this::run);
+    } else {
+      reply.complete(
+          new SpaceUsage.Page(
+              total,
+              directories,
+              owners,
+              overhead,
+              unmeasuredChunks,
+              more ? Optional.of(after) : Optional.empty()));
+    }
+  }
+
+  /** Returns whether chunks may be left. */
+  private boolean countSlice(StateView view) {
+    NavigableSet<ChunkHandle> handles = new TreeSet<>(view.handlesAfter(after, SLICE + 1));
+    if (withOverhead) {
+      handles.addAll(leader.replicas.chunksAfter(after, SLICE + 1));
+    }
+    ChunkUses uses = new SpaceReads(view).uses(directory, caller);
+    Slice slice = new Slice(leader.clock, SLICE);
+    for (ChunkHandle handle : handles) {
+      if (!slice.take()) {
+        return true;
+      }
+      view.chunk(handle).ifPresent(chunk -> countMembers(view, chunk, uses.of(chunk)));
+      if (withOverhead) {
+        countOtherReplicas(view, handle);
+      }
+      after = handle;
+    }
+    return false;
+  }
+
+  private void countMembers(StateView view, ChunkEntry chunk, List<Use> uses) {
+    if (uses.isEmpty()) {
+      Stripe stripe = view.stripes().of(chunk.handle()).orElse(null);
+      // Parity counts through the shares of its data chunks.
+      if (withOverhead && (stripe == null || stripe.data().contains(chunk.handle()))) {
+        addOverhead(
+            stripe == null ? Overhead.AWAITING_DELETION : Overhead.STRIPE_REMNANTS,
+            storedBytes(view, chunk));
+      }
+      return;
+    }
+    // A clone that shares all its chunks has a row too, although nothing counts towards it.
+    uses.stream()
+        .map(Use::row)
+        .filter(Objects::nonNull)
+        .limit(MAX_ROWS)
+        .forEach(row -> directories.putIfAbsent(row, Share.NONE));
+    Use counted = Collections.min(uses, Comparator.comparing(Use::kind));
+    String row = counted.row();
+    if (row == null) {
+      return;
+    }
+    if (chunk.loggedLength().isEmpty() && !request.measured().containsKey(chunk.handle())) {
+      unmeasuredChunks++;
+    }
+    long bytes = storedBytes(view, chunk);
+    total = total.plus(share(bytes, counted, uses, use -> use.row() != null));
+    directories.merge(row, share(bytes, counted, uses, use -> row.equals(use.row())), Share::plus);
+    owners.merge(
+        counted.owner(),
+        share(
+            bytes, counted, uses, use -> use.row() != null && use.owner().equals(counted.owner())),
+        Share::plus);
+  }
+
+  /** Deleting frees a chunk only if all its uses are among those that are deleted. */
+  private static Share share(long bytes, Use counted, List<Use> uses, Predicate<Use> included) {
+    Kind kind = counted.kind();
+    boolean freed = uses.stream().allMatch(use -> included.test(use) && use.kind() != Kind.OPEN);
+    long freedAlone = freed && uses.stream().allMatch(use -> use.kind() == kind) ? bytes : 0;
+    return new Share(
+        new SpaceUsage.Stored(
+            kind == Kind.FILE ? bytes : 0,
+            kind == Kind.SNAPSHOT ? bytes : 0,
+            kind == Kind.TRASH ? bytes : 0,
+            kind == Kind.OPEN ? bytes : 0),
+        new SpaceUsage.Freed(
+            kind == Kind.FILE ? freedAlone : 0,
+            kind == Kind.SNAPSHOT ? freedAlone : 0,
+            kind == Kind.TRASH ? freedAlone : 0,
+            freed ? bytes : 0));
+  }
+
+  /** What the members store, and the chunk's share of its stripe's parity. */
+  private long storedBytes(StateView view, ChunkEntry chunk) {
+    MasterApi.Usage logged = new SpaceReads(view).usage(chunk.handle());
+    Measured measured = request.measured().get(chunk.handle());
+    if (measured == null || measured.replicas() <= 0) {
+      return logged.storedBytes();
+    }
+    int replicas = Math.min(measured.replicas(), chunk.active().members().size());
+    return logged.storedBytes()
+        + replicas * (measured.bytes() / measured.replicas() - logged.lengthBytes());
+  }
+
+  /** Counts the replicas that chunkservers report although they are not members of a chunk. */
+  private void countOtherReplicas(StateView view, ChunkHandle handle) {
+    Optional<ChunkEntry> chunk = view.chunk(handle);
+    Measured measured = request.measured().get(handle);
+    leader
+        .replicas
+        .of(handle)
+        .forEach(
+            (server, report) -> {
+              if (chunk.flatMap(entry -> entry.active().memberAt(server)).isEmpty()) {
+                long bytes =
+                    measured == null || measured.replicas() <= 0
+                        ? report.lengthBytes()
+                        : measured.bytes() / measured.replicas();
+                addOverhead(whyKept(view, chunk, server, report), bytes);
+              }
+            });
+  }
+
+  private Overhead whyKept(
+      StateView view, Optional<ChunkEntry> chunk, ServerId server, ReplicaReport report) {
+    boolean incomplete =
+        chunk.isPresent()
+            ? chunk.get().learnerAt(server).isPresent()
+            : view.reservation(report.spec().handle(), server) == Reservations.Status.ACTIVE;
+    if (incomplete) {
+      return Overhead.INCOMPLETE;
+    }
+    return leader.orphans.isQuarantined(server, report)
+        ? Overhead.QUARANTINE
+        : Overhead.AWAITING_DELETION;
+  }
+
+  private void addOverhead(Overhead part, long bytes) {
+    overhead.merge(part, bytes, Long::sum);
+  }
+}
