@@ -199,6 +199,29 @@ export function fileTests() {
     await shown(/There are no snapshots/);
   });
 
+  it("divides the space by directory, and explains the overhead", async () => {
+    await follow("Space");
+    await page.getByRole("row", { name: /^Overhead: journals/ }).waitFor();
+    await inspect("space");
+    await follow("/data");
+    await page.getByRole("row", { name: /^Files in this directory 7\.2 MiB 0 B 0 B/ }).waitFor();
+    await page.getByRole("row", { name: /^.data.logs .* everything: / }).waitFor();
+    assert.equal(await page.getByRole("region", { name: "Disks" }).count(), 0);
+  });
+
+  it("names a failing schedule by its path", async () => {
+    await fetch(`${origin}/console/change?action=copy&path=/data/logs&target=/tight`, {
+      method: "POST",
+    });
+    await leasefs("quota", "set", "--retained", "1", "/tight");
+    await leasefs("snapshot", "schedule", "/tight", "--every", "1s", "--keep", "10s");
+    await page.goto(origin);
+    await shown(/snapshot of .tight failed/);
+    await follow("Snapshots");
+    await shown(/^Warning: .*snapshot of .tight failed/);
+    await leasefs("rm", "-r", "--skip-trash", "--yes", "/tight");
+  });
+
   it("lets another site neither change nor embed anything", async (t) => {
     const actions = [
       "action?name=start",

@@ -40,6 +40,8 @@ public final class Console implements MasterPlugin {
     server.add("/console/cache", ADMIN, get(_ -> overview.cacheHolders()));
     server.add("/console/problems", ADMIN, get(clients, Overview::problems));
     server.add("/console/action", ADMIN, new JsonPage("POST", actions::run));
+    server.add(
+        "/console/space", CLIENT, get(clients, new SpacePage(leader, host.wallMillis())::get));
     addFilePages(server, host.access(), leader, clients);
     recorder.start();
     closeIdleClients(timer, clients);

@@ -113,7 +113,7 @@ final class Overview {
         host.terms().heartbeatNanos() / 1_000_000,
         host.allowFaults(),
         status,
-        ClusterHealth.of(status, masters()),
+        ScheduleProblems.withPaths(ClusterHealth.of(status, masters()), leader.files()),
         limit == 0 ? matching : NodeSearch.problemsFirst(matching).stream().limit(limit).toList(),
         matching.size(),
         nodes.stream().filter(node -> holders.contains(node.server())).toList(),

@@ -6,6 +6,7 @@ import static io.leasefs.console.DirectoryScan.PAGE;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.SnapshotApi.Difference;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.server.admin.AdminRequest;
 import java.util.Comparator;
 import java.util.List;
@@ -20,14 +21,20 @@ final class SnapshotBrowser {
   /** {@code names} are all snapshots of the directory, oldest first. */
   record Diff(List<String> names, Page<Difference> differences) {}
 
+  /** {@code problems} are those of the schedules. */
+  record Listing(Page<SnapshotStatus> snapshots, List<String> problems) {}
+
   private SnapshotBrowser() {}
 
   /** The snapshots at and below {@code path}, newest first. */
-  static Page<SnapshotStatus> list(LeaseFs client, AdminRequest request) {
-    return page(
-        client.snapshots().listBelow(request.required("path")).stream()
-            .sorted(Comparator.comparingLong(SnapshotStatus::createdMillis).reversed()),
-        request);
+  static Listing list(LeaseFs client, AdminRequest request) {
+    FilePath path = FilePath.parse(request.required("path"));
+    return new Listing(
+        page(
+            client.snapshots().listBelow(path.text()).stream()
+                .sorted(Comparator.comparingLong(SnapshotStatus::createdMillis).reversed()),
+            request),
+        ScheduleProblems.within(client, path));
   }
 
   /** Compares the snapshot {@code from} of {@code path} with {@code to}, or with the present. */

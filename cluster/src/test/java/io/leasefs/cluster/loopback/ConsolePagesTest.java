@@ -54,6 +54,8 @@ class ConsolePagesTest {
     "GET, /console/files?sort=owner, 400, sort must be",
     "GET, /console/session, 200, READ",
     "GET, /console/trash, 200, entries",
+    "GET, /console/space?path=/, 200, overheadBytes",
+    "GET, /console/space?path=/missing, 404, /missing",
     "GET, /console/problems, 200, findings",
     "GET, /console/history?seconds=3601, 400, from 0 to 3600",
     "GET, /console/download, 400, path is missing",

@@ -79,11 +79,11 @@ export const messages = () => [
 export const nameCell = (text, href) =>
   h(href ? "a" : "span", { class: "name", href, title: printable(text) }, printable(text));
 
-/** @param {string} path */
-export function breadcrumbs(path) {
+/** @type {(path: string, view?: string) => ComponentChild} */
+export function breadcrumbs(path, view = "files") {
   const names = path.split("/").filter(Boolean);
   const links = ["root", ...names].map((name, depth) =>
-    h("a", { href: link({ files: `/${names.slice(0, depth).join("/")}` }) }, printable(name)),
+    h("a", { href: link({ [view]: `/${names.slice(0, depth).join("/")}` }) }, printable(name)),
   );
   return h("nav", { class: "path", "aria-label": "Path" }, links);
 }

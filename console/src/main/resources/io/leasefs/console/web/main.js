@@ -24,6 +24,7 @@ import {
   view,
 } from "./store.js";
 import { diffCard, snapshotsCard } from "./snapshots.js";
+import { spacePage } from "./space.js";
 import { timelineCard } from "./timeline.js";
 import { trashCard } from "./trash.js";
 import { uploadsCard } from "./uploads.js";
@@ -53,6 +54,7 @@ function header() {
         tab("files", "Files", link({ files: "/" })),
         tab("snapshots", "Snapshots", link({ snapshots: "/" })),
         tab("trash", "Trash", link({ trash: "1" })),
+        tab("space", "Space", link({ space: "/" })),
         admin && tab("history", "Charts", link({ history: "1" })),
       ),
     span(
@@ -109,6 +111,7 @@ const PAGES = {
   overview: () => (state.overview ? overviewPage(state.overview) : mastersCard(state.masters)),
   files: filesPage,
   trash: trashCard,
+  space: spacePage,
   problems: problemsCard,
   history: historyPage,
   snapshots: snapshotsCard,

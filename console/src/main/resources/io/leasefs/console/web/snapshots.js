@@ -5,7 +5,7 @@ import { ask, confirm } from "./dialog.js";
 import { bytes, child, count, date, duration, printable } from "./format.js";
 import { breadcrumbs, messages, nameCell, pager, refreshButton, relink } from "./listing.js";
 import { change, link, mayChange, route, state } from "./store.js";
-import { badge, button, card, div, span, table } from "./widgets.js";
+import { alert, badge, button, card, div, span, table } from "./widgets.js";
 
 const TONES = { CREATED: "good", DELETED: "bad", MODIFIED: "warn" };
 
@@ -86,7 +86,7 @@ function snapshotCells(snapshot) {
 
 export function snapshotsCard() {
   const path = route().snapshots;
-  const page = state.page.snapshots;
+  const { snapshots: page, problems = [] } = state.page.snapshots ?? {};
   const headings = [
     "Name",
     "Directory",
@@ -106,6 +106,7 @@ export function snapshotsCard() {
       ),
     ],
     messages(),
+    problems.map((cause) => alert(`Warning: ${printable(cause)}`)),
     page && [
       page.entries.length
         ? table(headings, page.entries.map(snapshotCells))

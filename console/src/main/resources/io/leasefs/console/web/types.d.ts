@@ -39,7 +39,8 @@ export interface Pages {
   trash: TrashPage;
   problems: Problems;
   history: History;
-  snapshots: Paged<Snapshot>;
+  snapshots: { snapshots: Paged<Snapshot>; problems: string[] };
+  space: { report: SpaceReport; partial: boolean };
   diff: { names: string[]; differences: Paged<Difference> };
 }
 
@@ -110,6 +111,25 @@ export interface Problems {
     what: string;
   }[];
   next?: string;
+}
+
+export interface Share {
+  stored: { files: number; snapshots: number; trash: number; open: number };
+  freed: { files: number; snapshots: number; trash: number; all: number };
+}
+
+export interface SpaceReport {
+  path: string;
+  total: Share;
+  directories: { name: string; share: Share }[];
+  owners: { name: string; share: Share }[];
+  disks?: {
+    overhead: { description: string; bytes: number }[];
+    accountedBytes: number;
+    measuredBytes: number;
+    otherBytes: number;
+  };
+  warnings: string[];
 }
 
 export interface TrashPage {
