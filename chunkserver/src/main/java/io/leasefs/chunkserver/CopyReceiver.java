@@ -82,9 +82,16 @@ final class CopyReceiver implements CopyTarget.Factory {
         : new IntoFiles(command, volume, kept);
   }
 
-  /** Deletes the replica that a verified copy replaces, unless it has changed during the copy. */
+  /**
+   * Deletes the replica that a verified copy replaces, unless it has changed during the copy, or
+   * the copy's disk has failed since.
+   */
   private void deleteReplaced(CopyCommand command, ReplicaReport old) {
     ChunkHandle chunk = old.spec().handle();
+    if (volumes.get(command.learner().disk()).health().failure().isPresent()) {
+      throw new LeaseFsException(
+          ErrorCode.UNREACHABLE, "the disk with the copy of chunk " + chunk + " has failed");
+    }
     ReplicaReport now = table.report(chunk);
     if (now != null && !now.equals(old)) {
       throw new LeaseFsException(

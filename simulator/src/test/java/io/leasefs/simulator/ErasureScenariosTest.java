@@ -386,6 +386,25 @@ class ErasureScenariosTest {
     readAll();
   }
 
+  @Test
+  void aRebuildInPlaceKeepsTheOldMemberIfItsDiskFailsAtTheEnd() throws Exception {
+    badBlocks = true;
+    convert(5);
+    kill(holder(2));
+    ChunkNode node = holder(0);
+    corrupt(0, 5);
+    corrupt(1, 1);
+    refuseRepair(0);
+    assertThat(read(path(0))).isEqualTo(files.get(path(0)));
+    String staged = new ChunkNames(chunk(0).handle()).stagedJournal();
+    script.until(60 * SECOND, "a staged replica", () -> node.disk().exists(staged));
+
+    script.world.disks().timeOut(node);
+    script.pass(SECOND / 10);
+
+    assertThat(node.disk().exists(dataFile(0))).isTrue();
+  }
+
   /** With five servers, a member can be rebuilt only on another disk of its own server. */
   @Test
   void aMemberThatReturnsDuringItsRebuildInPlaceIsKept() {
