@@ -5,6 +5,7 @@ import io.leasefs.chunkserver.volume.KnownDisks;
 import io.leasefs.chunkserver.volume.VolumeHost;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.edge.Disk;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.server.events.EventSink;
 import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.runtime.SimulatedProcess;
@@ -61,6 +62,12 @@ record SimulatedVolumes(ChunkNode node, SimulatedProcess process, Executor diskP
             100,
             4,
             diskPool));
+  }
+
+  /** A simulated path never gets another disk while its server runs. */
+  @Override
+  public ChunkStore openExisting(String path, DiskId disk) throws IOException {
+    return open(path);
   }
 
   Disk disk(String path) {
