@@ -4,6 +4,7 @@ import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.state.StripeReads;
@@ -134,6 +135,22 @@ public final class ConvergenceRules {
         && one.lengthBytes() == other.lengthBytes()
         && one.seal().equals(other.seal())
         && one.history().getLast().equals(other.history().getLast());
+  }
+
+  /**
+   * Describes a member of a sealed chunk whose bytes are not those of the seal, or returns null.
+   */
+  public @Nullable String otherContent(ChunkEntry entry) {
+    ChunkSeal seal = entry.seal().orElseThrow();
+    for (Member member : entry.active().members()) {
+      ChunkServer.Copy held = cluster.replica(member, entry.handle());
+      if (held == null
+          || held.stored().committedLength() != seal.lengthBytes()
+          || held.stored().checksum() != seal.checksum()) {
+        return member + " lacks the logged content of " + entry;
+      }
+    }
+    return null;
   }
 
   /** Describes a member whose content fails its checksums, or returns null if there is none. */

@@ -1,16 +1,20 @@
 package io.leasefs.simulator.rules;
 
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.SetMultimap;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -25,6 +29,9 @@ final class CopyOnWriteRules {
   private final Set<ChunkHandle> ordered = new HashSet<>();
   private final Map<ReplicaName, ChunkSeal> stored = new HashMap<>();
   private final Set<ReplicaName> deleted = new HashSet<>();
+
+  /** The servers that have ever reported a replica of each chunk. */
+  private final SetMultimap<ChunkHandle, ServerId> holders = HashMultimap.create();
 
   CopyOnWriteRules(EventLoop loop) {
     this.loop = loop;
@@ -44,6 +51,7 @@ final class CopyOnWriteRules {
   void sent(Heartbeat.Request request) {
     for (Heartbeat.ReplicaReport report : request.replicas()) {
       ChunkHandle chunk = report.spec().handle();
+      holders.put(chunk, request.server());
       if (report.state() == Heartbeat.ReplicaState.SEALED && ordered.contains(chunk)) {
         ReplicaName name = new ReplicaName(request.server(), chunk, report.replica());
         report.seal().ifPresent(seal -> stored.put(name, seal));
@@ -59,6 +67,14 @@ final class CopyOnWriteRules {
     if (copy.active().members().size() < Math.min(2, wanted)) {
       loop.violated(NAME, "a copy on write has too few members: " + copy);
     }
+    if (view.activeReservation(operation.copy()).isPresent()) {
+      loop.violated(NAME, "a copy on write is still reserved: " + copy);
+    }
+    for (ServerId server : mustCount(operation, view)) {
+      if (copy.active().memberAt(server).isEmpty()) {
+        loop.violated(NAME, server + " has stored a copy on write, and is left out of " + copy);
+      }
+    }
     for (Member member : copy.active().members()) {
       ReplicaName name = ReplicaName.of(member, copy.handle());
       if (!operation.seal().equals(stored.remove(name))) {
@@ -68,5 +84,25 @@ final class CopyOnWriteRules {
         loop.violated(NAME, name + " is a member of a copy on write, and is being deleted");
       }
     }
+  }
+
+  /** A writer that is refused waits for a whole new copy. */
+  void rejected(Operation.ReplaceChunk operation, OperationResult.Rejected result, StateView view) {
+    if (result.message().endsWith("too few replicas") && mustCount(operation, view).size() >= 2) {
+      loop.violated(NAME, operation + " is rejected, although enough servers have stored the copy");
+    }
+  }
+
+  /** A server that has given up the source during the copy, or is drained, may be left out. */
+  private List<ServerId> mustCount(Operation.ReplaceChunk operation, StateView view) {
+    return operation.servers().stream()
+        .filter(
+            server ->
+                view.chunk(operation.source())
+                        .flatMap(source -> source.active().memberAt(server))
+                        .isPresent()
+                    || (!holders.containsEntry(operation.source(), server)
+                        && view.server(server).filter(one -> !one.draining()).isPresent()))
+        .toList();
   }
 }

@@ -148,7 +148,17 @@ public final class DiskDamage {
     return isCorrupted(id, chunk) || of(id).unforced.lastOrdinal(chunk) >= 0;
   }
 
+  /** A server that lacks a coded chunk reads the other members of its stripe. */
   boolean mayFailReads(ServerId id, ChunkHandle chunk) {
+    return isHit(id, chunk)
+        || cluster.newestLog().read(view -> view.stripes().members(chunk)).stream()
+            .anyMatch(
+                entry ->
+                    entry.active().members().stream()
+                        .anyMatch(member -> isHit(member.server(), entry.handle())));
+  }
+
+  private boolean isHit(ServerId id, ChunkHandle chunk) {
     return of(id).wholeDisk || isFaulty(id, chunk);
   }
 

@@ -53,6 +53,9 @@ final class LocalDeletionRules {
   /** The replicas whose last report said that they are damaged. */
   private final Set<ReplicaName> damaged = new HashSet<>();
 
+  /** The replicas whose last report had no seal. */
+  private final Set<ReplicaName> unsealed = new HashSet<>();
+
   LocalDeletionRules(EventLoop loop, ClusterView cluster, DiskDamage damage) {
     this.loop = loop;
     this.cluster = cluster;
@@ -68,6 +71,7 @@ final class LocalDeletionRules {
     for (Heartbeat.ReplicaReport report : request.replicas()) {
       ReplicaName name =
           new ReplicaName(request.server(), report.spec().handle(), report.replica());
+      var _ = report.seal().isEmpty() ? unsealed.add(name) : unsealed.remove(name);
       if (report.state() == Heartbeat.ReplicaState.DAMAGED) {
         damaged.add(name);
       } else {
@@ -117,6 +121,8 @@ final class LocalDeletionRules {
     loop.evaluated(NAME);
     if (left.stream().noneMatch(one -> lastSerial(one.content()) >= seal.serial())
         && !damaged.contains(name)
+        && !isSuccessorReleased(name)
+        && !makesWayForRebuild(name)
         && !(left.isEmpty() && isBeingInstalled(server, chunk))) {
       loop.violated(NAME, name + " is deleted by its server, which keeps no current replica");
     }
@@ -127,6 +133,22 @@ final class LocalDeletionRules {
         loop.violated(NAME, name + " is deleted by its server for one with fewer intact blocks");
       }
     }
+  }
+
+  /** A replacement leaves the number of replicas as it is, so it may be seen only much later. */
+  private boolean isSuccessorReleased(ReplicaName name) {
+    return cluster.released.stream()
+        .anyMatch(
+            one ->
+                one.server().equals(name.server())
+                    && one.chunk().equals(name.chunk())
+                    && one.replica().value() > name.replica().value());
+  }
+
+  /** Without the seal, neither its server nor the master can tell that a replica is complete. */
+  private boolean makesWayForRebuild(ReplicaName name) {
+    return unsealed.contains(name)
+        && cluster.newestLog().read(view -> view.stripes().of(name.chunk())).isPresent();
   }
 
   /** A copy has a journal only once it is complete. */

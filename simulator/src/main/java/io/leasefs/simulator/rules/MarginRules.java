@@ -31,6 +31,7 @@ final class MarginRules {
   private final Redundancy redundancy;
   private final VerificationRules verifications;
   private final Set<ReplicaName> learners = new HashSet<>();
+  private boolean judgesDamagedMembers;
 
   MarginRules(
       EventLoop loop, ClusterView cluster, Redundancy redundancy, VerificationRules verifications) {
@@ -65,6 +66,11 @@ final class MarginRules {
     }
   }
 
+  /** A damaged member with the logged seal may have the blocks that the last other one lacks. */
+  void judgeDamagedMembers() {
+    judgesDamagedMembers = true;
+  }
+
   /** Sees each operation that was applied, with the state directly after it. */
   void applied(Operation operation, StateView view) {
     switch (operation) {
@@ -90,14 +96,14 @@ final class MarginRules {
     if (learners.remove(name)
         || entry == null
         || !entry.isSealed()
-        || !isUndamaged(name, view)
+        || !givesMargin(name, entry, view)
         || isMoved(view, name.server())) {
       return;
     }
     Optional<Stripe> stripe = view.stripes().of(name.chunk());
     boolean givesUpMargin =
         stripe.isPresent()
-            ? !stripe.get().dissolving() && isDegraded(view, name)
+            ? !stripe.get().dissolving() && !hasNewerCopy(entry, name) && isDegraded(view, name)
             : !redundancy.keeps(view, entry, Math.min(2, wanted(view, entry)), _ -> false);
     if (givesUpMargin) {
       requireVerified(name + " is removed", redundancy.remaining(view, entry, _ -> false), entry);
@@ -121,12 +127,15 @@ final class MarginRules {
   }
 
   /** The master may have heard of damage that a restart or a returning disk has since undone. */
-  private boolean isUndamaged(ReplicaName name, StateView view) {
+  private boolean givesMargin(ReplicaName name, ChunkEntry entry, StateView view) {
     ReplicaReport report = cluster.reportOf(name.server(), name.chunk());
     return report != null
         && report.replica().equals(name.replica())
         && !cluster.hasFailed(name.server(), report.disk())
-        && report.state() != ReplicaState.DAMAGED
+        && (report.state() != ReplicaState.DAMAGED
+            || (judgesDamagedMembers
+                && report.seal().equals(entry.seal())
+                && view.stripes().of(name.chunk()).isEmpty()))
         && redundancy.isSettled(view, name.server());
   }
 
@@ -134,6 +143,12 @@ final class MarginRules {
   private static boolean isMoved(StateView view, ServerId server) {
     return view.rebalance().isPresent()
         || view.server(server).filter(ServerEntry::draining).isPresent();
+  }
+
+  /** The log does not show a short rebalance, nor a move that corrects the racks of a stripe. */
+  private static boolean hasNewerCopy(ChunkEntry entry, ReplicaName name) {
+    return entry.active().members().stream()
+        .anyMatch(member -> member.replica().value() > name.replica().value());
   }
 
   private boolean isDegraded(StateView view, ReplicaName without) {

@@ -19,7 +19,10 @@ public final class PlacementRules {
     this.cluster = cluster;
   }
 
-  /** Describes a chunk or stripe that could be placed better, if all servers are in service. */
+  /**
+   * Describes a chunk or stripe that could be placed better, if all servers are in service or
+   * drained.
+   */
   public Optional<String> misplaced() {
     return cluster
         .newestLog()
@@ -40,7 +43,8 @@ public final class PlacementRules {
                 .map(member -> view.server(member.server()).orElseThrow().rack())
                 .toList();
     int mayLose = stripe.map(found -> found.scheme().parity()).orElse(used.size() - 1);
-    List<String> all = view.servers().stream().map(ServerEntry::rack).toList();
+    List<String> all =
+        view.servers().stream().filter(one -> !one.draining()).map(ServerEntry::rack).toList();
     int places =
         all.stream()
             .distinct()

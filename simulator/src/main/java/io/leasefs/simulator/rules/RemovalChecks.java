@@ -46,6 +46,17 @@ public final class RemovalChecks implements Checks.LogObserver {
     localDeletions.opened(server, stores);
   }
 
+  /** Called when a server decides to remove a replica. */
+  public void decided(String reason) {
+    verifications.decided(reason);
+  }
+
+  /** Adds the rules that hold only while the log is never restored, and no thread pauses. */
+  public void addStormRules() {
+    verifications.judgeDecisions();
+    margins.judgeDamagedMembers();
+  }
+
   /** Called after a chunkserver's task. */
   public void stepped(ServerId server) {
     VolumeSet volumes = cluster.volumes.get(server);
@@ -98,6 +109,10 @@ public final class RemovalChecks implements Checks.LogObserver {
 
   @Override
   public void applied(Operation operation, OperationResult result, StateView view) {
+    if (operation instanceof Operation.ReplaceChunk replace
+        && result instanceof OperationResult.Rejected rejected) {
+      copies.rejected(replace, rejected, view);
+    }
     if (!result.isApplied()) {
       return;
     }

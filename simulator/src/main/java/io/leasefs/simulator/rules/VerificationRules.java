@@ -3,11 +3,13 @@ package io.leasefs.simulator.rules;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** I29: a server calls a replica intact only if it is. Other rules ask here who has been. */
 final class VerificationRules {
@@ -16,6 +18,13 @@ final class VerificationRules {
   /** Far longer than a master keeps a result, because its messages and its log may be slow. */
   private static final long VALID_NANOS = 60_000_000_000L;
 
+  /** These removals may leave one member, so the master must have its result when it decides. */
+  private static final Set<String> NEED_RESULT =
+      Set.of(
+          RemovalReason.ORPHAN_BLOCKS_REPAIR.label(),
+          RemovalReason.INCOMPLETE_BLOCKS_REPAIR.label(),
+          RemovalReason.EXCESS_BLOCKS_REBUILD.label());
+
   private final EventLoop loop;
   private final ClusterView cluster;
 
@@ -23,6 +32,8 @@ final class VerificationRules {
   private final Map<ReplicaName, BitSet> corruptBefore = new HashMap<>();
 
   private final Map<ReplicaName, Long> verifiedAt = new HashMap<>();
+
+  private boolean judgesDecisions;
 
   VerificationRules(EventLoop loop, ClusterView cluster) {
     this.loop = loop;
@@ -50,6 +61,27 @@ final class VerificationRules {
         before.clear();
       }
     }
+  }
+
+  void judgeDecisions() {
+    judgesDecisions = true;
+  }
+
+  /** A decision does not name its chunk, but a run has few verifications of members. */
+  void decided(String reason) {
+    if (judgesDecisions
+        && loop.evaluates(NAME, NEED_RESULT.contains(reason) && cluster.isNewest())
+        && verifiedAt.keySet().stream().filter(this::isVerified).noneMatch(this::isMember)) {
+      loop.violated(NAME, "no member is verified before a removal for the reason " + reason);
+    }
+  }
+
+  private boolean isMember(ReplicaName name) {
+    return cluster
+        .logged(name.chunk())
+        .flatMap(entry -> entry.active().memberAt(name.server()))
+        .filter(member -> member.replica().equals(name.replica()))
+        .isPresent();
   }
 
   boolean isVerified(ReplicaName name) {

@@ -37,6 +37,7 @@ final class EventRecorder {
   private void decided(ServerId server, String reason, boolean admitted) {
     loop.removed(reason);
     loop.evaluated(GATE);
+    checks.removals.decided(reason);
     if (!admitted) {
       loop.violated(GATE, server + " has refused a removal for the reason " + reason);
     }
