@@ -8,6 +8,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -63,6 +64,8 @@ public final class SimulatedNetwork {
 
   /** The probability that a call is duplicated. */
   private double doubling;
+
+  private final Set<Host> garbling = new HashSet<>();
 
   /** Whether a stream's messages may still arrive after its client side breaks. */
   private boolean lingers;
@@ -179,6 +182,16 @@ public final class SimulatedNetwork {
     refusals.remove(new Pair(from, to));
   }
 
+  /** Sets whether the stored data that this host fetches may be wrong, with checksums to match. */
+  public void setGarbling(Host host, boolean on) {
+    var _ = on ? garbling.add(host) : garbling.remove(host);
+  }
+
+  /** Draws whether the next part that this host fetches is wrong. */
+  public boolean garbles(Host host) {
+    return garbling.contains(host) && loop.random().nextBoolean();
+  }
+
   /** Adds up to this much delay in one direction; 0 removes it. */
   public void slow(Host from, Host to, long nanos) {
     if (nanos == 0) {
@@ -228,6 +241,7 @@ public final class SimulatedNetwork {
     cuts.clear();
     refusals.clear();
     slow.clear();
+    garbling.clear();
     framesToBreakBehind = 0;
     holding = null;
     for (Pair way : List.copyOf(clogged.keySet())) {

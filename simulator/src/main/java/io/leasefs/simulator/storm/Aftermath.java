@@ -1,15 +1,17 @@
 package io.leasefs.simulator.storm;
 
+import static io.leasefs.simulator.workload.Driver.MILLI;
 import static io.leasefs.simulator.workload.Driver.SECOND;
 
-import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.Member;
-import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
-import io.leasefs.simulator.rules.ConvergenceRules;
-import io.leasefs.simulator.rules.StripeRules;
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.AdminApi.ClusterStatus;
+import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.gc.RemovalReason;
+import io.leasefs.simulator.rules.ToleranceRules;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.workload.Driver;
+import io.leasefs.simulator.workload.PlainClient;
 import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
@@ -18,14 +20,18 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends the faults, often except for one dead server, and checks that every file returns to its full
- * redundancy and has its content.
+ * Ends the faults, often except for one dead server, and checks that the cluster comes to rest, and
+ * that every file has its content.
  */
 final class Aftermath {
   static final String NAME = Driver.RECOVERY;
 
   private static final String LOST = "LOST";
-  private static final int LIMIT_SECONDS = 90;
+  private static final long LIMIT_NANOS = 90 * SECOND;
+  private static final long POLL_NANOS = 250 * MILLI;
+
+  /** The master repeats unfinished work at least this often. */
+  private static final long QUIET_NANOS = SECOND;
 
   /** Servers take no command while they start, so disks are undrained in each of these. */
   private static final int STARTING_SECONDS = 3;
@@ -52,7 +58,14 @@ final class Aftermath {
   void run() {
     heal();
     awaitRest();
-    files.verify();
+    switch (driver.random.nextInt(5)) {
+      case 0 -> readWithoutOneServer();
+      case 1 -> {
+        files.verify();
+        deleteEverything();
+      }
+      default -> files.verify();
+    }
   }
 
   private void heal() {
@@ -61,6 +74,7 @@ final class Aftermath {
     world.masters().startAll();
     damage.awaitNotice();
     world.network().healAll();
+    world.network().setRates(/* newLoss= */ 0, /* newDoubling= */ 0);
     survivors.forEach(world.disks()::repair);
     world.hosts().forEach(Host::thaw);
     survivors.forEach(ChunkNode::spare);
@@ -79,27 +93,114 @@ final class Aftermath {
       }
     }
     survivors.forEach(world.chunkServers()::restart);
+    for (int second = 1; second <= STARTING_SECONDS; second++) {
+      driver.loop.post(second * SECOND, "undrain", () -> survivors.forEach(commands::undrainDisks));
+    }
   }
 
   private void awaitRest() {
     driver.loop.evaluated(NAME);
-    String problem = "a drain cannot be undone";
-    for (int second = 0; second < LIMIT_SECONDS; second++) {
-      driver.pass(SECOND);
-      if (second < STARTING_SECONDS) {
-        survivors.forEach(commands::undrainDisks);
-      }
-      if (drainOnlyTheDead() && second > 0) {
-        problem = unrest();
-        if (problem == null) {
+    long start = driver.loop.now();
+    long quietSince = start;
+    long work = -1;
+    while (driver.loop.now() - start < LIMIT_NANOS) {
+      driver.pass(POLL_NANOS);
+      long now = driver.loop.now();
+      if (!drainOnlyTheDead() || work != world.checks().work()) {
+        work = world.checks().work();
+        quietSince = now;
+      } else if (now - quietSince >= QUIET_NANOS) {
+        if (unrest().isEmpty()) {
           return;
         }
+        quietSince = now;
       }
     }
     Inventory.without(dead, world)
         .lostBlock(Inventory.Sources.ALL)
         .ifPresent(block -> driver.fail(LOST, block + " is on no disk"));
-    driver.fail(NAME, problem);
+    driver.fail(NAME, unrest().orElse("the master keeps logging operations or sending commands"));
+  }
+
+  private Optional<String> unrest() {
+    return new RestRules(world, survivors).unrest().or(this::activeRebalance).or(this::wrongStatus);
+  }
+
+  private Optional<String> activeRebalance() {
+    var report =
+        newOperator()
+            .stack
+            .router
+            .askAdmin("rebalance", 0, admin -> admin.rebalance(Rebalance.Request.STATUS));
+    return Optional.of(driver.await("the rebalance", report))
+        .filter(found -> found.state().isActive())
+        .map(found -> "a rebalance does not end: " + found);
+  }
+
+  private Optional<String> wrongStatus() {
+    ClusterStatus status = status();
+    if (!status.misplaced().equals(AdminApi.Misplaced.NONE) || status.tolerance().isEmpty()) {
+      return Optional.of("the status is not that of a healthy cluster: " + status);
+    }
+    return new RestRules(world, survivors)
+        .miscount(status)
+        .or(
+            () ->
+                new ToleranceRules(driver.loop, world.checks().cluster)
+                    .counterexample(status.tolerance().get()));
+  }
+
+  private ClusterStatus status() {
+    return driver.await(
+        "the status", newOperator().stack.router.askAdmin("status", 0, AdminApi::status));
+  }
+
+  private PlainClient newOperator() {
+    return new PlainClient(world, driver.newProcess(Driver.User.OPERATOR));
+  }
+
+  /** Every chunk survives the loss of one server, and the status must come to count that loss. */
+  private void readWithoutOneServer() {
+    world.kill(driver.pick(survivors).host());
+    files.verify();
+    long limit = driver.loop.now() + LIMIT_NANOS;
+    while (true) {
+      ClusterStatus status = status();
+      Optional<String> problem = new RestRules(world, survivors).miscount(status);
+      if (problem.isEmpty()) {
+        return;
+      }
+      driver.require(NAME, driver.loop.now() < limit, problem.get());
+      driver.pass(POLL_NANOS);
+    }
+  }
+
+  /** No fault strikes meanwhile, so the leader knows why the replicas have no chunk. */
+  private void deleteEverything() {
+    PlainClient operator = newOperator();
+    List<FilePath> paths = new ArrayList<>();
+    for (FilePath directory : StormFiles.DIRECTORIES) {
+      if (world.state().read(view -> view.exists(directory))) {
+        paths.addAll(world.state().read(view -> Needs.snapshots(view, directory)));
+        paths.add(directory);
+      }
+    }
+    paths.forEach(path -> driver.await("deleting " + path, operator.deleteTree(path)));
+    driver.await(
+        "emptying the trash",
+        operator.stack.router.change("empty", (master, id) -> master.emptyTrash(id, 0)));
+    long expired = expiredInQuarantine();
+    awaitRest();
+    driver.require(
+        NAME, expiredInQuarantine() == expired, "replicas of purged chunks wait in quarantine");
+  }
+
+  private long expiredInQuarantine() {
+    return driver
+        .loop
+        .coverage()
+        .removed()
+        .getOrDefault(RemovalReason.QUARANTINE_EXPIRED.label(), 0L);
   }
 
   /** Returns whether there was nothing to change. */
@@ -112,37 +213,5 @@ final class Aftermath {
       }
     }
     return done;
-  }
-
-  /** Describes work that the cluster has yet to do, or returns null. */
-  private @Nullable String unrest() {
-    for (ChunkEntry chunk : Inventory.chunks(world)) {
-      String problem = unrest(chunk);
-      if (problem != null) {
-        return problem;
-      }
-    }
-    return world.checks().convergence.ownerless();
-  }
-
-  private @Nullable String unrest(ChunkEntry chunk) {
-    ChunkHandle handle = chunk.handle();
-    boolean coded = world.state().read(view -> view.stripes().of(handle)).isPresent();
-    Optional<FileEntry> file = world.state().read(view -> view.stripes().liveFile(chunk));
-    if (!coded && file.isEmpty()) {
-      return null; // retained for a writer, or about to be purged
-    }
-    List<Member> members = chunk.active().members();
-    if (!chunk.isSealed()
-        || chunk.pending().isPresent()
-        || !chunk.learners().isEmpty()
-        || members.size()
-            != (coded ? 1 : Math.min(file.orElseThrow().replication(), survivors.size()))
-        || world.state().read(view -> StripeRules.awaitsRemoval(view.stripes(), handle))) {
-      return (coded ? "a member of a stripe" : "a chunk") + " is not at rest: " + chunk;
-    }
-    ConvergenceRules rules = world.checks().convergence;
-    String difference = rules.difference(handle, members);
-    return difference != null ? difference : rules.damage(handle, members);
   }
 }

@@ -7,6 +7,7 @@ import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.simulator.runtime.SecondDisk;
@@ -18,6 +19,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** What an operator does during a storm. Each command returns whether it was possible. */
 final class Commands {
@@ -25,7 +29,9 @@ final class Commands {
   private static final int MAX_REPLICATION = 4;
   private static final int MAX_SNAPSHOTS = 2;
   private static final int MIN_FILES = 2;
+  private static final int MAX_CLONES = 6;
   private static final int PAGE = 100;
+  private static final long COPY_BYTES_PER_SECOND = 1 << 20;
 
   private final Driver driver;
   private final SimulatedWorld world;
@@ -35,6 +41,7 @@ final class Commands {
   private final PlainClient operator;
   private final List<FilePath> snapshots = new ArrayList<>();
   private int snapshotsRequested;
+  private int clonesRequested;
   private boolean coding;
 
   Commands(Driver driver, StormPlan plan, Timers timers, StormFiles files) {
@@ -53,11 +60,13 @@ final class Commands {
   }
 
   boolean drainDisk(ChunkNode node) {
-    return drainDisk(node, driver.pick(DISKS));
+    return Outages.runs(node) && node.stores().size() > 1 && drainDisk(node, driver.pick(DISKS));
   }
 
   boolean drainDisk(ChunkNode node, String path) {
-    Futures.ignore(world.disks().change(node, DiskChange.DRAIN, path));
+    // A server calls it invalid to drain a disk while it has no other one in service.
+    Futures.ignore(
+        world.disks().change(node, DiskChange.DRAIN, path).thenRun(() -> succeeded("disk drain")));
     timers.undoLater(() -> Futures.ignore(world.disks().change(node, DiskChange.UNDRAIN, path)));
     return true;
   }
@@ -67,8 +76,21 @@ final class Commands {
   }
 
   boolean rebalance() {
-    var request = new Rebalance.Request(Rebalance.Action.START, /* thresholdPercent= */ 1, 0);
-    Futures.ignore(router().askAdmin("rebalance", 0, admin -> admin.rebalance(request)));
+    var request =
+        new Rebalance.Request(
+            Rebalance.Action.START, /* thresholdPercent= */ 1, COPY_BYTES_PER_SECOND);
+    administer("rebalance", admin -> admin.rebalance(request));
+    return true;
+  }
+
+  boolean beginMaintenance(ChunkNode node) {
+    long millis = driver.random.nextInt(1, 5_000);
+    administer("maintenance", admin -> admin.setMaintenance(List.of(node.id()), millis));
+    return true;
+  }
+
+  boolean limitCopyRate() {
+    administer("copy rate", admin -> admin.setCopyRate(Optional.of(COPY_BYTES_PER_SECOND)));
     return true;
   }
 
@@ -76,7 +98,8 @@ final class Commands {
     if (plan.scheme().isEmpty()) {
       return false;
     }
-    Futures.ignore(setCoding(!coding));
+    // A scheme is invalid while drains leave too few servers for it.
+    Futures.ignore(setCoding(!coding).thenRun(() -> succeeded("policy")));
     return true;
   }
 
@@ -90,7 +113,7 @@ final class Commands {
   /** Never asks for one replica, because a fault may destroy one. */
   boolean changeReplication() {
     int replication = driver.random.nextInt(2, MAX_REPLICATION + 1);
-    Futures.ignore(setReplication(driver.pick(files.live()), replication));
+    send("replication", setReplication(driver.pick(files.live()), replication));
     return true;
   }
 
@@ -102,7 +125,7 @@ final class Commands {
 
   boolean toggleSnapshot() {
     if (snapshots.size() < MAX_SNAPSHOTS) {
-      Futures.ignore(takeSnapshot());
+      send("snapshot", takeSnapshot());
     } else {
       delete(snapshots.removeFirst());
     }
@@ -118,16 +141,62 @@ final class Commands {
     return files.addSnapshot(snapshot, request).thenRun(() -> snapshots.add(snapshot));
   }
 
-  boolean deleteFile() {
-    if (files.live().size() <= MIN_FILES || driver.random.nextInt(3) > 0) {
+  /** Passes the source or the clone on, once they share their chunks. */
+  boolean cloneFile(Consumer<StormFile> then) {
+    if (clonesRequested >= MAX_CLONES) {
       return false;
     }
-    delete(driver.pick(files.live()).path());
+    StormFile source = driver.pick(files.live());
+    send(
+        "clone",
+        cloneOf(source)
+            .thenAccept(clone -> then.accept(driver.random.nextBoolean() ? source : clone)));
+    return true;
+  }
+
+  CompletableFuture<StormFile> cloneOf(StormFile source) {
+    FilePath target = driver.pick(files.live()).path().parent().child("c" + clonesRequested++);
+    Supplier<StormFile> copy = source.beginCopy(target, /* toSnapshot= */ false);
+    return router()
+        .change(
+            "clone",
+            (master, id) ->
+                master.cloneTree(id, source.path(), target, SnapshotApi.CloneMode.CREATE))
+        .thenApply(
+            _ -> {
+              StormFile clone = copy.get();
+              files.add(clone);
+              return clone;
+            });
+  }
+
+  boolean deleteFile() {
+    return driver.random.nextBoolean() && deleteFile(driver.pick(files.live()));
+  }
+
+  boolean deleteFile(StormFile file) {
+    if (files.live().size() <= MIN_FILES) {
+      return false;
+    }
+    if (driver.random.nextInt(4) > 0) {
+      delete(file.path());
+    } else {
+      files.forget(file.path());
+      var request =
+          router()
+              .change(
+                  "trash",
+                  (master, id) ->
+                      master.delete(
+                          id, file.path(), /* recursive= */ false, /* skipTrash= */ false));
+      send("trash", request.thenRun(() -> files.addToTrash(file)));
+    }
     return true;
   }
 
   boolean clearQuarantine() {
-    Futures.ignore(
+    send(
+        "quarantine",
         router()
             .askAdmin("quarantine", 0, admin -> admin.quarantined(Optional.empty(), PAGE))
             .thenAccept(found -> found.forEach(this::deleteIfUnknown)));
@@ -136,16 +205,33 @@ final class Commands {
 
   private void deleteIfUnknown(AdminApi.QuarantinedCopy copy) {
     if (copy.reason() == AdminApi.QuarantineReason.UNKNOWN) {
-      Futures.ignore(
-          router()
-              .askAdmin(
-                  "delete", 0, admin -> admin.deleteQuarantined(copy.name(), copy.replica())));
+      administer("delete replica", admin -> admin.deleteQuarantined(copy.name(), copy.replica()));
     }
   }
 
   void delete(FilePath path) {
     files.forget(path);
-    Futures.ignore(operator.deleteTree(path));
+    send("delete", operator.deleteTree(path));
+  }
+
+  private <T> void administer(String command, Function<AdminApi, CompletableFuture<T>> call) {
+    send(command, router().askAdmin(command, 0, call));
+  }
+
+  /** A fault may make a command fail. One that is invalid would never have an effect. */
+  private void send(String command, CompletableFuture<?> request) {
+    Futures.onDone(
+        request,
+        _ -> succeeded(command),
+        failure -> {
+          if (failure.code() == ErrorCode.INVALID_ARGUMENT) {
+            driver.loop.violated("COMMAND", command + " is rejected: " + failure.getMessage());
+          }
+        });
+  }
+
+  private void succeeded(String command) {
+    driver.loop.reached("COMMAND " + command);
   }
 
   private MasterRouter router() {

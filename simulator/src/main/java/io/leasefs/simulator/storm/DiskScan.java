@@ -41,21 +41,33 @@ final class DiskScan {
   private DiskScan() {}
 
   static List<StoredReplica> of(ChunkNode node, LeaseTerms terms) {
+    return of(node, node.disk().fork(0), node.bootId(), terms);
+  }
+
+  /** The seed decides which unsynced writes survive. */
+  static List<StoredReplica> afterPowerCut(ChunkNode node, long seed, LeaseTerms terms) {
+    SimulatedDisk fork = node.disk().fork(seed);
+    fork.cutPower();
+    return of(node, fork, node.bootId() + "-next", terms);
+  }
+
+  private static List<StoredReplica> of(
+      ChunkNode node, SimulatedDisk fork, String boot, LeaseTerms terms) {
     List<StoredReplica> found = new ArrayList<>();
-    SimulatedDisk fork = node.disk().fork(0);
     if (fork.exists(STATE_FILE) && !node.isBroken(ChunkNode.FIRST_DISK)) {
-      found.addAll(read(node, fork, terms));
+      found.addAll(read(node, fork, boot, terms));
     }
     if (fork.exists(SecondDisk.path(STATE_FILE)) && !node.isBroken(SecondDisk.PATH)) {
-      found.addAll(read(node, new SecondDisk(fork), terms));
+      found.addAll(read(node, new SecondDisk(fork), boot, terms));
     }
     return found;
   }
 
-  private static List<StoredReplica> read(ChunkNode node, Disk disk, LeaseTerms terms) {
+  private static List<StoredReplica> read(
+      ChunkNode node, Disk disk, String boot, LeaseTerms terms) {
     ChunkStore store;
     try {
-      store = open(node, disk);
+      store = open(node, disk, boot);
     } catch (IOException | LeaseFsException _) {
       return List.of(); // its server could not use it either
     }
@@ -75,7 +87,7 @@ final class DiskScan {
   }
 
   /** The store runs no background task. */
-  private static ChunkStore open(ChunkNode node, Disk disk) throws IOException {
+  private static ChunkStore open(ChunkNode node, Disk disk, String boot) throws IOException {
     return ChunkStore.open(
         new ChunkStore.Dependencies(
             disk,
@@ -85,7 +97,7 @@ final class DiskScan {
             (_, _) -> () -> {},
             STOPPED,
             () -> 1,
-            node.bootId(),
+            boot,
             100,
             4,
             _ -> {}));

@@ -1,5 +1,6 @@
 package io.leasefs.simulator.storm;
 
+import static io.leasefs.simulator.workload.Driver.MILLI;
 import static io.leasefs.simulator.workload.Driver.SECOND;
 
 import io.leasefs.simulator.runtime.Host;
@@ -8,7 +9,7 @@ import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
 import java.util.List;
 
-/** Separates a chunkserver from a part of the cluster for a while. */
+/** Disturbs the connections of a chunkserver for a while. */
 final class Partitions {
   /** Long enough for the probes of its peers to fail several times. */
   private static final long MAX_UNREACHABLE_NANOS = 20 * SECOND;
@@ -38,6 +39,25 @@ final class Partitions {
       }
       timers.after(nanos, () -> network.heal(other, node.host()));
     }
+    return true;
+  }
+
+  boolean slowPeers(ChunkNode node) {
+    setDelay(node, driver.random.nextLong(1, 400 * MILLI));
+    timers.undoLater(() -> setDelay(node, 0));
+    return true;
+  }
+
+  private void setDelay(ChunkNode node, long nanos) {
+    network.setRates(/* newLoss= */ 0, /* newDoubling= */ nanos > 0 ? 0.2 : 0);
+    for (ChunkNode peer : driver.world.chunkServers().nodes()) {
+      network.slow(peer.host(), node.host(), nanos);
+    }
+  }
+
+  boolean garble(ChunkNode node) {
+    network.setGarbling(node.host(), true);
+    timers.undoLater(() -> network.setGarbling(node.host(), false));
     return true;
   }
 

@@ -10,6 +10,8 @@ enum Situation {
   LOST_SEAL,
   /** A stripe loses a member while its chunks still have their old replicas. */
   EARLY_LOSS,
+  /** A shared chunk is written while some of its members cannot make a copy. */
+  SHARED_CHUNK,
   /** A new leader finds an open replica of a file that its predecessor has deleted. */
   UNKNOWN_CHUNK,
   /** A disk returns with a replica that has been replaced on its server's other disk. */

@@ -52,6 +52,7 @@ final class Situations {
       case PARTIAL_COPY -> copyInPart();
       case LOST_SEAL -> loseSeal();
       case EARLY_LOSS -> loseMemberEarly();
+      case SHARED_CHUNK -> copyOnWrite();
       case UNKNOWN_CHUNK -> forgetChunk();
       case RETURNING_DISK -> returnDisk();
     }
@@ -141,6 +142,25 @@ final class Situations {
 
   private boolean isCoded(ChunkEntry chunk) {
     return world.state().read(view -> view.stripes().of(chunk.handle())).isPresent();
+  }
+
+  /** The write must succeed, because one member is spared, and two servers can store the copy. */
+  private void copyOnWrite() {
+    Target target = newChunk(/* staysOpen= */ false);
+    StormFile clone = driver.await("cloning", commands.cloneOf(target.file));
+    List<ChunkNode> members = target.members();
+    int most = Math.min(members.size() - 1, world.liveServers() - 2);
+    List<ChunkNode> unable = members.subList(0, random.nextInt(most + 1));
+    for (ChunkNode node : unable) {
+      if (random.nextBoolean()) {
+        kill(node);
+      } else {
+        world.disks().fill(node);
+      }
+    }
+    driver.pass(random.nextLong(2 * SECOND));
+    driver.await("a copy on write", writers.overwrite(random.nextBoolean() ? clone : target.file));
+    unable.forEach(world.disks()::restoreCapacity);
   }
 
   private void forgetChunk() {

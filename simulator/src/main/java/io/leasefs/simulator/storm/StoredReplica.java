@@ -28,9 +28,16 @@ record StoredReplica(ChunkNode node, ReplicaReport report, BitSet intact, boolea
         && inMemory().filter(core -> core.report().state() == ReplicaState.DAMAGED).isEmpty();
   }
 
-  /** Whether it is intact, and its server runs and knows that it has lost no write. */
+  /**
+   * Whether it and its journal are intact on a disk in service, and its server knows that it has
+   * lost no write.
+   */
   boolean isCertain() {
     return whole
+        && report.state() != ReplicaState.DAMAGED
+        && node.stores().stream()
+            .anyMatch(
+                disk -> disk.diskId().equals(report.disk()) && disk.health().failure().isEmpty())
         && inMemory().filter(core -> core.certainty() == Heartbeat.Certainty.CERTAIN).isPresent();
   }
 

@@ -1,12 +1,18 @@
 package io.leasefs.simulator.storm;
 
+import io.leasefs.common.api.Erasure;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses which fault strikes which server, and when. */
@@ -17,6 +23,7 @@ final class Storm {
   private final Injector injector;
   private final int maxFaults;
   private final List<String> struck = new ArrayList<>();
+  private final Set<ReplicaId> copies = new HashSet<>();
   private int timedFaults;
 
   Storm(Driver driver, StormPlan plan, Timers timers, Injector injector, int maxFaults) {
@@ -29,6 +36,7 @@ final class Storm {
 
   void run() {
     driver.world.masters().onProposal((_, operation) -> proposed(operation));
+    driver.world.checks().observeCopies(this::copyOrdered);
     long end = driver.loop.now() + plan.stormNanos();
     while (driver.loop.now() < end) {
       driver.pass(driver.random.nextLong(2 * plan.faultEveryNanos()));
@@ -46,10 +54,10 @@ final class Storm {
   private void proposed(Operation operation) {
     Random random = driver.random;
     ServerId server = subjectOf(operation);
-    boolean inPlace = operation instanceof Operation.OrderReplica one && one.replaces().isPresent();
-    if (server != null
-        && timedFaults < plan.timedFaults()
-        && random.nextInt(inPlace ? 2 : 8) == 0) {
+    boolean rare =
+        operation instanceof Operation.ReserveCopy
+            || (operation instanceof Operation.OrderReplica one && one.replaces().isPresent());
+    if (server != null && timedFaults < plan.timedFaults() && random.nextInt(rare ? 2 : 8) == 0) {
       timedFaults++;
       ChunkNode node =
           random.nextInt(3) > 0 ? driver.world.chunkServers().node(server) : anyServer();
@@ -59,12 +67,40 @@ final class Storm {
     }
   }
 
+  /** May change the file of a chunk that is being copied or encoded. */
+  private void copyOrdered(Heartbeat.CopyCommand command) {
+    if (!plan.faults().contains(Fault.WRITE)
+        || !copies.add(command.learner().replica())
+        || driver.random.nextInt(3) > 0) {
+      return;
+    }
+    ChunkHandle chunk =
+        command
+            .original()
+            .orElse(
+                command
+                    .rebuild()
+                    .filter(Erasure.Rebuild::encodes)
+                    .map(parity -> driver.pick(parity.from().sources()).chunk())
+                    .orElse(command.chunk()));
+    timers.after(
+        driver.random.nextLong(4 * plan.wireNanos()),
+        () -> {
+          if (struck.size() < maxFaults) {
+            injector
+                .disturb(chunk, /* deletes= */ driver.random.nextInt(5) == 0)
+                .ifPresent(fault -> record(fault, "chunk " + chunk));
+          }
+        });
+  }
+
   private @Nullable ServerId subjectOf(Operation operation) {
     return switch (operation) {
       case Operation.OrderReplica order -> order.place().server();
       case Operation.JoinReplica join -> join.server();
       case Operation.RemoveReplica remove -> remove.server();
       case Operation.ReadmitReplica readmit -> readmit.replica().member().server();
+      case Operation.ReserveCopy reserve -> driver.pick(reserve.placements()).server();
       case Operation.StripeOperation _, Operation.ReplaceChunk _ -> anyServer().id();
       default -> null;
     };
@@ -72,9 +108,13 @@ final class Storm {
 
   private void strike(Fault fault, ChunkNode node) {
     if (struck.size() < maxFaults && injector.inject(fault, node)) {
-      driver.loop.note("FAULT " + fault + " " + node.id());
-      struck.add(fault.name());
+      record(fault, node.id().name());
     }
+  }
+
+  private void record(Fault fault, String where) {
+    driver.loop.note("FAULT " + fault + " " + where);
+    struck.add(fault.name());
   }
 
   private ChunkNode anyServer() {

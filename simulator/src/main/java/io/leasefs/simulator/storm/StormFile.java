@@ -40,17 +40,13 @@ final class StormFile {
   }
 
   boolean isWritable() {
-    return !inSnapshot && acknowledged == versions.size() - 1;
+    return !inSnapshot && isSettled();
   }
 
-  /** Call it when a snapshot is requested, and its result when the snapshot has been taken. */
-  Supplier<StormFile> beginSnapshot(FilePath snapshot) {
+  /** Call it when a snapshot or clone is requested, and its result when that has been made. */
+  Supplier<StormFile> beginCopy(FilePath target, boolean toSnapshot) {
     int oldest = acknowledged;
-    return () ->
-        new StormFile(
-            snapshot.child(path.name()),
-            versions.subList(oldest, versions.size()),
-            /* inSnapshot= */ true);
+    return () -> new StormFile(target, versions.subList(oldest, versions.size()), toSnapshot);
   }
 
   /** Records a write, which may or may not take effect until it is acknowledged. */
@@ -59,6 +55,21 @@ final class StormFile {
         ByteBuffer.allocate(Math.max(length(), offset + data.remaining()))
             .put(0, versions.getLast(), 0, length())
             .put(offset, data, 0, data.remaining()));
+  }
+
+  /** The same for a change of the length. */
+  void attemptResize(int length) {
+    versions.add(
+        ByteBuffer.allocate(length).put(0, versions.getLast(), 0, Math.min(length, length())));
+  }
+
+  /** The number of changes that have begun. */
+  int attempts() {
+    return versions.size() - 1;
+  }
+
+  boolean isSettled() {
+    return acknowledged == attempts();
   }
 
   void acknowledge() {

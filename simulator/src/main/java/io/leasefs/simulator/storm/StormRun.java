@@ -26,11 +26,15 @@ public final class StormRun {
   private static final long PLAN = 0x73746f726dL;
   private static final long START_NANOS = 700 * MILLI;
 
+  /** Enough to reach the master's limits on concurrent work, and to exhaust one that leaks. */
+  private static final int MANY_FILES = 24;
+
   private final long seed;
   private final EventLoop loop;
   private final StormPlan plan;
   private final Driver driver;
   private final SimulatedWorld world;
+  private final StormFiles files;
   private final Writers writers;
   private final Commands commands;
   private final Situations situations;
@@ -44,7 +48,7 @@ public final class StormRun {
     this.plan = StormPlan.draw(random);
     this.driver = new Driver(loop, plan.swarm(), plan.masters(), random);
     this.world = driver.world;
-    StormFiles files = new StormFiles(driver);
+    this.files = new StormFiles(driver);
     Timers timers = new Timers(driver);
     Outages outages = new Outages(driver, timers);
     Damage damage = new Damage(driver, outages);
@@ -58,10 +62,13 @@ public final class StormRun {
             new Partitions(driver, timers),
             damage,
             commands,
-            writers);
+            writers,
+            files);
     this.situations = new Situations(driver, outages, damage, commands, writers);
     this.storm = new Storm(driver, plan, timers, injector, maxFaults);
     this.aftermath = new Aftermath(driver, plan, damage, commands, files);
+    world.checks().removals.addStormRules();
+    world.checks().observe(new DurabilityRules(driver));
     loop.note(plan.toString());
   }
 
@@ -124,9 +131,19 @@ public final class StormRun {
     for (int i = 0; i < coded; i++) {
       driver.await("writing", writers.create(StormFiles.CODED, /* staysOpen= */ false));
     }
+    if (coded > 0 && random.nextInt(50) == 0) {
+      for (int i = 0; i < MANY_FILES; i++) {
+        driver.await(
+            "writing",
+            writers.create(StormFiles.CODED, Writers.PACKED_BYTES, /* staysOpen= */ false));
+      }
+    }
     for (int i = random.nextInt(2, 5); i > 0; i--) {
       boolean staysOpen = random.nextInt(6) == 0;
       driver.await("writing", writers.create(StormFiles.PLAIN, staysOpen));
+    }
+    if (random.nextInt(4) == 0) {
+      driver.await("a clone", commands.cloneOf(driver.pick(files.live())));
     }
     if (random.nextInt(3) == 0) {
       driver.await("a snapshot", commands.takeSnapshot());

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.overwrite.AsyncEditor;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.workload.Driver;
@@ -16,17 +17,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
-/** A client that creates the files, and during the storm overwrites them and appends to them. */
+/** A client that creates the files, and during the storm changes them. */
 final class Writers {
+  static final int PACKED_BYTES = 2_000;
+
   /** A replica of this size keeps a data file of its own. */
   static final int UNPACKED_BYTES = 270_000;
 
   /** A replica that fits into a pack, one of two blocks, and one that is copied in parts. */
   private static final List<Integer> SIZES =
-      List.of(2_000, 2_000, 2_000, 70_000, 70_000, UNPACKED_BYTES);
+      List.of(PACKED_BYTES, PACKED_BYTES, PACKED_BYTES, 70_000, 70_000, UNPACKED_BYTES);
 
+  /** A member of a stripe that is computed in two slices. */
+  private static final int LARGE_BYTES = 470_000;
+
+  /** Divides all lengths and offsets, so that no write spans two chunks. */
   private static final int WRITE_BYTES = 500;
+
   private static final int MAX_FILES = 14;
   private static final byte[] NOISE = new byte[PlainClient.CHUNK_BYTES];
 
@@ -60,7 +69,7 @@ final class Writers {
 
   /** Writes a file of one chunk. If it stays open, later writes are record appends. */
   CompletableFuture<StormFile> create(FilePath directory, boolean staysOpen) {
-    return create(directory, driver.pick(SIZES), staysOpen);
+    return create(directory, random.nextInt(40) == 0 ? LARGE_BYTES : driver.pick(SIZES), staysOpen);
   }
 
   CompletableFuture<StormFile> create(FilePath directory, int bytes, boolean staysOpen) {
@@ -126,30 +135,61 @@ final class Writers {
     ByteBuffer data = newBytes(WRITE_BYTES);
     AsyncAppender appender = appenders.get(file);
     if (appender == null) {
-      overwrite(file, data);
+      Futures.ignore(edit(file, drawEdit(file, data)));
     } else {
       file.attempt(file.length(), data);
-      Futures.ignore(appender.append(data).thenRun(() -> acknowledge(file)));
+      CompletableFuture<?> ready =
+          random.nextInt(3) == 0 ? appender.seal() : CompletableFuture.allOf();
+      Futures.ignore(
+          ready.thenCompose(_ -> appender.append(data)).thenRun(() -> acknowledge(file)));
     }
     return true;
   }
 
-  private void overwrite(StormFile file, ByteBuffer data) {
-    int offset = random.nextInt(file.length() - WRITE_BYTES);
+  /** The file must be writable, and not open for appends. */
+  CompletableFuture<?> overwrite(StormFile file) {
+    return edit(file, attemptWrite(file, 0, newBytes(WRITE_BYTES)));
+  }
+
+  private Function<AsyncEditor, CompletableFuture<?>> drawEdit(StormFile file, ByteBuffer data) {
+    int length = file.length();
+    int last = length - WRITE_BYTES;
+    int offset = random.nextInt(length / WRITE_BYTES) * WRITE_BYTES;
+    return switch (random.nextInt(8)) {
+      case 0 -> {
+        file.attemptResize(offset + WRITE_BYTES);
+        yield editor -> editor.truncate(offset + WRITE_BYTES);
+      }
+      case 1 -> {
+        file.attemptResize(length + 2 * WRITE_BYTES);
+        yield editor -> editor.makeHole(new HoleChange.Extend(length + 2 * WRITE_BYTES));
+      }
+      case 2 -> attemptWrite(file, length, data);
+      case 3, 4 -> attemptWrite(file, last, data); // which may fill a hole
+      default -> attemptWrite(file, offset, data);
+    };
+  }
+
+  private static Function<AsyncEditor, CompletableFuture<?>> attemptWrite(
+      StormFile file, int offset, ByteBuffer data) {
+    file.attempt(offset, data);
+    return editor -> editor.write(offset, data);
+  }
+
+  private CompletableFuture<?> edit(
+      StormFile file, Function<AsyncEditor, CompletableFuture<?>> change) {
     boolean closes = random.nextBoolean();
     CompletableFuture<AsyncEditor> opened =
         editors.computeIfAbsent(file, _ -> client.openEditor(file.path()));
     if (closes) {
       editors.remove(file);
     }
-    file.attempt(offset, data);
-    Futures.ignore(
-        opened.thenCompose(
-            editor ->
-                editor
-                    .write(offset, data)
-                    .thenRun(() -> acknowledge(file))
-                    .thenCompose(_ -> closes ? editor.close() : CompletableFuture.allOf())));
+    return opened.thenCompose(
+        editor ->
+            change
+                .apply(editor)
+                .thenRun(() -> acknowledge(file))
+                .thenCompose(_ -> closes ? editor.close() : CompletableFuture.allOf()));
   }
 
   private void acknowledge(StormFile file) {

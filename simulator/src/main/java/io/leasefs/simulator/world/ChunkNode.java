@@ -46,6 +46,9 @@ public final class ChunkNode {
   /** By the path of the data directory. */
   final Map<String, BrokenDisk> broken = new TreeMap<>();
 
+  /** Whether a broken disk was in use by the newest process. */
+  boolean hasMetErrors;
+
   @Nullable VolumeSet volumes;
 
   @Nullable DiskSnapshot snapshot;
@@ -91,6 +94,10 @@ public final class ChunkNode {
     return broken.containsKey(path);
   }
 
+  public boolean hasMetErrors() {
+    return hasMetErrors;
+  }
+
   public boolean hasWorkingDisk() {
     return canStart() || (disk.exists(SecondDisk.PATH) && !broken.containsKey(SecondDisk.PATH));
   }
@@ -103,6 +110,7 @@ public final class ChunkNode {
   void failIfBroken(SimulatedDisk.Operation operation, String name) throws IOException {
     BrokenDisk found = broken.get(name.startsWith(SecondDisk.PATH) ? SecondDisk.PATH : FIRST_DISK);
     if (found != null) {
+      hasMetErrors = true;
       found.before(operation, name);
     }
   }

@@ -7,6 +7,7 @@ import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -253,7 +254,8 @@ final class ChunkServerStub implements ChunkApi {
             served(chunks, new ServerId(address.host()), request, sink, watch, network::isEnding),
         part -> {
           watch.fetched(from.host(), request.chunk(), part.offset(), part.payload().remaining());
-          return new ReadPart(part.offset(), part.checksums(), copy(part.payload()));
+          ByteBuffer payload = copy(part.payload());
+          return new ReadPart(part.offset(), garble(payload).orElse(part.checksums()), payload);
         },
         ReadPart::payload,
         parts);
@@ -290,10 +292,27 @@ final class ChunkServerStub implements ChunkApi {
         (chunks, sink) -> chunks.copy(request, sink),
         part -> {
           watch.fetched(from.host(), request.chunk(), part.offset(), part.payload().remaining());
-          return new CopyPart(part.image(), part.offset(), part.checksums(), copy(part.payload()));
+          ByteBuffer payload = copy(part.payload());
+          // Only the copy of a sealed chunk, which is pulled in ranges, can be compared with a
+          // seal.
+          Checksums checksums =
+              request.rangeBytes() == 0 || part.image()
+                  ? part.checksums()
+                  : garble(payload).orElse(part.checksums());
+          return new CopyPart(part.image(), part.offset(), checksums, payload);
         },
         CopyPart::payload,
         parts);
+  }
+
+  /** May flip a bit, as faulty memory of the sender would, and then returns the new checksums. */
+  private Optional<Checksums> garble(ByteBuffer payload) {
+    if (!payload.hasRemaining() || !network.garbles(from.host())) {
+      return Optional.empty();
+    }
+    int last = payload.limit() - 1;
+    payload.put(last, (byte) (payload.get(last) ^ 1));
+    return Optional.of(Checksums.of(payload, Frame.PIECE));
   }
 
   /** Makes a server-streaming call, which fails if the stream breaks. */

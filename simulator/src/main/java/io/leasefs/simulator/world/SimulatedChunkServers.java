@@ -183,6 +183,7 @@ public final class SimulatedChunkServers {
   public void start(ChunkNode node) {
     SimulatedProcess process = node.host.begin(node);
     node.dieIn = -1;
+    node.hasMetErrors = false;
     takeImage(node);
     String boot = node.bootId();
     Executor device = process.diskPool();

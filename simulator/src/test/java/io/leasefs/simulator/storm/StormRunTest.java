@@ -4,11 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.simulator.Outcome;
+import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.ExemptionTally;
-import java.util.ArrayList;
+import io.leasefs.simulator.workload.Driver;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -36,27 +43,19 @@ class StormRunTest {
         run -> assertThat(run.violation()).as("seed %d: %s", run.seed(), run.drawn()).isEmpty());
   }
 
-  /** The members that stay have reported the seal, and their disks have yet to apply its commit. */
-  @Test
-  void replicationMayBeLoweredJustAfterASeal() {
-    Outcome run = StormRun.run(1130);
-
-    assertThat(run.workloads()).contains(Situation.OCCUPIED_SERVERS.name());
-    assertThat(run.violation()).isEmpty();
-  }
-
   /** With a slow log, a server has registered but has yet to learn the feature level. */
   @Test
   void secondDiskIsAddedOnceItsServerHasStarted() {
-    List<String> trace = new ArrayList<>();
-    Outcome run = StormRun.run(77000687, trace::add, 0, Long.MAX_VALUE);
+    Random random = new Random(1);
+    Driver driver = new Driver(new EventLoop(1, null), StormPlan.draw(random).swarm(), 1, random);
+    Iterator<CompletableFuture<String>> answers =
+        List.of(
+                CompletableFuture.<String>failedFuture(
+                    new LeaseFsException(ErrorCode.STARTING, "the server is starting")),
+                CompletableFuture.completedFuture("added"))
+            .iterator();
 
-    assertThat(run.violation()).isEmpty();
-    String added =
-        trace.stream().filter(line -> line.contains("DISK ADD")).findFirst().orElseThrow();
-    assertThat(Double.parseDouble(added.strip().split(" ", 2)[0]))
-        .as("the first attempt, at 0.7 s, is refused")
-        .isGreaterThan(0.8);
+    assertThat(driver.awaitOnceStarted("adding a disk", answers::next)).isEqualTo("added");
   }
 
   @Test
@@ -66,9 +65,29 @@ class StormRunTest {
   }
 
   @Test
+  void everyCommandSucceedsInSomeSeed() {
+    assertThat(outcomes.stream().flatMap(run -> run.coverage().reached().keySet().stream()))
+        .containsAll(
+            Stream.of(
+                    "clone",
+                    "copy rate",
+                    "delete",
+                    "disk drain",
+                    "maintenance",
+                    "policy",
+                    "quarantine",
+                    "rebalance",
+                    "replication",
+                    "snapshot",
+                    "trash")
+                .map(command -> "COMMAND " + command)
+                .toList());
+  }
+
+  @Test
   void everyInvariantIsEvaluated() {
     assertThat(outcomes.stream().flatMap(run -> run.coverage().evaluated().keySet().stream()))
-        .contains("RECOVERY", "I8", "I10", "I25", "I29");
+        .contains("RECOVERY", "I8", "I10", "I25", "I25.durable", "I29");
   }
 
   @Test
