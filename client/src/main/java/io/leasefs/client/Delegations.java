@@ -125,7 +125,7 @@ public final class Delegations {
 
   /** Deletes a file or an empty directory permanently, and returns its last status. */
   public Optional<FileStatus> remove(FileStatus directory, String name) {
-    return Waits.change(client.remove(directory, name));
+    return Waits.change(client.remove(directory, name, /* skipTrash= */ true));
   }
 
   /** Moves an entry. A file that it replaces goes to the trash as an expendable version. */

@@ -72,6 +72,7 @@ public final class Mount implements AutoCloseable {
     this.root = directory.path();
     Optional<Identity> identity = LeaseFs.join(fs.admin().identities().whoAmI());
     DelegationClient delegations = InternalAccess.delegate(fs, name, options.writeBack());
+    InternalAccess.namespace(fs).setSkipTrash(options.skipTrash());
     this.served =
         new ClusterFileSystem(
             fs,

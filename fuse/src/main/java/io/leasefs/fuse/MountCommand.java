@@ -66,6 +66,9 @@ final class MountCommand extends BaseCommand {
       description = "Let changes in directories that nobody else uses wait for up to a second.")
   private boolean writeBack;
 
+  @Option(names = "--skip-trash", description = "Delete removed files and directories permanently.")
+  private boolean skipTrash;
+
   @Option(names = "--daemon", description = "Return once mounted, and serve in the background.")
   private boolean daemon;
 
@@ -99,7 +102,8 @@ final class MountCommand extends BaseCommand {
             .withReadOnly(readOnly)
             .withNoExec(noExec)
             .withAllowOther(allowOther)
-            .withWriteBack(writeBack);
+            .withWriteBack(writeBack)
+            .withSkipTrash(skipTrash);
     options = uid == null ? options : options.withUid(checkedId("--uid", uid));
     return gid == null ? options : options.withGid(checkedId("--gid", gid));
   }

@@ -16,25 +16,30 @@ public record MountOptions(
     boolean noExec,
     boolean allowOther,
     boolean writeBack,
+    boolean skipTrash,
     LocalOwner owner) {
   public static MountOptions of(String root) {
-    return new MountOptions(root, false, false, false, false, LocalOwner.DEFAULT);
+    return new MountOptions(root, false, false, false, false, false, LocalOwner.DEFAULT);
   }
 
   public MountOptions withReadOnly(boolean value) {
-    return new MountOptions(root, value, noExec, allowOther, writeBack, owner);
+    return new MountOptions(root, value, noExec, allowOther, writeBack, skipTrash, owner);
   }
 
   public MountOptions withNoExec(boolean value) {
-    return new MountOptions(root, readOnly, value, allowOther, writeBack, owner);
+    return new MountOptions(root, readOnly, value, allowOther, writeBack, skipTrash, owner);
   }
 
   public MountOptions withAllowOther(boolean value) {
-    return new MountOptions(root, readOnly, noExec, value, writeBack, owner);
+    return new MountOptions(root, readOnly, noExec, value, writeBack, skipTrash, owner);
   }
 
   public MountOptions withWriteBack(boolean value) {
-    return new MountOptions(root, readOnly, noExec, allowOther, value, owner);
+    return new MountOptions(root, readOnly, noExec, allowOther, value, skipTrash, owner);
+  }
+
+  public MountOptions withSkipTrash(boolean value) {
+    return new MountOptions(root, readOnly, noExec, allowOther, writeBack, value, owner);
   }
 
   public MountOptions withUid(int uid) {
@@ -44,6 +49,7 @@ public record MountOptions(
         noExec,
         allowOther,
         writeBack,
+        skipTrash,
         new LocalOwner(OptionalInt.of(uid), owner.gid()));
   }
 
@@ -54,6 +60,7 @@ public record MountOptions(
         noExec,
         allowOther,
         writeBack,
+        skipTrash,
         new LocalOwner(owner.uid(), OptionalInt.of(gid)));
   }
 

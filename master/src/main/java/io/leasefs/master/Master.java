@@ -34,13 +34,13 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Environment;
+import io.leasefs.master.term.Heap;
 import io.leasefs.master.term.MasterClock;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.server.events.EventLog;
 import io.leasefs.server.security.TokenSigner;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -71,7 +71,7 @@ public final class Master {
       OperationLog log,
       ReplicatedState state,
       EventLog events,
-      BooleanSupplier heapNearlyFull,
+      Heap heap,
       Optional<TokenSigner> signer) {
     this.signer = signer;
     this.settings = settings;
@@ -96,7 +96,7 @@ public final class Master {
                 random,
                 new SpreadPlacement(),
                 events,
-                heapNearlyFull),
+                heap),
             threads);
     state.observe(loop::updateTimers);
   }

@@ -319,7 +319,7 @@ public final class MasterMain {
         log,
         state,
         events,
-        heap::isReached,
+        heap,
         process
             .tls()
             .map(

@@ -49,6 +49,7 @@ public final class NamespaceClient {
   private final OpenFileTable files;
   private final ReleasedRpcs released;
   private volatile Optional<DelegationClient> delegations = Optional.empty();
+  private volatile boolean skipTrash;
 
   public NamespaceClient(FileContext context, ClientSession session, OpenFileTable files) {
     this.router = context.router();
@@ -60,6 +61,11 @@ public final class NamespaceClient {
 
   public void use(DelegationClient holder) {
     delegations = Optional.of(holder);
+  }
+
+  /** Sets whether {@link #remove} deletes permanently. */
+  public void setSkipTrash(boolean skip) {
+    skipTrash = skip;
   }
 
   /**
@@ -118,11 +124,12 @@ public final class NamespaceClient {
                 .thenApply(creator -> new Created(creator.status(), files.adopt(creator))));
   }
 
-  /** Deletes a file or an empty directory permanently. */
+  /** Removes a file or an empty directory; see {@link DelegationClient#removing}. */
   public CompletableFuture<?> remove(FileStatus directory, String name) {
-    PathChange delete = new PathChange.Delete(false, true, false);
+    PathChange delete = DelegationClient.removing(skipTrash);
     return route(
-        holder -> holder.remove(directory, name).thenApply(last -> last.map(status -> true)),
+        holder ->
+            holder.remove(directory, name, skipTrash).thenApply(last -> last.map(status -> true)),
         () -> apply(address(directory, name), delete).thenApply(none -> true));
   }
 

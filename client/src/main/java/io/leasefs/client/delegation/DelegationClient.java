@@ -211,10 +211,20 @@ public final class DelegationClient {
         });
   }
 
-  /** Deletes a file or an empty directory permanently, and returns its last status. */
-  public CompletableFuture<Optional<FileStatus>> remove(FileStatus directory, String name) {
+  /**
+   * The removal of a file or an empty directory. Unless it skips the trash, it leaves an expendable
+   * entry there. The master decides that by its feature level, so a mount need not know the level.
+   */
+  public static PathChange removing(boolean skipTrash) {
+    return new PathChange.Delete(false, /* skipTrash= */ true, /* expendable= */ !skipTrash);
+  }
+
+  /** Removes a file or an empty directory, and returns its last status. */
+  public CompletableFuture<Optional<FileStatus>> remove(
+      FileStatus directory, String name, boolean skipTrash) {
     return change(
-        directory.path(), in -> in.changes.remove(node(in, directory), name, holder.wallMillis()));
+        directory.path(),
+        in -> in.changes.remove(node(in, directory), name, skipTrash, holder.wallMillis()));
   }
 
   /**

@@ -158,17 +158,13 @@ final class TreeChanges {
     return file.status();
   }
 
-  /** Deletes a file or an empty directory permanently. */
-  FileStatus remove(Node directory, String name, long now) {
+  /** Removes a file or an empty directory. */
+  FileStatus remove(Node directory, String name, boolean skipTrash, long now) {
     Node node = existing(directory, name);
     checkRemovable(node);
     FileStatus status = node.status();
     beforeRemoval(node);
-    add(
-        node,
-        new PathChange.Delete(false, true, false).at(directory.addressOf(name)),
-        now,
-        List.of());
+    add(node, DelegationClient.removing(skipTrash).at(directory.addressOf(name)), now, List.of());
     delete(node, now);
     return status;
   }

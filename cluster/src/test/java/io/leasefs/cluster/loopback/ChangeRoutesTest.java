@@ -161,6 +161,7 @@ class ChangeRoutesTest {
     join(namespace.hold(file.id(), file.path()));
     join(namespace.remove(top, "file"));
     assertThat(observer.exists(file.path().text())).isFalse();
+    observer.emptyTrash(0);
     assertThat(client.exists(FilePath.ofId(file.id()).text())).isTrue();
     client.release(file.id());
     assertThat(client.exists(FilePath.ofId(file.id()).text())).isFalse();

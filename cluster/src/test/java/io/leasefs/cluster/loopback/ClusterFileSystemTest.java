@@ -411,6 +411,7 @@ class ClusterFileSystemTest {
     String byId = FilePath.ofId(client.stat(path + "/f").id()).text();
     mount.write(first, 0, "a");
     fs.remove(dir, "f").join();
+    client.emptyTrash(0);
     assertThat(mount.errno(() -> fs.lookUp(dir, "f"))).isEqualTo(Errno.ENOENT);
     assertThat(names(dir)).containsExactly(".", "..");
 
@@ -431,6 +432,15 @@ class ClusterFileSystemTest {
     assertThat(mount.read(file)).isEqualTo("a");
     assertThat(fs.getAttributes(file.inode()).links()).isZero();
     mount.close(file);
+  }
+
+  @Test
+  void fileThatAnotherMountHasRemovedBecomesStaleInTheTrash() throws InterruptedException {
+    long inode = mount.put(dir, "f", "a");
+    other.fs.remove(dir, "f").join();
+    assertThat(fs.getAttributes(inode).links()).isZero();
+    Thread.sleep(3_100);
+    assertThat(mount.errno(() -> fs.getAttributes(inode))).isEqualTo(Errno.ESTALE);
   }
 
   @Test

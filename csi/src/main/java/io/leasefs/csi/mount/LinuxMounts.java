@@ -34,7 +34,8 @@ public final class LinuxMounts implements HostMounts {
         MountOptions.of(directory)
             .withAllowOther(true)
             .withReadOnly(flags.readOnly())
-            .withWriteBack(flags.writeBack());
+            .withWriteBack(flags.writeBack())
+            .withSkipTrash(flags.skipTrash());
     Mount mount = Mount.open(config, mountPoint, options);
     return new FuseMount() {
       @Override

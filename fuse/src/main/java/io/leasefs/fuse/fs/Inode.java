@@ -7,6 +7,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** A file or directory that the kernel knows by number. */
@@ -29,6 +30,9 @@ final class Inode {
 
   /** Its last status, if this mount has removed its last name; otherwise null. */
   volatile @Nullable FileStatus removedAs;
+
+  /** When it was first found to have lost its last name to another client. */
+  volatile OptionalLong namelessSinceNanos = OptionalLong.empty();
 
   /** Whether this mount is removing its last name, so that its path may name another inode. */
   volatile boolean beingRemoved;

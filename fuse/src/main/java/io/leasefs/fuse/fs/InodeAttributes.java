@@ -10,6 +10,7 @@ import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.ErrnoException;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
@@ -21,6 +22,8 @@ import java.util.OptionalLong;
 
 /** Reads and changes what {@code stat} shows. */
 final class InodeAttributes {
+  private static final long NAMELESS_NANOS = 3_000_000_000L;
+
   private final LeaseFs fs;
   private final NamespaceClient namespace;
   private final Lookups lookups;
@@ -44,7 +47,26 @@ final class InodeAttributes {
   Stat get(Inode inode) {
     inode.confirmed = true;
     Optional<PendingWrites> pending = pending(inode);
-    return statOf(inode, lookups.exactStatus(inode), pending, Duration.ZERO);
+    FileStatus status = lookups.exactStatus(inode);
+    checkNotRemoved(inode, status);
+    return statOf(inode, status, pending, Duration.ZERO);
+  }
+
+  /**
+   * A file that another client has moved to the trash can still be found by its id. That lets a
+   * running system call finish, but an NFS server must learn that its handle is stale.
+   */
+  private void checkNotRemoved(Inode inode, FileStatus status) {
+    if (status.details().links() > 0 || inode.isUnlinked()) {
+      inode.namelessSinceNanos = OptionalLong.empty();
+      return;
+    }
+    long now = System.nanoTime();
+    long since = inode.namelessSinceNanos.orElse(now);
+    inode.namelessSinceNanos = OptionalLong.of(since);
+    if (now - since > NAMELESS_NANOS && !openFiles.isOpen(inode.id)) {
+      throw Errno.ESTALE.exception();
+    }
   }
 
   /** Returns the attributes for a lookup, which has found this status. */

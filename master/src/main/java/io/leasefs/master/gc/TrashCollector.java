@@ -8,6 +8,7 @@ import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Counted;
+import io.leasefs.master.placer.SpaceDemand;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.reconfig.Reconfigurator;
@@ -17,6 +18,7 @@ import io.leasefs.master.state.chunk.ChunkEntry.Pending;
 import io.leasefs.master.state.namespace.Trash;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ExpiryClock;
+import io.leasefs.master.term.Heap;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
@@ -61,7 +63,9 @@ public final class TrashCollector {
       ChunkCloser closer,
       OrphanCollector orphans,
       ReplicaDeleter deleter,
-      ReconfigurationRequests requests) {
+      ReconfigurationRequests requests,
+      Heap heap,
+      SpaceDemand demand) {
     this.requests = requests;
     this.settings = context.settings();
     this.expiry = expiry;
@@ -73,7 +77,7 @@ public final class TrashCollector {
     this.orphans = orphans;
     this.deleter = deleter;
     this.retention = new RetentionPolicy(context);
-    this.evictor = new VersionEvictor(context, log, servers, this::purgeBatch);
+    this.evictor = new VersionEvictor(context, log, servers, heap, demand, this::purgeBatch);
   }
 
   public RetentionPolicy retention() {

@@ -1,5 +1,6 @@
 package io.leasefs.master.gc;
 
+import com.google.common.math.LongMath;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
@@ -7,8 +8,10 @@ import io.leasefs.master.log.Operation.EvictVersions;
 import io.leasefs.master.log.OperationResult.Applied;
 import io.leasefs.master.log.OperationResult.Counted;
 import io.leasefs.master.placement.SpaceReserve;
+import io.leasefs.master.placer.SpaceDemand;
 import io.leasefs.master.state.namespace.Evictions;
 import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.Heap;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
@@ -20,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Removes expendable versions from the trash when they exceed a quota, or when the cluster is low
- * on space. Control loop only.
+ * on space or the master on heap. Control loop only.
  */
 final class VersionEvictor {
   private static final Logger logger = LoggerFactory.getLogger(VersionEvictor.class);
@@ -35,22 +38,44 @@ final class VersionEvictor {
   /** The time for purging a batch, deleting its replicas and reporting the free space. */
   private static final long SETTLE_NANOS = 5_000_000_000L;
 
+  /** Purging waits for open files, so the time above starts at most this long after an eviction. */
+  private static final long MAX_PURGE_NANOS = 10_000_000_000L;
+
+  /** By this factor a round evicts more than the last one, if writers are still waiting. */
+  private static final int GROWTH = 4;
+
+  /** After this time without an eviction for space, the rounds start small again. */
+  private static final long ROUNDS_END_NANOS = 20_000_000_000L;
+
+  /** The versions that one search for temporary names visits. */
+  private static final int NAME_SEARCH = 4 * BATCH;
+
   private final ControlSettings settings;
   private final Clock clock;
   private final StateReads metadata;
   private final Proposer log;
   private final TermTasks tasks;
   private final ServerView servers;
+  private final Heap heap;
+  private final SpaceDemand demand;
   private final Runnable purge;
   private boolean inFlight;
 
   /** What is left to evict of the shortage that was last measured. */
   private long shortageBytes;
 
-  private long nextMeasureNanos;
+  private long lastRoundBytes;
+  private long evictedNanos;
+  private long lastNameSeen;
 
   /** Runs {@code purge} after each eviction. */
-  VersionEvictor(TermContext context, Proposer log, ServerView servers, Runnable purge) {
+  VersionEvictor(
+      TermContext context,
+      Proposer log,
+      ServerView servers,
+      Heap heap,
+      SpaceDemand demand,
+      Runnable purge) {
     this.settings = context.settings();
     this.clock = context.clock();
     this.metadata = context.metadata();
@@ -58,35 +83,78 @@ final class VersionEvictor {
     this.tasks = context.tasks();
     this.servers = servers;
     this.purge = purge;
-    this.nextMeasureNanos = clock.nanos();
+    this.heap = heap;
+    this.demand = demand;
+    this.evictedNanos = clock.nanos();
   }
 
   /** Called once a second. */
   void tick() {
-    if (!inFlight && clock.nanos() - nextMeasureNanos >= 0) {
-      shortageBytes = shortageBytes();
+    long sinceEviction = clock.nanos() - evictedNanos;
+    if (demand.isBeingFreed()) {
+      if (sinceEviction < MAX_PURGE_NANOS && metadata.read(view -> view.evictions().isPurging())) {
+        demand.expectRoomWithin(SETTLE_NANOS);
+      }
+    } else if (!inFlight) {
+      measureShortage(sinceEviction);
     }
     evictBatch();
   }
 
-  private void evictBatch() {
-    if (inFlight) {
-      return;
+  /**
+   * Evicted files may free little, because snapshots or other names keep their data, and a writer
+   * may fill the room at once. Each round therefore takes more while writers keep waiting.
+   */
+  private void measureShortage(long sinceEviction) {
+    long wanted = demand.wantedBytes();
+    shortageBytes = Math.max(shortageBytes(), wanted);
+    if (sinceEviction > ROUNDS_END_NANOS) {
+      lastRoundBytes = 0;
     }
-    List<Long> overQuota = metadata.read(view -> view.evictions().overQuota(BATCH));
-    if (!overQuota.isEmpty()) {
-      evict(overQuota, "quota");
-    } else if (shortageBytes > 0) {
-      Evictions.Batch oldest = metadata.read(view -> view.evictions().oldest(shortageBytes, BATCH));
-      shortageBytes -= oldest.bytes();
-      if (!oldest.deletions().isEmpty()) {
-        nextMeasureNanos = clock.nanos() + SETTLE_NANOS;
-        evict(oldest.deletions(), "space");
-      }
+    if (wanted > 0) {
+      shortageBytes = Math.max(shortageBytes, LongMath.saturatedMultiply(lastRoundBytes, GROWTH));
+      lastRoundBytes = shortageBytes;
     }
   }
 
-  private void evict(List<Long> deletions, String reason) {
+  private void evictBatch() {
+    if (!inFlight) {
+      var _ = evictForQuotas() || evictForSpace() || evictForHeap() || evictNames();
+    }
+  }
+
+  private boolean evictForQuotas() {
+    return evict(metadata.read(view -> view.evictions().overQuota(BATCH)), "quota");
+  }
+
+  private boolean evictForSpace() {
+    Evictions.Batch oldest = metadata.read(view -> view.evictions().oldest(shortageBytes, BATCH));
+    shortageBytes -= oldest.bytes();
+    if (!oldest.deletions().isEmpty()) {
+      evictedNanos = clock.nanos();
+      demand.expectRoomWithin(SETTLE_NANOS);
+    }
+    return evict(oldest.deletions(), "space");
+  }
+
+  private boolean evictForHeap() {
+    long allowed = heap.maxExpendable();
+    return evict(metadata.read(view -> view.evictions().overCount(allowed, BATCH)), "heap");
+  }
+
+  private boolean evictNames() {
+    long now = clock.wallMillis();
+    Evictions.Page page =
+        metadata.read(view -> view.evictions().temporaryNames(lastNameSeen, now, NAME_SEARCH));
+    lastNameSeen = page.last();
+    return evict(page.deletions(), "name");
+  }
+
+  /** Returns whether there was anything to evict. */
+  private boolean evict(List<Long> deletions, String reason) {
+    if (deletions.isEmpty()) {
+      return false;
+    }
     inFlight = true;
     log.propose(
         new EvictVersions(deletions, /* anyKind= */ false),
@@ -100,6 +168,7 @@ final class VersionEvictor {
             tasks.background(this::evictBatch);
           }
         });
+    return true;
   }
 
   /**

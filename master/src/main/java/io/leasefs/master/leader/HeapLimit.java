@@ -1,5 +1,6 @@
 package io.leasefs.master.leader;
 
+import io.leasefs.master.term.Heap;
 import io.leasefs.server.metrics.LiveHeap;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
@@ -13,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * files therefore makes room at once, although tables do not shrink and the next garbage collection
  * may be far off. Control loop only.
  */
-public final class HeapLimit {
+public final class HeapLimit implements Heap {
   private static final Logger logger = LoggerFactory.getLogger(HeapLimit.class);
 
   /** The rest is for requests, reports, checkpoints and the collector itself. */
@@ -22,11 +23,21 @@ public final class HeapLimit {
   /** Lower than {@link #FULL}, so that the limit does not come and go with every collection. */
   private static final double FREE = 0.7;
 
+  /** Between these fractions, the room for expendable trash entries shrinks to nothing. */
+  private static final double ROOMY = 0.5;
+
+  private static final double CROWDED = 0.75;
+
+  /** An entry takes about 1 KiB with its file, so together they get a quarter of the heap. */
+  private static final int HEAP_BYTES_PER_EXPENDABLE = 4 << 10;
+
   private long limit = Long.MAX_VALUE;
   private final DoubleSupplier liveFraction;
   private final LongSupplier objects;
+  private final long heapBytes;
 
-  HeapLimit(DoubleSupplier liveFraction, LongSupplier objects) {
+  HeapLimit(DoubleSupplier liveFraction, LongSupplier objects, long heapBytes) {
+    this.heapBytes = heapBytes;
     this.liveFraction = liveFraction;
     this.objects = objects;
   }
@@ -37,10 +48,18 @@ public final class HeapLimit {
    * @param objects the number of files, directories, chunks and trash entries in memory
    */
   public static HeapLimit ofThisJvm(LongSupplier objects) {
-    return new HeapLimit(new LiveHeap().recentFraction(), objects);
+    return new HeapLimit(
+        new LiveHeap().recentFraction(), objects, Runtime.getRuntime().maxMemory());
   }
 
-  public boolean isReached() {
+  @Override
+  public long maxExpendable() {
+    double share = Math.clamp((CROWDED - liveFraction.getAsDouble()) / (CROWDED - ROOMY), 0, 1);
+    return isNearlyFull() ? 0 : (long) (share * heapBytes / HEAP_BYTES_PER_EXPENDABLE);
+  }
+
+  @Override
+  public boolean isNearlyFull() {
     double live = liveFraction.getAsDouble();
     if (live < FREE) {
       limit = Long.MAX_VALUE;

@@ -181,7 +181,7 @@ public final class LeaderState {
     TermContext context = new TermContext(settings, clock, term, metadata, tasks, events);
     longRequests = new LongRequests(clock, tasks);
     features = new FeatureGate(metadata, environment.log());
-    heap = new HeapGuard(environment.heapNearlyFull());
+    heap = new HeapGuard(environment.heap());
     ServerRegistry registry = new ServerRegistry();
     SlowServers slowServers = new SlowServers();
     pauses = new PauseDetector(settings.terms(), term.startNanos());
@@ -348,7 +348,9 @@ public final class LeaderState {
             closer,
             orphans,
             deleter,
-            parts.requests());
+            parts.requests(),
+            environment.heap(),
+            placer.demand());
     mirrorMonitor = new MirrorMonitor(context, log, sites, caches, closer);
     mirrors = new MirrorStatuses(clock, term, sites);
     endedClients = new ClientCollector(context, log, heap);

@@ -67,6 +67,8 @@ public final class ReplicaPlacer {
   /** Used only where a drain would otherwise stop writes. Includes silent servers. */
   private final CandidateSampler draining;
 
+  private final SpaceDemand demand;
+
   public ReplicaPlacer(
       Clock clock,
       StateReads metadata,
@@ -91,6 +93,11 @@ public final class ReplicaPlacer {
     running = sampler(ReplicaPlacer::isRunning);
     expected = sampler(ReplicaPlacer::isExpected);
     draining = sampler(ReplicaPlacer::mayStandIn);
+    demand = new SpaceDemand(clock, metadata);
+  }
+
+  public SpaceDemand demand() {
+    return demand;
   }
 
   /** Places the replicas of a new chunk in chain order; throws if too few servers qualify. */
@@ -177,11 +184,17 @@ public final class ReplicaPlacer {
   }
 
   /**
-   * Returns the answer to a placement that lacks this many servers. If silent ones would make up
-   * for them, that is STARTING, which clients of every release retry until their timeout. Otherwise
-   * it is the refusal.
+   * Returns the answer to a placement that lacks this many servers. If silent ones or evictions
+   * from the trash would make up for them, that is STARTING, which clients of every release retry
+   * until their timeout. Otherwise it is the refusal.
    */
   public LeaseFsException waitOr(LeaseFsException refusal, int missing, long capacityBytes) {
+    if (refusal.code() == ErrorCode.NO_SPACE && demand.await(capacityBytes)) {
+      return new LeaseFsException(
+          ErrorCode.STARTING,
+          ErrorReason.WAITING_FOR_CHUNK,
+          "a new chunk waits for the space of expendable versions in the trash");
+    }
     SpaceNeed need = SpaceNeed.outside(SpaceReserve.WRITES, capacityBytes);
     int awaited = expected.countUpTo(missing, need, id -> !servers.status(id).isResponsive());
     if (servers.drainingCount() > 0) {

@@ -53,6 +53,7 @@ public final class Concatenation {
     int index = target.chunks.size();
     LongStream.Builder added = LongStream.builder();
     for (Inode.File source : sources) {
+      namespace.links().evictNames(source);
       namespace.links().collapse(source);
       for (int i = 0; i < source.chunks.size(); i++) {
         long handle = source.chunks.value(i);
@@ -95,7 +96,7 @@ public final class Concatenation {
       if (source == target || !sources.add(source)) {
         throw invalid(path + ": is named twice in one concat");
       }
-      if (namespace.links().hasSeveralNames(source)) {
+      if (namespace.links().hasSeveralKeptNames(source)) {
         throw invalid(path + ": has hard links, which would lose their content");
       }
       if (source.durability() != target.durability()) {

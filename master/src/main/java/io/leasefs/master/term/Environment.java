@@ -5,13 +5,8 @@ import io.leasefs.common.edge.Scheduler;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.placement.PlacementPolicy;
 import io.leasefs.server.events.EventSink;
-import java.util.function.BooleanSupplier;
 
-/**
- * Everything that differs between a real master and a simulated one.
- *
- * @param heapNearlyFull true while the namespace must not grow
- */
+/** Everything that differs between a real master and a simulated one. */
 public record Environment(
     ControlSettings settings,
     MasterClock clock,
@@ -21,4 +16,4 @@ public record Environment(
     RandomSource random,
     PlacementPolicy placement,
     EventSink events,
-    BooleanSupplier heapNearlyFull) {}
+    Heap heap) {}

@@ -2,20 +2,19 @@ package io.leasefs.master.term;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import java.util.function.BooleanSupplier;
 
 /** Refuses what would grow the master's state while its heap is nearly full. */
 public final class HeapGuard {
   private static final int ENTRIES_IN_FULL_HEAP = 1_000;
 
-  private final BooleanSupplier nearlyFull;
+  private final Heap heap;
 
-  public HeapGuard(BooleanSupplier nearlyFull) {
-    this.nearlyFull = nearlyFull;
+  public HeapGuard(Heap heap) {
+    this.heap = heap;
   }
 
   public boolean isNearlyFull() {
-    return nearlyFull.getAsBoolean();
+    return heap.isNearlyFull();
   }
 
   /** Throws NO_SPACE if the heap is too full for new files and directories. */

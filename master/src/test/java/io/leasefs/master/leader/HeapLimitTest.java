@@ -7,18 +7,29 @@ import org.junit.jupiter.api.Test;
 class HeapLimitTest {
   private double live = 0.75;
   private long objects = 1_000;
-  private final HeapLimit limit = new HeapLimit(() -> live, () -> objects);
+  private final HeapLimit limit = new HeapLimit(() -> live, () -> objects, 1L << 30);
+
+  @Test
+  void expendableEntriesGiveWayBeforeNewFilesAreRefused() {
+    live = 0.3;
+    assertThat(limit.maxExpendable()).isEqualTo(262_144);
+    live = 0.625;
+    assertThat(limit.maxExpendable()).isEqualTo(131_072);
+    live = 0.75;
+    assertThat(limit.maxExpendable()).isZero();
+    assertThat(limit.isNearlyFull()).isFalse();
+  }
 
   @Test
   void deletingMakesRoomBeforeTheHeapShrinks() {
-    assertThat(limit.isReached()).isFalse();
+    assertThat(limit.isNearlyFull()).isFalse();
     live = 0.85;
-    assertThat(limit.isReached()).isTrue();
+    assertThat(limit.isNearlyFull()).isTrue();
     objects = 900;
-    assertThat(limit.isReached()).isFalse();
+    assertThat(limit.isNearlyFull()).isFalse();
     objects = 1_000;
-    assertThat(limit.isReached()).isTrue();
+    assertThat(limit.isNearlyFull()).isTrue();
     live = 0.5;
-    assertThat(limit.isReached()).isFalse();
+    assertThat(limit.isNearlyFull()).isFalse();
   }
 }

@@ -2,6 +2,7 @@ package io.leasefs.master.leader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import java.util.List;
 import java.util.Optional;
@@ -32,6 +33,37 @@ class LowSpaceTest {
 
     world.pass(20 * SECOND);
     assertThat(trash()).containsExactly("/kept");
+  }
+
+  @Test
+  void aWriterWaitsForEvictionsAndIsRefusedOnlyWhenNoneAreLeft() {
+    world.writeSmallFiles(List.of("/old"));
+    world.get(world.client.deleteExpendable(world.request(), FilePath.parse("/old")));
+    world.servers.values().forEach(server -> server.freeBytes = 0);
+    world.pass(3 * SECOND);
+    assertThat(trash()).isEmpty();
+    assertThat(refusalOfAChunk()).isEqualTo(ErrorCode.STARTING);
+
+    world.pass(10 * SECOND);
+    assertThat(refusalOfAChunk()).isEqualTo(ErrorCode.NO_SPACE);
+  }
+
+  @Test
+  void aFullHeapEvictsEntriesWithoutBytes() {
+    FilePath inner = FilePath.parse("/a/b");
+    world.get(world.client.mkdir(world.request(), inner, true, 0755));
+    world.get(world.client.deleteExpendable(world.request(), inner));
+    world.get(world.client.deleteExpendable(world.request(), inner.parent()));
+    world.pass(3 * SECOND);
+    assertThat(trash()).containsExactly("/a", "/a/b");
+
+    world.heapNearlyFull = true;
+    world.pass(3 * SECOND);
+    assertThat(trash()).isEmpty();
+  }
+
+  private ErrorCode refusalOfAChunk() {
+    return world.refusal(world.client.reserveChunks(world.request(), 1, 3, List.of()));
   }
 
   private List<String> trash() {

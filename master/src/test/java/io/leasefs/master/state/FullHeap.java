@@ -99,7 +99,7 @@ final class FullHeap {
     HeapLimit limit = HeapLimit.ofThisJvm(() -> 0);
     long empty = liveBytes();
     int count = 0;
-    for (long batch = 16; !limit.isReached(); ) {
+    for (long batch = 16; !limit.isNearlyFull(); ) {
       for (long left = batch; left > 0; left--) {
         add(kind, count++);
       }

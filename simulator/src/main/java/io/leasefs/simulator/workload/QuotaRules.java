@@ -15,10 +15,12 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.namespace.Evictions;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -32,7 +34,7 @@ import java.util.stream.Collectors;
  * Recounts the directories of the {@link QuotaWorkload} after every logged operation. The master's
  * totals must equal the recount, no total may grow beyond its limit, and a rejected operation must
  * change nothing. A chunk is refused only if its first write does not fit, and only expendable
- * versions leave the trash early, oldest first.
+ * versions leave the trash early: the short-lived ones first, and otherwise the oldest.
  */
 public final class QuotaRules implements Checks.LogObserver {
   private final EventLoop loop;
@@ -45,6 +47,8 @@ public final class QuotaRules implements Checks.LogObserver {
 
   /** What was deleted below the workload's root, newest first. */
   private List<Trashed> trash = List.of();
+
+  private final Map<Trashed, Boolean> shortLived = new HashMap<>();
 
   private Map<FileId, QuotaUsage> totals = Map.of();
   private List<FileStatus> entries = List.of();
@@ -103,6 +107,10 @@ public final class QuotaRules implements Checks.LogObserver {
     if (operation instanceof Operation.EvictVersions) {
       checkEvictions(before);
     }
+    for (Trashed entry : trash) {
+      long created = view.stat(entry.id()).orElseThrow().createdMillis();
+      shortLived.put(entry, Evictions.isShortLived(created, entry.deletedMillis()));
+    }
     if (!view.exists(QuotaWorkload.ROOT)) {
       return;
     }
@@ -118,14 +126,16 @@ public final class QuotaRules implements Checks.LogObserver {
   /** The inner directory moves, so only versions from the other two are compared by path. */
   private void checkEvictions(List<Trashed> before) {
     Set<FileId> left = trash.stream().map(Trashed::id).collect(Collectors.toSet());
-    Set<FilePath> newerEvicted = new HashSet<>();
-    for (Trashed entry : before) {
+    Set<FilePath> laterEvicted = new HashSet<>();
+    List<Trashed> lastToGoFirst = new ArrayList<>(before);
+    lastToGoFirst.sort(Comparator.comparing(entry -> shortLived.getOrDefault(entry, false)));
+    for (Trashed entry : lastToGoFirst) {
       if (left.contains(entry.id())) {
-        if (newerEvicted.contains(entry.path()) && !isFromInner(entry)) {
-          violated(entry + " stays in the trash, and a newer version is evicted");
+        if (laterEvicted.contains(entry.path()) && !isFromInner(entry)) {
+          violated(entry + " stays in the trash, and a version that should outlast it is evicted");
         }
       } else if (isVersion(entry)) {
-        newerEvicted.add(entry.path());
+        laterEvicted.add(entry.path());
       } else {
         violated(entry + " is evicted, but is not expendable");
       }

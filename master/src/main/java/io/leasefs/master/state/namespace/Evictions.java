@@ -1,5 +1,6 @@
 package io.leasefs.master.state.namespace;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.master.state.namespace.RetainedTable.Charge;
 import io.leasefs.master.state.namespace.RetainedTable.Kind;
 import java.util.ArrayDeque;
@@ -8,20 +9,74 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeSet;
 
 /**
- * Chooses the expendable versions that leave the trash early, oldest first. Results are the
- * ordinals of trash entries. It must not be kept beyond a read of the state.
+ * Chooses the expendable versions that leave the trash early: first the short-lived ones, then the
+ * others, each from the oldest. Results are the ordinals of trash entries. It must not be kept
+ * beyond a read of the state.
  */
 public final class Evictions {
   /** Some versions, and their total length. */
   public record Batch(List<Long> deletions, long bytes) {}
 
+  /** Some versions, and the ordinal after which the search continues. */
+  public record Page(List<Long> deletions, long last) {}
+
+  private static final long SHORT_LIFE_MILLIS = 10 * 60_000;
+
+  private final Namespace namespace;
   private final RetainedTable retained;
 
   public Evictions(Namespace namespace) {
+    this.namespace = namespace;
     this.retained = namespace.tree.retained;
+  }
+
+  /** Whether a file was deleted so soon after its creation that it was probably temporary. */
+  public static boolean isShortLived(long createdMillis, long deletedMillis) {
+    return deletedMillis - createdMillis < SHORT_LIFE_MILLIS;
+  }
+
+  /** The total length of the expendable versions. */
+  public long expendableBytes() {
+    return RetainedTable.bytes(namespace.root(), Kind.EXPENDABLE);
+  }
+
+  /** Whether files that have been deleted permanently still take space. */
+  public boolean isPurging() {
+    return RetainedTable.bytes(namespace.root(), Kind.PURGING) > 0;
+  }
+
+  /** The versions by which the cluster has more than this many. */
+  public List<Long> overCount(long allowed, int limit) {
+    int excess = Math.clamp(retained.expendableCount() - allowed, 0, limit);
+    return retained.evictable().stream().limit(excess).map(Charge::ordinal).toList();
+  }
+
+  /**
+   * The temporary names of files that live on under another name, once they have been in the trash
+   * for a while. Clients cannot cache a file until those are gone. Visits at most {@code limit}
+   * versions.
+   */
+  public Page temporaryNames(long after, long wallMillis, int limit) {
+    List<Long> chosen = new ArrayList<>();
+    long last = after;
+    Inode.Directory root = namespace.root();
+    Charge start = new Charge(root, root, Kind.EXPENDABLE, after + 1, true, 0);
+    for (Charge charge : Iterables.limit(retained.evictable().tailSet(start), limit)) {
+      Trash.Entry entry = Objects.requireNonNull(namespace.trash().withOrdinal(charge.ordinal()));
+      if (!charge.shortLived() || wallMillis - entry.deletedMillis() < SHORT_LIFE_MILLIS) {
+        break;
+      }
+      last = charge.ordinal();
+      if (charge.root() instanceof Inode.Link link
+          && namespace.placeOf(link.file) == FileEntry.Place.VISIBLE) {
+        chosen.add(last);
+      }
+    }
+    return new Page(chosen, last);
   }
 
   /** The versions that exceed quotas. Directories above another such directory wait for it. */
@@ -38,7 +93,7 @@ public final class Evictions {
       int room = limit - chosen.size();
       if (room > 0 && !above.contains(directory.id)) {
         chosen.addAll(
-            first(oldestBelow(directory, room), RetainedTable.excessBytes(directory), room)
+            first(nextBelow(directory, room), RetainedTable.excessBytes(directory), room)
                 .deletions());
       }
     }
@@ -47,7 +102,7 @@ public final class Evictions {
 
   /** The versions of the whole cluster whose lengths add up to at least this much. */
   public Batch oldest(long bytes, int limit) {
-    return first(retained.expendable(), bytes, limit);
+    return first(retained.evictable(), Math.min(bytes, expendableBytes()), limit);
   }
 
   private static Batch first(Collection<Charge> versions, long bytes, int limit) {
@@ -64,28 +119,36 @@ public final class Evictions {
   }
 
   /** Enters only the directories that have expendable bytes, and visits no other files. */
-  private Collection<Charge> oldestBelow(Inode.Directory top, int limit) {
-    NavigableSet<Charge> oldest = new TreeSet<>(RetainedTable.OLDEST_FIRST);
+  private Collection<Charge> nextBelow(Inode.Directory top, int limit) {
+    NavigableSet<Charge> next = new TreeSet<>(RetainedTable.EVICTION_ORDER);
     Deque<Inode.Directory> todo = new ArrayDeque<>(List.of(top));
     while (!todo.isEmpty()) {
       Inode.Directory directory = todo.removeLast();
       directory.subdirectories().forEach(child -> addIfExpendable(todo, child));
+      for (Charge charge : retained.shortLivedWithOrigin(directory)) {
+        if (!offer(next, charge, limit)) {
+          break;
+        }
+      }
       for (Charge charge : retained.withOrigin(directory)) {
         if (charge.root() instanceof Inode.Directory) {
           addIfExpendable(todo, charge.root());
-          continue;
-        }
-        if (charge.isKeptFile()
-            || (oldest.size() == limit && charge.ordinal() > oldest.last().ordinal())) {
+        } else if (charge.isKeptFile()) {
           break;
-        }
-        oldest.add(charge);
-        if (oldest.size() > limit) {
-          oldest.removeLast();
+        } else if (charge.kind() == Kind.EXPENDABLE
+            && !offer(next, charge, limit)
+            && charge.root() instanceof Inode.File) {
+          break;
         }
       }
     }
-    return oldest;
+    return next;
+  }
+
+  /** Keeps the first {@code limit} charges, and returns whether this one is among them. */
+  private static boolean offer(NavigableSet<Charge> first, Charge charge, int limit) {
+    first.add(charge);
+    return first.size() <= limit || !first.removeLast().equals(charge);
   }
 
   private static void addIfExpendable(Deque<Inode.Directory> todo, Inode inode) {

@@ -6,6 +6,8 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.namespace.FileEntry.Place;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +37,20 @@ public final class HardLinks {
   /** Whether the inode has several names, including deleted ones that are not yet purged. */
   public boolean hasSeveralNames(Inode inode) {
     return table.isLinked(inode) && table.entries(inode).size() > 1;
+  }
+
+  /** Like {@link #hasSeveralNames}, without the names that {@link #evictNames} would take. */
+  public boolean hasSeveralKeptNames(Inode.File file) {
+    return table.entries(file).size() - expendableNames(file).count() > 1;
+  }
+
+  /** Takes the expendable names of a visible file out of the trash. */
+  public void evictNames(Inode.File file) {
+    expendableNames(file).toList().forEach(namespace.removals()::purgeName);
+  }
+
+  private Stream<Inode> expendableNames(Inode.File file) {
+    return table.entries(file).stream().filter(namespace.removals()::isExpendableName);
   }
 
   /** The entries of an inode that have not been deleted. */
@@ -85,10 +101,13 @@ public final class HardLinks {
     }
     Namespace.Slot slot = namespace.slotFor(path, false);
     Namespace.checkNotReserved(slot.name());
-    if (table.entries(file).size() >= PathChange.CreateLink.MAX_NAMES) {
+    boolean full = table.entries(file).size() >= PathChange.CreateLink.MAX_NAMES;
+    Optional<Inode> displaced = full ? expendableNames(file).findFirst() : Optional.empty();
+    if (full && displaced.isEmpty()) {
       throw ErrorReason.LINK_LIMIT.at(existing.text());
     }
     namespace.quotas().checkLink(file, slot.existing());
+    displaced.ifPresent(namespace.removals()::purgeName);
     byte[] name = Namespace.bytes(slot.name());
     Inode entry = nameless ? undelete(file, name) : addName(file, name, ordinal);
     namespace.attach(slot.existing(), entry, wallMillis);

@@ -135,7 +135,9 @@ public final class Quotas {
     return found;
   }
 
-  /** A name that only awaits its purge does not limit a file that has a better one. */
+  /**
+   * A name that is expendable or only awaits its purge does not limit a file that has a better one.
+   */
   private List<Inode> countedEntries(Inode inode) {
     if (!tree.links.isLinked(inode)) {
       return List.of(inode);
@@ -143,6 +145,7 @@ public final class Quotas {
     Inode main = namespace.links().mainEntry(inode);
     return tree.links.entries(inode).stream()
         .filter(entry -> entry == main || namespace.placeOf(entry) != FileEntry.Place.DELETING)
+        .filter(entry -> entry == main || !namespace.removals().isExpendableName(entry))
         .toList();
   }
 

@@ -65,6 +65,30 @@ public final class Removals {
       long ordinal,
       long wallMillis) {
     FilePath path = namespace.entryPath(requested);
+    Inode inode = requireRemovable(path, recursive);
+    remove(inode, path, removal, user, ordinal, wallMillis);
+    return inode;
+  }
+
+  /**
+   * Removes a file or an empty directory for a mount. It leaves an expendable trash entry if the
+   * feature level allows that, and is refused only where a permanent deletion would be.
+   */
+  public Inode unlink(FilePath requested, String user, long ordinal, long wallMillis) {
+    FilePath path = namespace.entryPath(requested);
+    Inode inode = requireRemovable(path, false);
+    checkRetention(inode, IfExists.DELETE);
+    if (namespace.has(Feature.UNDOABLE_REMOVAL) && inode.isListed()) {
+      moveToTrash(inode, new Trash.Entry(ordinal, inode.id, path, wallMillis, user, true));
+      // It may be evicted at once, before another mount that has it open can hold it.
+      namespace.recentDeletions().add(inode);
+    } else {
+      deletePermanently(inode, wallMillis);
+    }
+    return inode;
+  }
+
+  private Inode requireRemovable(FilePath path, boolean recursive) {
     Inode inode = namespace.requireEntry(path);
     if (inode == namespace.root()) {
       throw invalid("/: the root cannot be deleted");
@@ -74,7 +98,6 @@ public final class Removals {
     if (inode instanceof Inode.Directory directory && directory.children.size() > 0 && !recursive) {
       throw LeaseFsException.at(path.text(), ErrorCode.NOT_EMPTY, "directory is not empty");
     }
-    remove(inode, path, removal, user, ordinal, wallMillis);
     return inode;
   }
 
@@ -121,9 +144,11 @@ public final class Removals {
     Kind kind = kindOf(top);
     if (origin != null && (namespace.has(Feature.REVISED_RULES) || kind == Kind.SNAPSHOT)) {
       Trash.Entry entry = trash.ofInode(top.id);
+      long ordinal = entry == null ? 0 : entry.ordinal();
+      boolean shortLived =
+          entry != null && Evictions.isShortLived(top.named().createdMillis, entry.deletedMillis());
       tree.retained.put(
-          new Charge(
-              top, origin, kind, entry == null ? 0 : entry.ordinal(), chargedBytes(top, kind)));
+          new Charge(top, origin, kind, ordinal, shortLived, chargedBytes(top, kind)));
     }
   }
 
@@ -155,6 +180,22 @@ public final class Removals {
 
   private boolean isEvictable(Inode inode) {
     return inode.parent == null && kindOf(inode) == Kind.EXPENDABLE;
+  }
+
+  /** Whether this is a removed name of a file, which must not be in the way of its other names. */
+  boolean isExpendableName(Inode entry) {
+    return namespace.has(Feature.UNDOABLE_REMOVAL)
+        && entry instanceof Inode.Link
+        && (isEvictable(entry) || pendingDeletion.contains(entry));
+  }
+
+  /** Evicts and purges such a name in one step. */
+  void purgeName(Inode link) {
+    Trash.Entry entry = trash.ofInode(link.id);
+    if (entry != null) {
+      trash.remove(entry);
+    }
+    purge(link);
   }
 
   /** Marks an inode without a parent for purging. */

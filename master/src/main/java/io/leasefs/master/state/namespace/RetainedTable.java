@@ -48,26 +48,44 @@ final class RetainedTable {
    * What is charged for one subtree.
    *
    * @param ordinal that of its trash entry, or 0
+   * @param shortLived see {@link Evictions#isShortLived}
    */
-  record Charge(Inode root, Inode.Directory origin, Kind kind, long ordinal, long bytes) {
+  record Charge(
+      Inode root, Inode.Directory origin, Kind kind, long ordinal, boolean shortLived, long bytes) {
+    private Charge with(Inode.Directory newOrigin, long newBytes) {
+      return new Charge(root, newOrigin, kind, ordinal, shortLived, newBytes);
+    }
+
     /** Whether this is a file that cannot be evicted. */
     boolean isKeptFile() {
       return kind != Kind.EXPENDABLE && root instanceof Inode.File;
     }
   }
 
-  static final Comparator<Charge> OLDEST_FIRST =
+  private static final Comparator<Charge> OLDEST_FIRST =
       Comparator.comparingLong(Charge::ordinal).thenComparingLong(charge -> charge.root.id);
 
+  static final Comparator<Charge> EVICTION_ORDER =
+      Comparator.comparing((Charge charge) -> !charge.shortLived).thenComparing(OLDEST_FIRST);
+
+  /** The effect of a logged purge depends on this order. */
   private static final Comparator<Charge> BY_ORIGIN =
       Comparator.comparing(Charge::isKeptFile)
           .thenComparing(charge -> charge.root instanceof Inode.File)
           .thenComparing(OLDEST_FIRST);
+
   private static final int KINDS = Kind.values().length;
 
   private final NavigableMap<Long, Charge> byRoot = new TreeMap<>();
   private final Map<Long, NavigableSet<Charge>> byOrigin = new TreeMap<>();
-  private final NavigableSet<Charge> expendable = new TreeSet<>(OLDEST_FIRST);
+
+  /** The expendable charges, without the directories that are the origin of another charge. */
+  private final NavigableSet<Charge> evictable = new TreeSet<>(EVICTION_ORDER);
+
+  /** The expendable charges that are short-lived and are not directories, by origin. */
+  private final Map<Long, NavigableSet<Charge>> shortLived = new HashMap<>();
+
+  private int expendableCount;
 
   /** The directories with an {@link #excessBytes}. */
   private final NavigableSet<Inode.Directory> overLimit =
@@ -125,14 +143,25 @@ final class RetainedTable {
     return at != null;
   }
 
-  /** Directories come first, then expendable files from the oldest, then other files. */
+  /**
+   * Directories and hard links come first, then expendable files from the oldest, then other files.
+   */
   Collection<Charge> withOrigin(Inode directory) {
     return byOrigin.getOrDefault(directory.id, Collections.emptyNavigableSet());
   }
 
-  /** Oldest first. */
-  Collection<Charge> expendable() {
-    return expendable;
+  /** Oldest first, and without directories. */
+  Collection<Charge> shortLivedWithOrigin(Inode directory) {
+    return shortLived.getOrDefault(directory.id, Collections.emptyNavigableSet());
+  }
+
+  /** In {@link #EVICTION_ORDER}. A directory joins them when the entries that it had are gone. */
+  NavigableSet<Charge> evictable() {
+    return evictable;
+  }
+
+  int expendableCount() {
+    return expendableCount;
   }
 
   Collection<Inode.Directory> overLimit() {
@@ -145,9 +174,15 @@ final class RetainedTable {
   void put(Charge charge) {
     remove(charge.root);
     byRoot.put(charge.root.id, charge);
-    byOrigin.computeIfAbsent(charge.origin.id, _ -> new TreeSet<>(BY_ORIGIN)).add(charge);
+    if (addTo(byOrigin, charge, BY_ORIGIN)) {
+      updateEvictable(of(charge.origin));
+    }
     if (charge.kind == Kind.EXPENDABLE) {
-      expendable.add(charge);
+      expendableCount++;
+      updateEvictable(charge);
+      if (isShortLivedFile(charge)) {
+        addTo(shortLived, charge, OLDEST_FIRST);
+      }
     }
     add(charge.origin, totalsOf(charge), 1);
   }
@@ -157,13 +192,50 @@ final class RetainedTable {
     if (charge == null) {
       return;
     }
-    NavigableSet<Charge> others = Objects.requireNonNull(byOrigin.get(charge.origin.id));
-    others.remove(charge);
-    if (others.isEmpty()) {
-      byOrigin.remove(charge.origin.id);
+    if (removeFrom(byOrigin, charge)) {
+      updateEvictable(of(charge.origin));
     }
-    expendable.remove(charge);
+    if (charge.kind == Kind.EXPENDABLE) {
+      expendableCount--;
+      evictable.remove(charge);
+      if (isShortLivedFile(charge)) {
+        removeFrom(shortLived, charge);
+      }
+    }
     add(charge.origin, totalsOf(charge), -1);
+  }
+
+  private static boolean isShortLivedFile(Charge charge) {
+    return charge.shortLived && !(charge.root instanceof Inode.Directory);
+  }
+
+  private void updateEvictable(@Nullable Charge charge) {
+    if (charge == null || charge.kind != Kind.EXPENDABLE) {
+      return;
+    }
+    if (byOrigin.containsKey(charge.root.id)) {
+      evictable.remove(charge);
+    } else {
+      evictable.add(charge);
+    }
+  }
+
+  /** Returns whether it is the first charge of its origin in this index. */
+  private static boolean addTo(
+      Map<Long, NavigableSet<Charge>> index, Charge charge, Comparator<Charge> order) {
+    NavigableSet<Charge> all = index.computeIfAbsent(charge.origin.id, _ -> new TreeSet<>(order));
+    all.add(charge);
+    return all.size() == 1;
+  }
+
+  /** Returns whether it was the last charge of its origin in this index. */
+  private static boolean removeFrom(Map<Long, NavigableSet<Charge>> index, Charge charge) {
+    NavigableSet<Charge> all = Objects.requireNonNull(index.get(charge.origin.id));
+    all.remove(charge);
+    if (all.isEmpty()) {
+      index.remove(charge.origin.id);
+    }
+    return all.isEmpty();
   }
 
   /** Called before an inode is removed from the state. */
@@ -179,7 +251,7 @@ final class RetainedTable {
       if (heir == null) {
         remove(charge.root);
       } else {
-        put(new Charge(charge.root, heir, charge.kind, charge.ordinal, charge.bytes));
+        put(charge.with(heir, charge.bytes));
       }
     }
   }
@@ -203,7 +275,7 @@ final class RetainedTable {
     Charge old = of(top);
     long change = old == null ? 0 : old.kind == Kind.SNAPSHOT ? ownedBytes : bytes;
     if (old != null && change != 0) {
-      put(new Charge(top, old.origin, old.kind, old.ordinal, old.bytes + change));
+      put(old.with(old.origin, old.bytes + change));
     }
   }
 
@@ -258,6 +330,8 @@ final class RetainedTable {
     for (Charge charge : byRoot.values()) {
       if (inodes.get(charge.root.id) != charge.root
           || inodes.get(charge.origin.id) != charge.origin
+          || evictable.contains(charge)
+              != (charge.kind == Kind.EXPENDABLE && withOrigin(charge.root).isEmpty())
           || charge.bytes != recount.applyAsLong(charge.root, charge.kind)) {
         throw new IllegalStateException("inode " + charge.root.id + ": wrong " + charge);
       }
