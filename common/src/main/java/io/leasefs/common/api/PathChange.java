@@ -89,7 +89,9 @@ public sealed interface PathChange {
   /**
    * Moves a path to the trash, or with {@code skipTrash} deletes it permanently.
    *
-   * @param expendable whether it may be removed from the trash early
+   * @param expendable whether it may be removed from the trash early. With {@code skipTrash} and
+   *     without {@code recursive}, this is a mount's removal: it succeeds wherever a permanent
+   *     deletion would, but from feature level 4 on it leaves an expendable trash entry.
    */
   record Delete(boolean recursive, boolean skipTrash, boolean expendable) implements PathChange {}
 

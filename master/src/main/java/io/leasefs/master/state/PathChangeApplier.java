@@ -97,6 +97,9 @@ final class PathChangeApplier {
   }
 
   Inode delete(FilePath path, PathChange.Delete delete, ChangeContext in) {
+    if (delete.skipTrash() && delete.expendable() && !delete.recursive()) {
+      return namespace.removals().unlink(path, in.user(), in.trashOrdinal(), in.wallMillis());
+    }
     IfExists removal = IfExists.removal(delete.skipTrash(), delete.expendable());
     return namespace
         .removals()
