@@ -40,6 +40,7 @@ import io.leasefs.simulator.workload.QuotaWorkload;
 import io.leasefs.simulator.workload.RangeLockWorkload;
 import io.leasefs.simulator.workload.RawFile;
 import io.leasefs.simulator.workload.RecordLedger;
+import io.leasefs.simulator.workload.RemovalRules;
 import io.leasefs.simulator.workload.SimulatedClient;
 import io.leasefs.simulator.workload.SnapshotLockRules;
 import io.leasefs.simulator.workload.SnapshotRules;
@@ -207,6 +208,9 @@ final class Scenario {
     if (runs(Workload.QUOTAS)) {
       ledgers.put(Workload.QUOTAS, QuotaWorkload.newLedger(loop));
       world.checks().observe(new QuotaRules(loop));
+    }
+    if (runs(Workload.LINKS)) {
+      world.checks().observe(new RemovalRules(loop));
     }
     this.snapshots = runs(Workload.SNAPSHOTS) ? new SnapshotRules(loop, records, edited) : null;
     // An entry may have to wait for the commit of the one before it.

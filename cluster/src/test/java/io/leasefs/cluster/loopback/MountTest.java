@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.fuse.Mount;
@@ -22,6 +23,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Real mounts in this JVM. They need root and libfuse. */
 @Tag("slow")
@@ -78,6 +81,42 @@ class MountTest {
       writer.destroyForcibly().waitFor();
     }
     assertFreed();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "true, false", "true, true"})
+  void removingATreeCanBeUndoneUnlessTheTrashIsSkipped(boolean writeBack, boolean skipTrash)
+      throws Exception {
+    MountOptions options = MountOptions.of("/").withWriteBack(writeBack).withSkipTrash(skipTrash);
+    try (InProcessCluster cluster = InProcessCluster.start(3);
+        LeaseFs fs = LeaseFs.connect(LeaseFsConfig.of(List.of(cluster.masterAddress())));
+        Mount mount =
+            Mount.open(LeaseFsConfig.of(List.of(cluster.masterAddress())), directory, options)) {
+      shell(
+          "mkdir -p t/d; chmod 710 t/d; echo one >t/d/f; ln t/d/f t/g; ln -s g t/s; mkfifo t/p;"
+              + " echo two >t/open; exec 3<t/open; rm -r t; test $(cat <&3) = two");
+      mount.flush();
+      List<String> removed = fs.trash().stream().map(entry -> entry.path().text()).toList();
+      if (skipTrash) {
+        assertThat(removed).isEmpty();
+        return;
+      }
+      assertThat(removed)
+          .containsExactlyInAnyOrder("/t", "/t/d", "/t/d/f", "/t/g", "/t/s", "/t/p", "/t/open");
+      removed.forEach(fs::restore); // The newest comes first, and so each directory is there.
+      shell(
+          "test $(cat t/s) = one; test $(cat t/open) = two; test -p t/p; test t/g -ef t/d/f;"
+              + " test $(stat -c %h t/g) = 2; test $(stat -c %a t/d) = 710");
+    }
+  }
+
+  private void shell(String script) throws Exception {
+    Process shell =
+        new ProcessBuilder("sh", "-exc", "cd \"$0\"; " + script, directory.toString())
+            .redirectErrorStream(true)
+            .start();
+    String output = shell.inputReader().readAllAsString();
+    assertThat(shell.waitFor()).as(output).isZero();
   }
 
   private Mount open(InProcessCluster cluster, Duration timeout) throws IOException {

@@ -30,7 +30,7 @@ import java.util.concurrent.CompletableFuture;
  * paths through other names, where {@link CacheRules} sees them.
  */
 public final class LinkWorkload extends SteppedWorkload {
-  private static final String NAME = "LINKS";
+  static final String NAME = "LINKS";
   private static final int STEPS = 4;
   private static final int CHANGES = 10;
   static final FilePath ROOT = new FilePath("/links");
@@ -106,7 +106,7 @@ public final class LinkWorkload extends SteppedWorkload {
     return random.nextInt(4) == 0 ? mount.close().thenCompose(_ -> trashLink()) : mount.close();
   }
 
-  /** A mount never uses the trash, so the observer does. A name there is no link. */
+  /** A name that stays in the trash until it expires is no link either. */
   private CompletableFuture<?> trashLink() {
     Name name = names.stream().filter(files::containsKey).findFirst().orElse(null);
     if (name == null || uncertain || !leasesHold) {
