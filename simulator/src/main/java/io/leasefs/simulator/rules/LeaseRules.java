@@ -143,6 +143,11 @@ public final class LeaseRules {
     return earlyHandOverNanos;
   }
 
+  /** A server has started without a disk, which may be the only one that has its highest term. */
+  public void lacksDisk(ServerId id) {
+    terms.remove(id);
+  }
+
   void lostDisk(ServerId id) {
     terms.remove(id);
     lostDisks.add(id);

@@ -225,6 +225,9 @@ public final class SimulatedChunkServers {
                   volumes.known().paths().values().stream().map(directories::disk).toList()),
               eventLog,
               Optional.empty());
+      if (volumes.all().size() < volumes.known().paths().size()) {
+        checks.leases.lacksDisk(node.id);
+      }
       node.volumes = volumes;
       process.offer(server);
       checks.started(node.id, server, node.host, volumes);
