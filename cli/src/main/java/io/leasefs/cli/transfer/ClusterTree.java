@@ -62,6 +62,7 @@ final class ClusterTree implements FileTree<FilePath> {
   private long token;
   private @Nullable Consumer<String> losses;
   private Reflink reflink = Reflink.NEVER;
+  private @Nullable CopiedOwners owners;
 
   /** {@code time} turns a source's modification time into that of its copy; empty means now. */
   ClusterTree(
@@ -91,7 +92,29 @@ final class ClusterTree implements FileTree<FilePath> {
     reflink = when;
   }
 
+  /** Makes copies keep their owner and group. The caller sends the last of those changes. */
+  void keepOwners(CopiedOwners pending) {
+    owners = pending;
+  }
+
+  private void keepOwner(FileStatus copy, TreeEntry<?> source) {
+    if (owners != null && source.owner() != null) {
+      owners.add(copy, source.owner());
+    }
+  }
+
+  /** Blocks, so the callbacks of the client must not call it. */
+  private void sendOwners() {
+    if (owners != null) {
+      owners.sendFullBatches();
+    }
+  }
+
   static TreeEntry<FilePath> entry(FileStatus status) {
+    return withoutOwner(status).withOwner(TreeEntry.Owner.of(status));
+  }
+
+  private static TreeEntry<FilePath> withoutOwner(FileStatus status) {
     if (status.isSymlink()) {
       return TreeEntry.link(
           status.path(),
@@ -144,6 +167,7 @@ final class ClusterTree implements FileTree<FilePath> {
   public CompletableFuture<Long> write(
       FilePath path, TreeEntry<?> source, InputStream in, LongConsumer progress)
       throws IOException {
+    sendOwners();
     Optional<Long> modifiedMillis = time.apply(source.modifiedMillis());
     InputStream content = in;
     if (writeMode != WriteMode.IN_PLACE
@@ -161,12 +185,19 @@ final class ClusterTree implements FileTree<FilePath> {
                 settings.apply(source.options()),
                 writeMode == WriteMode.REPLACE,
                 modifiedMillis)
-            .thenApply(_ -> length);
+            .thenApply(
+                copy -> {
+                  keepOwner(copy, source);
+                  return length;
+                });
       }
       content = new SequenceInputStream(new ByteArrayInputStream(head), in);
     }
-    return CompletableFuture.completedFuture(
-        put(path, source.options(), modifiedMillis, content, progress));
+    long length = put(path, source.options(), modifiedMillis, content, progress);
+    if (owners != null) {
+      keepOwner(client.stat(path.text()), source);
+    }
+    return CompletableFuture.completedFuture(length);
   }
 
   /** Replacing takes two steps, because links cannot be published atomically. */
@@ -176,7 +207,8 @@ final class ClusterTree implements FileTree<FilePath> {
         && find(path).filter(old -> !old.isDirectory()).isPresent()) {
       client.delete(path.text());
     }
-    FileStatus _ = client.createSymlink(path.text(), source.linkTarget());
+    keepOwner(client.createSymlink(path.text(), source.linkTarget()), source);
+    sendOwners();
     setTime(path, time.apply(source.modifiedMillis()));
   }
 
@@ -216,6 +248,8 @@ final class ClusterTree implements FileTree<FilePath> {
     CloneMode mode = writeMode == WriteMode.REPLACE ? CloneMode.REPLACE : CloneMode.CREATE;
     Optional<FileStatus> clone = reflink.tryClone(client, from, path, mode);
     if (clone.isPresent()) {
+      keepOwner(clone.get(), source);
+      sendOwners();
       setTime(path, time.apply(source.modifiedMillis()));
     }
     return clone.map(FileStatus::lengthBytes);
@@ -313,6 +347,10 @@ final class ClusterTree implements FileTree<FilePath> {
   @Override
   public void setAttributes(FilePath path, TreeEntry<?> source) {
     setIfPermitted(path, source.mode(), time.apply(source.modifiedMillis()));
+    if (owners != null) {
+      keepOwner(client.stat(path.text()), source);
+      sendOwners();
+    }
   }
 
   private void setIfPermitted(FilePath path, int mode, Optional<Long> modifiedMillis) {

@@ -7,7 +7,9 @@ import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.TargetOptions;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.security.Identity;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +54,8 @@ final class CpCommand extends TransferCommand {
 
   @Option(
       names = {"-p", "--preserve"},
-      description = "Keep modification times. Modes are always kept.")
+      description =
+          "Keep modification times and, for an administrator, owners and groups. Modes are always kept.")
   private boolean preserve;
 
   @Option(
@@ -120,20 +123,47 @@ final class CpCommand extends TransferCommand {
             millis -> preserve || archive ? Optional.of(millis) : Optional.empty(),
             this::attributesNotSet);
     cluster.setReflink(reflink);
-    if (source.isDirectory() && cloneWhole(source.path(), target)) {
+    CopiedOwners owners = new CopiedOwners(client());
+    if ((preserve || archive) && isAdministrator()) {
+      cluster.keepOwners(owners);
+    }
+    boolean copiedFile =
+        !source.isDirectory() && (!keepExisting || !client().exists(target.text()));
+    try {
+      if (source.isDirectory()) {
+        copyDirectory(cluster, source, target);
+      } else if (copiedFile) {
+        long _ = copyFile(cluster, source, cluster, target);
+      }
+    } catch (IOException | LeaseFsException failure) {
+      try {
+        owners.sendAll();
+      } catch (LeaseFsException another) {
+        failure.addSuppressed(another);
+      }
+      throw failure;
+    }
+    owners.sendAll();
+    if (out().isJson() && copiedFile) {
+      out().changed(client().stat(target.text()));
+    }
+  }
+
+  private boolean isAdministrator() {
+    return await(client().admin().identities().whoAmI()).map(Identity::isSuperuser).orElse(true);
+  }
+
+  private void copyDirectory(ClusterTree cluster, TreeEntry<FilePath> source, FilePath target)
+      throws IOException, InterruptedException {
+    if (cloneWhole(source.path(), target)) {
       if (out().isJson()) {
         MasterApi.Usage usage = client().usage(target.text());
         printTree(target, usage.files(), usage.lengthBytes());
       }
-    } else if (source.isDirectory()) {
+    } else {
       CopyReport report = copyTree(cluster, source, cluster, target);
       printTree(target, report.files(), report.bytes());
       report.throwIfIncomplete();
-    } else if (!keepExisting || !client().exists(target.text())) {
-      long _ = copyFile(cluster, source, cluster, target);
-      if (out().isJson()) {
-        out().changed(client().stat(target.text()));
-      }
     }
   }
 

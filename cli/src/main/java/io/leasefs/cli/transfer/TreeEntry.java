@@ -2,6 +2,7 @@ package io.leasefs.cli.transfer;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileStatus;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +24,15 @@ record TreeEntry<P>(
     CreateOptions options,
     String linkTarget,
     @Nullable LeaseFsException problem,
-    @Nullable Object fileKey) {
+    @Nullable Object fileKey,
+    @Nullable Owner owner) {
+  /** Known only for entries of the cluster. */
+  record Owner(String user, String group) {
+    static Owner of(FileStatus status) {
+      return new Owner(status.owner(), status.group());
+    }
+  }
+
   enum Kind {
     FILE("a file"),
     DIRECTORY("a directory"),
@@ -40,22 +49,36 @@ record TreeEntry<P>(
   static <P> TreeEntry<P> of(
       P path, String name, boolean directory, long length, long modified, CreateOptions options) {
     Kind kind = directory ? Kind.DIRECTORY : Kind.FILE;
-    return new TreeEntry<>(path, name, kind, length, modified, options, "", null, null);
+    return new TreeEntry<>(path, name, kind, length, modified, options, "", null, null, null);
   }
 
   static <P> TreeEntry<P> link(P path, String name, long modifiedMillis, String target) {
     return new TreeEntry<>(
-        path, name, Kind.LINK, 0, modifiedMillis, CreateOptions.DEFAULT, target, null, null);
+        path, name, Kind.LINK, 0, modifiedMillis, CreateOptions.DEFAULT, target, null, null, null);
   }
 
   static <P> TreeEntry<P> unsupported(P path, String name, LeaseFsException problem) {
     return new TreeEntry<>(
-        path, name, Kind.UNSUPPORTED, 0, 0, CreateOptions.DEFAULT, "", problem, null);
+        path, name, Kind.UNSUPPORTED, 0, 0, CreateOptions.DEFAULT, "", problem, null, null);
   }
 
   TreeEntry<P> withFileKey(@Nullable Object key) {
     return new TreeEntry<>(
-        path, name, kind, lengthBytes, modifiedMillis, options, linkTarget, problem, key);
+        path, name, kind, lengthBytes, modifiedMillis, options, linkTarget, problem, key, owner);
+  }
+
+  TreeEntry<P> withOwner(Owner known) {
+    return new TreeEntry<>(
+        path,
+        name,
+        kind,
+        lengthBytes,
+        modifiedMillis,
+        options,
+        linkTarget,
+        problem,
+        fileKey,
+        known);
   }
 
   boolean isDirectory() {
