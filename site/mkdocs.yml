@@ -52,6 +52,7 @@ nav:
       - Commands: docs/reference/cli.md
       - Settings: docs/reference/configuration.md
       - Files: docs/reference/files.md
+      - History and restore: docs/reference/history.md
       - Mount: docs/reference/mount.md
       - S3: docs/reference/s3.md
       - Java and Hadoop: docs/reference/java.md

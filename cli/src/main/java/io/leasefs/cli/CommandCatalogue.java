@@ -71,6 +71,7 @@ public final class CommandCatalogue {
             "namespace.Ln",
             "namespace.Rm",
             "namespace.Restore",
+            "namespace.History",
             "namespace.Snapshot",
             "namespace.Mkdir",
             "namespace.Rmdir",

@@ -19,7 +19,7 @@ final class ExitCodeHelp {
                   "",
                   "df, whoami, events, console, throttle, upgrade, config, completion, help, trash,"
                       + " lease ls, lock ls, node ls, masters ls, quarantine ls, context ls"),
-              Map.entry("3", "lock, node, quarantine, identity, fault"),
+              Map.entry("3", "lock, node, quarantine, identity, fault, history, trash rm"),
               Map.entry(
                   "3 4",
                   "ls, tree, find, stat, du, rmdir, chmod, chown, chgrp, setrep, quota, lease, why,"

@@ -326,6 +326,11 @@ public final class LeaseFs implements AutoCloseable {
     return new Snapshots(masters);
   }
 
+  /** Returns the interface for the versions that the trash and snapshots keep. */
+  public History history() {
+    return new History(masters);
+  }
+
   /** Returns a writer for many small files. Closing this client closes it too. */
   public BulkWriter bulkWriter() {
     BulkWriter writer = new BulkWriter(this, masters, smallFiles, callbacks, openWriters);
@@ -631,7 +636,10 @@ public final class LeaseFs implements AutoCloseable {
     apply(List.of(new PathChange.Delete(false, false, true).at(FilePath.parse(path))));
   }
 
-  /** Restores the most recently deleted file or directory with this path from the trash. */
+  /**
+   * Restores the most recent trash entry with this path. A tree that was removed on a mount has an
+   * entry for each name, and needs {@link History#planUndelete}.
+   */
   public FileStatus restore(String path) {
     return change(path, new PathChange.Restore());
   }

@@ -1,50 +1,184 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Printable;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.History;
+import io.leasefs.client.RestorePlan;
+import io.leasefs.client.RestorePlan.Action;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
-    description = "Restore the last removed version of a path from the trash.",
+    description = "Bring back a removed path, or an earlier version of it.",
     footer =
         """
+
+        Without --at or --id, it undoes the last removal of the path, and replaces nothing.
+        With one of them, it makes the file or tree what it was. Whatever it replaces, and
+        whatever was created later, goes to the trash. It lists the paths that it could not
+        bring back exactly, and then exits with 1. If it is interrupted, run it again.
 
         Examples:
           leasefs touch /a && leasefs rm /a
           leasefs restore /a
+          leasefs restore /a --at '0 minutes ago' --to /a.old
         """)
 class RestoreCommand extends BaseCommand {
+  /** A restore in place asks before it moves more files and directories to the trash. */
+  private static final int UNASKED_ENTRIES = 10;
+
+  @Option(
+      names = "--at",
+      paramLabel = "TIME",
+      description =
+          "The state at this time: '10 minutes ago', 10m, or ISO 8601 (UTC without an offset).")
+  private @Nullable String at;
+
+  @Option(
+      names = "--id",
+      paramLabel = "ID",
+      description =
+          "The version with this id in 'leasefs history', or in the snapshot of this name.")
+  private @Nullable String id;
+
+  @Option(
+      names = "--to",
+      paramLabel = "DST",
+      description = "Put a copy at this path, and leave the original and its history as they are.")
+  private @Nullable String to;
+
+  @Option(names = "--dry-run", description = "List the changes without making them.")
+  private boolean dryRun;
+
   @Parameters(paramLabel = "PATH", arity = "1..*", description = "Original paths.")
   private List<String> paths = new ArrayList<>();
 
+  private boolean inexact;
+
   @Override
   protected int run() throws Exception {
-    return each(
-        paths,
-        path -> {
-          try {
-            out().changed(client().restore(path.text()));
-          } catch (LeaseFsException e) {
-            if (e.code() == ErrorCode.NOT_FOUND
-                && e.hint() == null
-                && !client().exists(path.parent().text())) {
-              String parent = Printable.shellWord(path.parent().text());
-              throw e.hinting(
-                  "restore "
-                      + parent
-                      + " or one above it if 'leasefs trash ls' lists it; otherwise run 'leasefs mkdir -p "
-                      + parent
-                      + "' first");
-            }
-            throw e.code() == ErrorCode.ALREADY_EXISTS && e.hint() == null
-                ? e.hinting("move it away first: 'leasefs mv " + path + " OTHER'")
-                : e;
-          }
-        });
+    if (at != null && id != null) {
+      throw usageError("give either --at or --id");
+    }
+    if (to != null && paths.size() > 1) {
+      throw usageError("--to takes only one PATH");
+    }
+    Optional<Instant> time = Optional.ofNullable(at).map(at -> PastTime.parse(at, Instant.now()));
+    int exit =
+        each(
+            paths,
+            path -> {
+              FilePath target = to == null ? path : FilePath.parse(to);
+              try {
+                restore(path, time, target);
+              } catch (LeaseFsException e) {
+                throw e.hint() == null ? withHint(e, target) : e;
+              }
+            });
+    return inexact ? ExitCode.FAILED : exit;
+  }
+
+  private void restore(FilePath path, Optional<Instant> time, FilePath target) {
+    try {
+      carryOut(plan(path.text(), time, target.text()), path, target);
+    } catch (LeaseFsException e) {
+      if (e.reason() != ErrorReason.UNSUPPORTED
+          || at != null
+          || id != null
+          || to != null
+          || dryRun) {
+        throw e;
+      }
+      // Below feature level 4, a master can restore only the last entry of the path itself.
+      out().changed(client().restore(path.text()));
+    }
+  }
+
+  private RestorePlan plan(String path, Optional<Instant> time, String target) {
+    History history = client().history();
+    if (time.isPresent()) {
+      return history.planAt(path, time.get(), target);
+    }
+    return id == null ? history.planUndelete(path, target) : history.planVersion(path, id, target);
+  }
+
+  private void carryOut(RestorePlan plan, FilePath path, FilePath target) {
+    if (dryRun) {
+      list(plan);
+      report(plan.problems());
+      return;
+    }
+    long trashed = plan.count(Action.REPLACE) + plan.count(Action.REMOVE);
+    if (trashed > (path.equals(target) ? UNASKED_ENTRIES : 0)) {
+      confirm("restore " + target + ", and move " + entries(trashed) + " of it to the trash");
+    }
+    List<RestorePlan.Problem> problems = plan.apply();
+    report(problems);
+    if (at != null || id != null) {
+      long restored = plan.count(Action.CREATE) + plan.count(Action.REPLACE);
+      note(
+          problems.isEmpty()
+              ? "%s: restored %s, and moved %d to the trash"
+                  .formatted(target, entries(restored), trashed)
+              : "%s: restored with %s"
+                  .formatted(target, Quantities.count(problems.size(), "problem", "problems")));
+    }
+    if (plan.leftInTrash() > 0) {
+      note(
+          "%s: left %s of other removals in the trash; --at TIME restores an earlier state"
+              .formatted(path, entries(plan.leftInTrash())));
+    }
+    if (out().isJson()) {
+      out().changed(client().stat(target.text()));
+    }
+  }
+
+  private void list(RestorePlan plan) {
+    Listing listing = out().listing("ACTION", ">ENTRIES", "PATH");
+    for (RestorePlan.Change change : plan.changes()) {
+      String action = change.action().name().toLowerCase(Locale.ROOT);
+      listing.add(
+          change.path(),
+          Json.object("action", action, "path", change.path(), "entries", change.entries()),
+          action,
+          Long.toString(change.entries()),
+          change.path());
+    }
+    listing.finish();
+  }
+
+  private void report(List<RestorePlan.Problem> problems) {
+    problems.forEach(problem -> warn(problem.path() + ": " + problem.reason()));
+    inexact |= !problems.isEmpty();
+  }
+
+  private LeaseFsException withHint(LeaseFsException failure, FilePath target) {
+    if (failure.code() == ErrorCode.ALREADY_EXISTS) {
+      return failure.hinting(
+          "restore to another path with --to, or replace it with --at TIME or --id ID");
+    }
+    return failure.reason() == ErrorReason.NO_PARENT
+        ? failure.hinting(
+            "run 'leasefs mkdir -p " + Printable.shellWord(target.parent().text()) + "' first")
+        : failure;
+  }
+
+  private static String entries(long count) {
+    return Quantities.count(count, "entry", "entries");
   }
 }

@@ -7,14 +7,30 @@ import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.History.TrashEntry;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/** {@code leasefs trash ls|restore|empty}. */
+/** {@code leasefs trash ls|restore|rm|empty}. */
 @Command(
-    description = "List, restore from or empty the trash.",
-    subcommands = {TrashCommand.Ls.class, TrashCommand.Restore.class, TrashCommand.Empty.class},
+    description = "List, restore from, purge or empty the trash.",
+    subcommands = {
+      TrashCommand.Ls.class,
+      TrashCommand.Restore.class,
+      TrashCommand.Rm.class,
+      TrashCommand.Empty.class
+    },
     footer =
         """
 
@@ -47,7 +63,7 @@ final class TrashCommand extends CommandGroup {
                 "deleted", Quantities.instant(entry.deletedMillis()),
                 "lengthBytes", entry.lengthBytes()),
             Quantities.minute(entry.deletedMillis()),
-            entry.folder() ? "-" : Quantities.size(entry.lengthBytes(), human),
+            Quantities.size(entry.lengthBytes(), human),
             entry.folder() ? "directory" : "file",
             entry.path().text());
       }
@@ -69,6 +85,112 @@ final class TrashCommand extends CommandGroup {
   static final class Restore extends RestoreCommand {}
 
   @Command(
+      name = "rm",
+      description = "Permanently delete the trash entries of a path.",
+      footer =
+          """
+
+          Examples:
+            leasefs touch /a && leasefs rm /a && leasefs trash rm --dry-run /a
+            leasefs trash rm --yes /a
+          """)
+  static final class Rm extends BaseCommand {
+    /** The question names this many entries. */
+    private static final int SHOWN = 20;
+
+    @Option(
+        names = {"-r", "-R", "--recursive"},
+        description = "Include the entries that were removed below the path.")
+    private boolean recursive;
+
+    @Option(
+        names = "--id",
+        paramLabel = "ID",
+        description = "Only the entry with this id in 'leasefs history'.")
+    private @Nullable String id;
+
+    @Option(names = "--dry-run", description = "List the entries without deleting them.")
+    private boolean dryRun;
+
+    @Parameters(paramLabel = "PATH", arity = "1..*", description = "Original paths.")
+    private List<String> paths = new ArrayList<>();
+
+    @Override
+    protected int run() {
+      List<TrashEntry> entries =
+          paths.stream().map(FilePath::parse).flatMap(this::entriesOf).distinct().toList();
+      long bytes = entries.stream().mapToLong(TrashEntry::lengthBytes).sum();
+      if (dryRun) {
+        list(entries);
+        note("would remove " + total(entries.size(), bytes));
+        return ExitCode.DONE;
+      }
+      entries.stream().limit(SHOWN).forEach(entry -> note(describe(entry)));
+      if (entries.size() > SHOWN) {
+        note("and " + (entries.size() - SHOWN) + " more, which --dry-run lists");
+      }
+      confirm("permanently delete " + total(entries.size(), bytes) + " from the trash");
+      int removed = client().history().purge(entries);
+      out()
+          .answer(
+              Json.object("removed", removed),
+              "removed " + Quantities.count(removed, "entry", "entries"));
+      return ExitCode.DONE;
+    }
+
+    private Stream<TrashEntry> entriesOf(FilePath path) {
+      List<TrashEntry> all = client().history().trash(path.text());
+      List<TrashEntry> chosen =
+          all.stream()
+              .filter(entry -> recursive || entry.path().equals(path.text()))
+              .filter(entry -> id == null || entry.id().equals(id))
+              .toList();
+      if (id == null && chosen.size() < all.size()) {
+        throw usageError(path + ": the trash has entries below it; add -r to include them");
+      }
+      if (chosen.isEmpty()) {
+        throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "no such entry in the trash")
+            .hinting("'leasefs trash ls' lists the entries; a removed directory goes as a whole");
+      }
+      return chosen.stream();
+    }
+
+    private void list(List<TrashEntry> entries) {
+      Listing listing = out().listing("DELETED", ">SIZE", ">ENTRIES", "ID", "PATH");
+      for (TrashEntry entry : entries) {
+        listing.add(
+            entry.path(),
+            Json.object(
+                "path", entry.path(),
+                "id", entry.id(),
+                "folder", entry.directory(),
+                "deleted", entry.removed().toString(),
+                "lengthBytes", entry.lengthBytes(),
+                "entries", entry.entries()),
+            Quantities.minute(entry.removed().toEpochMilli()),
+            Long.toString(entry.lengthBytes()),
+            Long.toString(entry.entries()),
+            entry.id(),
+            entry.path());
+      }
+      listing.finish();
+    }
+
+    private static String describe(TrashEntry entry) {
+      return "%s: %s%s, deleted %s"
+          .formatted(
+              entry.path(),
+              entry.directory() ? "directory with " : "",
+              Quantities.human(entry.lengthBytes()),
+              Quantities.minute(entry.removed().toEpochMilli()));
+    }
+  }
+
+  private static String total(long entries, long bytes) {
+    return Quantities.count(entries, "entry", "entries") + " with " + Quantities.human(bytes);
+  }
+
+  @Command(
       name = "empty",
       description = "Permanently delete the contents of the trash.",
       footer =
@@ -86,7 +208,9 @@ final class TrashCommand extends CommandGroup {
         description = "Only entries deleted longer ago than this.")
     private String older = "0";
 
-    @Option(names = "--dry-run", description = "Count the entries without deleting them.")
+    @Option(
+        names = "--dry-run",
+        description = "Count the entries and their bytes without deleting them.")
     private boolean dryRun;
 
     @Override
@@ -94,11 +218,15 @@ final class TrashCommand extends CommandGroup {
       long millis = Quantities.parseDuration(older) / 1_000_000;
       if (dryRun) {
         long before = System.currentTimeMillis() - millis;
-        long count = client().trashEntries().filter(e -> e.deletedMillis() <= before).count();
+        LongSummaryStatistics lengths =
+            client()
+                .trashEntries()
+                .filter(entry -> entry.deletedMillis() <= before)
+                .collect(Collectors.summarizingLong(MasterApi.Trashed::lengthBytes));
         out()
             .answer(
-                Json.object("wouldRemove", count),
-                "would remove " + Quantities.count(count, "entry", "entries"));
+                Json.object("wouldRemove", lengths.getCount(), "lengthBytes", lengths.getSum()),
+                "would remove " + total(lengths.getCount(), lengths.getSum()));
         return ExitCode.DONE;
       }
       confirm("empty the trash permanently");

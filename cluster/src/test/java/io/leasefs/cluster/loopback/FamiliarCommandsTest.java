@@ -111,11 +111,12 @@ class FamiliarCommandsTest {
   }
 
   @Test
-  void trashRestoreBringsBackADirectoryAndSaysWhereItsFilesAre() {
+  void trashRestoreBringsBackADirectoryOrOneOfItsFiles() {
     put("/removed/e/f", "f");
     run("rm -r -f /removed").mustBe(0);
-    assertThat(run("trash ls").out()).containsPattern("- +directory +/removed");
-    assertThat(run("trash restore /removed/e/f").mustBe(3).err()).contains("or one above it");
+    assertThat(run("trash ls").out()).containsPattern("1 +directory +/removed");
+    run("trash restore /removed/e/f --to /removed-f").mustBe(0);
+    assertThat(run("cat /removed-f").out()).isEqualTo("f");
     run("trash restore /removed").mustBe(0);
     assertThat(run("cat /removed/e/f").out()).isEqualTo("f");
 

@@ -78,7 +78,7 @@ class OwnershipTest {
   private static final String NAME_NO_OWNED_OBJECT =
       """
       ListMirrors OfferCalls
-      Greet Stat List Usage Trash ListTrash IsFileClosed CheckAccess GetQuota OpenLockSession
+      Greet Stat List Usage Trash ListTrash ListVersions IsFileClosed CheckAccess GetQuota OpenLockSession
       GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Probe Calls ListSnapshots
       DiffSnapshots CompareDirectories ListSnapshotSchedules
       """;

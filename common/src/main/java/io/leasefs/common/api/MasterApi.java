@@ -371,6 +371,12 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
     return trash().thenApply(entries -> new TrashPage(entries, 0));
   }
 
+  /** One page of the present and former versions that the caller may see. */
+  @Internal
+  default CompletableFuture<Versions.Page> listVersions(Versions.Query query) {
+    return unsupported("listVersions");
+  }
+
   /** A part of the trash; {@code nextCursor} is 0 on the last page. */
   record TrashPage(List<Trashed> entries, long nextCursor) {
     public TrashPage {
@@ -378,6 +384,11 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
     }
   }
 
+  /**
+   * An entry of the trash.
+   *
+   * @param lengthBytes for a directory, the length of all its files, or 0 from an older master
+   */
   record Trashed(FilePath path, FileId id, boolean folder, long deletedMillis, long lengthBytes) {
     /** The same as {@link #folder}. */
     public boolean isDirectory() {

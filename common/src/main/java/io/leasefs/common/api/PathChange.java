@@ -98,6 +98,37 @@ public sealed interface PathChange {
   /** Restores the file or directory that was most recently deleted at the path. */
   record Restore() implements PathChange {}
 
+  /**
+   * Moves a chosen trash entry back to its path. Needs feature level 4.
+   *
+   * @param keepParentTime whether the directory keeps its modification time
+   */
+  @Internal
+  record RestoreEntry(long entry, boolean keepParentTime) implements PathChange {}
+
+  /** Permanently deletes a chosen trash entry of the path. Needs feature level 4. */
+  @Internal
+  record PurgeEntry(long entry) implements PathChange {}
+
+  /**
+   * Copies a file, or a directory without its entries, with the attributes that the caller may
+   * keep. The copy shares the chunks. It is private if directories had kept users from the source
+   * who could reach the path. Fails with BUSY while the source is being written. Needs feature
+   * level 4.
+   *
+   * @param entry the trash entry that has the source, or 0 if the source is not in the trash
+   * @param replace whether a file at the path goes to the trash
+   * @param keepParentTime whether the directory keeps its modification time
+   */
+  @Internal
+  record CopyVersion(long entry, FilePath source, boolean replace, boolean keepParentTime)
+      implements PathChange {
+    @Override
+    public int pathChars() {
+      return source.text().length();
+    }
+  }
+
   /** Changes the attributes that are present. */
   record SetAttributes(
       Optional<Integer> replication, Optional<Integer> mode, Optional<Long> modifiedMillis)

@@ -68,8 +68,11 @@ public sealed interface Touch {
   static List<Touch> of(FilePath path, PathChange change) {
     if (change instanceof PathChange.Mkdir
         || change instanceof PathChange.CreateSymlink
-        || change instanceof PathChange.Restore) {
+        || change instanceof PathChange.Restore
+        || change instanceof PathChange.RestoreEntry) {
       return List.of(new Creates(path));
+    } else if (change instanceof PathChange.CopyVersion c) {
+      return List.of(c.replace() ? new Replaces(path) : new Creates(path));
     } else if (change instanceof PathChange.CreateLink c) {
       return List.of(new Creates(path), new Modifies(c.existing()));
     } else if (change instanceof PathChange.Exchange c) {
@@ -92,6 +95,7 @@ public sealed interface Touch {
       return List.of(new Limits(path));
     } else if (change instanceof PathChange.Require
         || change instanceof PathChange.RequireUnused
+        || change instanceof PathChange.PurgeEntry
         || change instanceof PathChange.HoldOpen
         || change instanceof PathChange.Hold) {
       return List.of();

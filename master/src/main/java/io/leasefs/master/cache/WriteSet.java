@@ -72,6 +72,9 @@ final class WriteSet {
           if (change instanceof PathChange.At(FilePath path, PathChange kind)
               && (kind instanceof PathChange.Require || kind instanceof PathChange.RequireUnused)) {
             reaches(view, path, false);
+          } else if (change instanceof PathChange.At(_, PathChange.CopyVersion copy)
+              && copy.entry() == 0) {
+            reaches(view, copy.source(), false);
           }
         }
       }

@@ -123,10 +123,12 @@ final class ChangeService {
                   open.addAll(admit(leader, at));
                 }
               }
+              VersionCopies.checkSize(leader, changes, call.caller());
               return made;
             },
             (leader, value) -> {
               open.forEach(chunk -> seals.add(sealIfDeleted(leader, chunk)));
+              seals.addAll(VersionCopies.sealSources(leader, changes, value));
               if (!seals.stream().allMatch(CompletableFuture::isDone)) {
                 Runnable check = () -> LateReplies.checkAgain(leader.sites, id.client(), changes);
                 seals.add(allOf(seals).thenRun(check));
@@ -134,7 +136,7 @@ final class ChangeService {
               return leader.metadata.read(view -> reply.apply(view, value));
             });
     // A caller can withdraw a queued request only by cancelling the control loop's own future.
-    return changes.stream().noneMatch(ChangeService::deletesPermanently)
+    return changes.stream().noneMatch(one -> deletesPermanently(one) || VersionCopies.isCopy(one))
         ? logged
         : logged.thenCompose(answer -> allOf(seals).thenApply(_ -> answer));
   }
@@ -166,6 +168,13 @@ final class ChangeService {
         if (!set.replication().map(Requests::isValidReplication).orElse(true)) {
           throw LeaseFsException.invalid(Requests.invalidReplication(set.replication().get()));
         }
+      }
+      case PathChange.RestoreEntry _, PathChange.PurgeEntry _ ->
+          leader.features.require(Feature.RESTORE_BY_VERSION);
+      case PathChange.CopyVersion copy -> {
+        leader.features.require(Feature.RESTORE_BY_VERSION);
+        leader.heap.requireRoom();
+        leader.copies.checkReconciled(copy.source());
       }
       case PathChange.RequireUnused _ -> leader.features.require(Feature.UNUSED_CONDITION);
       case PathChange.SetOwner set -> {

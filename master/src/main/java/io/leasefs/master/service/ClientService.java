@@ -9,6 +9,7 @@ import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.Versions;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -543,6 +544,12 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<TrashPage> listTrash(long cursor) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUp(EVERYTHING, view -> view.trash(cursor, caller));
+  }
+
+  @Override
+  public CompletableFuture<Versions.Page> listVersions(Versions.Query query) {
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUp(new Scope(query.path(), true), view -> view.versions(query, caller));
   }
 
   @Override

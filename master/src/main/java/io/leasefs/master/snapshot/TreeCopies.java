@@ -174,7 +174,7 @@ public final class TreeCopies {
           ErrorCode.BUSY, "too many snapshots and clones are in progress", "try again");
     }
     heap.requireRoom();
-    checkReconciled(request);
+    checkReconciled(request.source);
     jobs.put(new Key(request), job);
     step(job);
     return job.result;
@@ -194,7 +194,7 @@ public final class TreeCopies {
   }
 
   /** After a restore from a backup, replicas may be newer than the records that a copy shares. */
-  private void checkReconciled(Request request) {
+  public void checkReconciled(FilePath source) {
     reconciled =
         reconciled
             || !metadata.read(view -> view.restores().hasResumed())
@@ -202,8 +202,7 @@ public final class TreeCopies {
     if (!reconciled) {
       throw new LeaseFsException(
           ErrorCode.STARTING,
-          request.source
-              + ": was restored from a backup, and its replicas have not been checked yet",
+          source + ": was restored from a backup, and its replicas have not been checked yet",
           "start all chunkservers and try again");
     }
   }

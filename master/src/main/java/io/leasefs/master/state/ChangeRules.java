@@ -130,6 +130,15 @@ public final class ChangeRules {
               (to, in) -> to.paths.delete(path, c, in));
       case PathChange.Restore _ ->
           rule(may -> may.checkCreate(path, false), (to, in) -> to.paths.restore(path, in));
+      // These effects check the caller's access to the chosen version.
+      case PathChange.RestoreEntry c ->
+          rule(
+              may -> may.checkCreate(path, false),
+              (to, in) -> to.paths.recoveries(in).restore(path, c, in.wallMillis()));
+      case PathChange.PurgeEntry c ->
+          rule(_ -> {}, (to, in) -> to.paths.recoveries(in).purge(path, c));
+      case PathChange.CopyVersion c ->
+          rule(may -> may.checkCreate(path, c.replace()), (to, in) -> to.paths.copy(path, c, in));
       case PathChange.SetAttributes c ->
           reversible(
               may -> may.checkSetAttributes(path, c),

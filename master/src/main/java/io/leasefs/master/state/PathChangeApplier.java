@@ -20,16 +20,19 @@ import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.Namespace.IfExists;
+import io.leasefs.master.state.namespace.Recoveries;
 import java.util.Optional;
 
 /** The effects of {@link PathChange}s. Each returns its inode. A rejection has changed nothing. */
 final class PathChangeApplier {
   private final Namespace namespace;
+  private final ChunkTable chunks;
   private final FileReads reads;
   private final ModificationTimes times;
 
   PathChangeApplier(Namespace namespace, ChunkTable chunks) {
     this.namespace = namespace;
+    this.chunks = chunks;
     this.reads = new FileReads(namespace, chunks);
     this.times = new ModificationTimes(namespace, chunks);
   }
@@ -110,6 +113,17 @@ final class PathChangeApplier {
     return namespace
         .removals()
         .restore(path, FileAccess.trashOwner(in.call().caller()), in.wallMillis());
+  }
+
+  /** Holding a deleted file gives no right to its name, so no session counts as the caller's. */
+  Recoveries recoveries(ChangeContext in) {
+    return new Recoveries(
+        namespace, chunks, new FileAccess(namespace, in.call().caller(), _ -> Optional.empty()));
+  }
+
+  Inode copy(FilePath path, PathChange.CopyVersion copy, ChangeContext in) {
+    return recoveries(in)
+        .copy(path, copy, in.user(), in.ids(namespace), in.trashOrdinals(), in.wallMillis());
   }
 
   Inode setAttributes(FilePath path, PathChange.SetAttributes set, ChangeContext in) {

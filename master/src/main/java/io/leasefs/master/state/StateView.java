@@ -7,7 +7,9 @@ import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.api.Versions;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
@@ -35,7 +37,9 @@ import io.leasefs.master.state.namespace.FileEntry.Place;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.Recoveries;
 import io.leasefs.master.state.namespace.Trash;
+import io.leasefs.master.state.namespace.VersionReads;
 import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.state.session.HostIndex;
 import io.leasefs.master.state.session.MaintenanceTable;
@@ -525,6 +529,22 @@ public abstract sealed class StateView permits MetadataState {
   /** One page of the trash, newest first; cursor 0 is the first page. */
   public TrashPage trash(long cursor, Optional<Identity> caller) {
     return files.trash(cursor, FileAccess.trashOwner(caller));
+  }
+
+  public Versions.Page versions(Versions.Query query, Optional<Identity> caller) {
+    // Holding a deleted file gives no right to its names.
+    FileAccess access = new FileAccess(namespace, caller, _ -> Optional.empty());
+    return new VersionReads(namespace, files, access).page(query);
+  }
+
+  /** The number of chunks that the caller's copy would share. */
+  public int chunksToCopy(PathChange.CopyVersion copy, Optional<Identity> caller) {
+    return new Recoveries(namespace, chunks, access(caller)).chunkCount(copy);
+  }
+
+  /** The chunks that must be sealed before a copy can share them. */
+  public List<ChunkEntry> unsettledChunks(PathChange.CopyVersion copy) {
+    return new Recoveries(namespace, chunks, access(Optional.empty())).unsettledChunks(copy);
   }
 
   /** The earliest deletion time in the trash; empty if the trash is empty. */

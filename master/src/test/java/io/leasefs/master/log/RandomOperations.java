@@ -11,6 +11,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.Versions;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
@@ -654,7 +655,8 @@ public final class RandomOperations {
 
   private SmallFiles.Change member() {
     FilePath path = path();
-    return switch (random.nextInt(27)) {
+    return switch (random.nextInt(30)) {
+      case 27, 28, 29 -> versionChange();
       case 0, 1 -> new PathChange.Mkdir(random.nextInt(4) == 0, 0750).at(path);
       case 2 ->
           new PathChange.Rename(
@@ -677,6 +679,24 @@ public final class RandomOperations {
       case 15 -> new PathChange.HoldOpen().at(byId());
       case 16 -> new PathChange.Delete(true, random.nextBoolean(), false).at(existingEntry());
       default -> smallChange();
+    };
+  }
+
+  /** Restores, purges or copies a trash entry, or copies what is in the tree. */
+  private SmallFiles.Change versionChange() {
+    var query = new Versions.Query(Versions.Listing.TRASH_BELOW, FilePath.ROOT, 0, "");
+    List<Versions.Item> trash = state.versions(query, Optional.empty()).items();
+    if (trash.isEmpty() || random.nextInt(3) == 0) {
+      return new PathChange.CopyVersion(0, existingEntry(), random.nextBoolean(), true).at(path());
+    }
+    Versions.Store store = trash.get(random.nextInt(trash.size())).store();
+    return switch (random.nextInt(4)) {
+      case 0 -> new PathChange.RestoreEntry(store.entry(), random.nextBoolean()).at(store.root());
+      case 1 -> new PathChange.PurgeEntry(store.entry()).at(store.root());
+      default ->
+          new PathChange.CopyVersion(
+                  store.entry(), store.root(), random.nextBoolean(), random.nextBoolean())
+              .at(random.nextBoolean() ? store.root() : path());
     };
   }
 

@@ -138,6 +138,15 @@ sealed interface Operation {
     }
   }
 
+  record PurgeEntry(String name) implements Operation {
+    @Override
+    public Tree apply(Tree tree) {
+      SortedMap<String, Content> trash = new TreeMap<>(tree.trash());
+      trash.remove(name);
+      return tree.withTrash(trash);
+    }
+  }
+
   record EmptyTrash() implements Operation {
     @Override
     public Tree apply(Tree tree) {

@@ -1,5 +1,6 @@
 package io.leasefs.tools.torture;
 
+import io.leasefs.client.History;
 import io.leasefs.tools.torture.Operation.IfExists;
 import java.util.List;
 
@@ -13,7 +14,9 @@ final class TrashWorkload implements Workload {
     return List.of(
         new Step("trash-restore", this::deleteAndRestore),
         new Step("put-replace", this::replace),
-        new Step("trash-purge", this::purge));
+        new Step("trash-purge", this::purge),
+        new Step("trash-restore-entry", this::restoreEntry),
+        new Step("trash-purge-entry", this::purgeEntry));
   }
 
   private void deleteAndRestore(CheckedDirectory directory) throws InterruptedException {
@@ -33,6 +36,27 @@ final class TrashWorkload implements Workload {
     String name = directory.newFile(FILE_BYTES);
     directory.delete(name, false);
     directory.change(new Operation.EmptyTrash(), () -> directory.client().emptyTrash(0));
+    restore(directory, name);
+  }
+
+  private void restoreEntry(CheckedDirectory directory) {
+    String name = directory.newFile(FILE_BYTES);
+    String path = directory.path(name);
+    directory.delete(name, false);
+    directory.change(
+        new Operation.Restore(name),
+        () -> {
+          var problems = directory.client().history().planUndelete(path, path).apply();
+          Violation.unless(problems.isEmpty(), "the restore is not exact: " + problems);
+        });
+  }
+
+  private void purgeEntry(CheckedDirectory directory) {
+    String name = directory.newFile(FILE_BYTES);
+    directory.delete(name, false);
+    History history = directory.client().history();
+    directory.change(
+        new Operation.PurgeEntry(name), () -> history.purge(history.trash(directory.path(name))));
     restore(directory, name);
   }
 

@@ -57,6 +57,18 @@ public final class PathChangeCodec {
           .setExpendable(delete.expendable());
     } else if (value instanceof PathChange.Restore) {
       to.setRestore(PathChangeProto.Restore.getDefaultInstance());
+    } else if (value instanceof PathChange.RestoreEntry restore) {
+      to.getRestoreEntryBuilder()
+          .setEntry(restore.entry())
+          .setKeepParentTime(restore.keepParentTime());
+    } else if (value instanceof PathChange.PurgeEntry purge) {
+      to.setPurgeEntry(purge.entry());
+    } else if (value instanceof PathChange.CopyVersion copy) {
+      to.getCopyVersionBuilder()
+          .setEntry(copy.entry())
+          .setSource(copy.source().text())
+          .setReplace(copy.replace())
+          .setKeepParentTime(copy.keepParentTime());
     } else if (value instanceof PathChange.SetAttributes set) {
       var proto = to.getSetAttributesBuilder();
       set.replication().ifPresent(proto::setReplication);
@@ -101,6 +113,16 @@ public final class PathChangeCodec {
               from.getDelete().getSkipTrash(),
               from.getDelete().getExpendable());
       case RESTORE -> new PathChange.Restore();
+      case RESTORE_ENTRY ->
+          new PathChange.RestoreEntry(
+              from.getRestoreEntry().getEntry(), from.getRestoreEntry().getKeepParentTime());
+      case PURGE_ENTRY -> new PathChange.PurgeEntry(from.getPurgeEntry());
+      case COPY_VERSION ->
+          new PathChange.CopyVersion(
+              from.getCopyVersion().getEntry(),
+              new FilePath(from.getCopyVersion().getSource()),
+              from.getCopyVersion().getReplace(),
+              from.getCopyVersion().getKeepParentTime());
       case SET_ATTRIBUTES -> toModel(from.getSetAttributes());
       case SET_OWNER -> toModel(from.getSetOwner());
       case SET_QUOTA -> new PathChange.SetQuota(ProtoCodec.toModel(from.getSetQuota()));

@@ -9,6 +9,7 @@ import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.Versions;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -35,6 +36,7 @@ import io.leasefs.common.rpc.codec.PathChangeCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.SmallFilesCodec;
 import io.leasefs.common.rpc.codec.TokenCodec;
+import io.leasefs.common.rpc.codec.VersionsCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.AddChunkRequest;
 import io.leasefs.proto.v1.AllocateSpareRequest;
@@ -67,6 +69,7 @@ import io.leasefs.proto.v1.ListRequest;
 import io.leasefs.proto.v1.ListResponse;
 import io.leasefs.proto.v1.ListTrashRequest;
 import io.leasefs.proto.v1.ListTrashResponse;
+import io.leasefs.proto.v1.ListVersionsRequest;
 import io.leasefs.proto.v1.LocateWriteRequest;
 import io.leasefs.proto.v1.MakeHoleRequest;
 import io.leasefs.proto.v1.MasterServiceGrpc;
@@ -917,6 +920,19 @@ public interface MasterRpcs extends MasterApi {
   @Override
   default CompletableFuture<TrashPage> listTrash(long cursor) {
     return LIST_TRASH.call(calls(), ListTrashRequest.newBuilder().setCursor(cursor).build());
+  }
+
+  Rpc<ListVersionsRequest, Versions.Page> LIST_VERSIONS =
+      TABLE.add(
+          MasterServiceGrpc.getListVersionsMethod(),
+          Access.CLIENTS,
+          (master, request) -> master.listVersions(VersionsCodec.toModel(request)),
+          VersionsCodec::toProto,
+          VersionsCodec::toModel);
+
+  @Override
+  default CompletableFuture<Versions.Page> listVersions(Versions.Query query) {
+    return LIST_VERSIONS.call(calls(), VersionsCodec.toProto(query));
   }
 
   Rpc<TrashRequest, List<Trashed>> TRASH =

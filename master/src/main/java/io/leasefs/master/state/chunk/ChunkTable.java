@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * in {@link PackedChunks}. Holes are not in the table; files refer to them as to shared chunks.
  */
 public final class ChunkTable {
+  /** Repair and access checks visit all references of a chunk, so clones cannot add more. */
+  public static final int MAX_SHARERS = 10_000;
+
   private static final Usage NO_USAGE = new Usage(0, 0, 0, 0, 0);
   private static final int SCAN_CHUNKS = 1024;
 

@@ -222,7 +222,8 @@ public final class FileAccess {
     return false;
   }
 
-  private boolean mayReach(Inode entry, Inode inode) {
+  /** Whether the caller reaches one entry. If that is deleted, owning {@code inode} counts. */
+  boolean mayReach(Inode entry, Inode inode) {
     Inode top = topIfSearchable(entry);
     if (top == null || top == namespace.root()) {
       return top != null;

@@ -340,7 +340,7 @@ public final class FileReads {
       }
       Inode inode = namespace.known(entry.inode()).named();
       boolean directory = inode instanceof Inode.Directory;
-      long length = directory ? 0 : namespace.usage(inode).lengthBytes();
+      long length = namespace.usage(inode).lengthBytes();
       found.add(
           new Trashed(
               entry.path(), new FileId(inode.id), directory, entry.deletedMillis(), length));

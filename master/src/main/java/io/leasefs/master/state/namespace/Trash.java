@@ -75,12 +75,16 @@ public final class Trash {
     return entry != null && entry.ordinal == ordinal ? entry : null;
   }
 
+  /** A view of the entries of one path below this ordinal, newest first. */
+  NavigableSet<Entry> at(FilePath path, long ordinal) {
+    return byPath
+        .subSet(new Entry(0, 0, path, 0), true, new Entry(ordinal, 0, path, 0), false)
+        .descendingSet();
+  }
+
   /** Here and below, {@code user} selects one user's entries, or all if it is empty. */
   @Nullable Entry newestAt(FilePath path, Optional<String> user) {
-    for (Entry entry :
-        byPath
-            .subSet(new Entry(0, 0, path, 0), true, new Entry(Long.MAX_VALUE, 0, path, 0), true)
-            .descendingSet()) {
+    for (Entry entry : at(path, Long.MAX_VALUE)) {
       if (user.map(entry.user::equals).orElse(true)) {
         return entry;
       }

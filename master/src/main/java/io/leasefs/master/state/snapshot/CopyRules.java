@@ -27,9 +27,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Decides whether one snapshot, restore or clone is allowed. It changes nothing. */
 final class CopyRules {
-  /** Repair and access checks visit all references of a chunk, so clones cannot add more. */
-  static final int MAX_SHARERS = 10_000;
-
   /** The name in the restored directory under which its former entries go to the trash. */
   static final String FORMER_ENTRIES = ".before-restore";
 
@@ -279,12 +276,12 @@ final class CopyRules {
 
   private void checkSharers(Inode.File file) {
     for (ChunkHandle chunk : file.chunks) {
-      if (chunks.sharerCount(chunk) >= MAX_SHARERS) {
+      if (chunks.sharerCount(chunk) >= ChunkTable.MAX_SHARERS) {
         throw LeaseFsException.at(
             namespace.pathOf(file).text(),
             ErrorCode.QUOTA_EXCEEDED,
             ErrorReason.CLONE_LIMIT,
-            "already has " + MAX_SHARERS + ErrorReason.CLONE_LIMIT.text());
+            "already has " + ChunkTable.MAX_SHARERS + ErrorReason.CLONE_LIMIT.text());
       }
     }
   }

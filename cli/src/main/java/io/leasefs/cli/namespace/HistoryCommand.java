@@ -1,0 +1,79 @@
+package io.leasefs.cli.namespace;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.command.ReadOnlyCommand;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.FileVersion;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FileStatus;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    description = "List the versions of a path in the trash and in snapshots.",
+    footer =
+        """
+
+        UNTIL is when a version was removed or replaced, or when its snapshot was taken.
+        'leasefs restore PATH --id ID' brings a version back.
+
+        Examples:
+          date | leasefs put -f - /today && leasefs history /today
+          leasefs history --json /today
+        """)
+final class HistoryCommand extends BaseCommand implements ReadOnlyCommand {
+  @Option(
+      names = {"-h", "--human-readable"},
+      description = "Sizes in KiB, MiB, GiB.")
+  private boolean human;
+
+  @Parameters(paramLabel = "PATH", description = "A file or directory, which need not exist now.")
+  private String path = "";
+
+  @Override
+  protected int run() {
+    List<FileVersion> versions = client().history().versions(path);
+    if (versions.isEmpty()) {
+      throw LeaseFsException.at(
+          path, ErrorCode.NOT_FOUND, "does not exist, and is not in the trash or in a snapshot");
+    }
+    Listing listing =
+        out().listing("MODIFIED", "UNTIL", ">SIZE", "+MODE", "+OWNER", "SOURCE", "ID");
+    for (FileVersion version : versions) {
+      FileStatus status = client().withFlushedLength(version.status());
+      String source = version.source().name().toLowerCase(Locale.ROOT);
+      listing.add(
+          version.id(),
+          Json.object(
+              "id", version.id(),
+              "source", source,
+              "folder", status.isDirectory(),
+              "lengthBytes", status.lengthBytes(),
+              "modified", Quantities.instant(status.modifiedMillis()),
+              "until", version.until().map(Instant::toString).orElse(null)),
+          second(status.modifiedTime()),
+          version.until().map(HistoryCommand::second).orElse("-"),
+          status.isDirectory() ? "-" : Quantities.size(status.lengthBytes(), human),
+          FileMode.format(status.mode()),
+          FileStatus.displayName(status.owner()),
+          source,
+          version.id());
+    }
+    listing.finish();
+    return ExitCode.DONE;
+  }
+
+  private static String second(Instant time) {
+    return time.truncatedTo(ChronoUnit.SECONDS).toString();
+  }
+}

@@ -1,0 +1,195 @@
+package io.leasefs.client;
+
+import com.google.common.collect.Lists;
+import com.google.common.primitives.Longs;
+import io.leasefs.client.blocking.MasterCalls;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.history.HistoryPlanner;
+import io.leasefs.client.history.Plan;
+import io.leasefs.client.history.StepRunner;
+import io.leasefs.client.history.Version;
+import io.leasefs.client.history.VersionSource;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.Versions.Listing;
+import io.leasefs.common.api.Versions.Store;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Lists and restores the versions that the trash and snapshots keep. A restore destroys nothing:
+ * what it replaces or removes goes to the trash. Applying a plan and purging need feature level 4.
+ * Thread-safe.
+ *
+ * <p>Each plan has a target, which is either the path itself or another path in an existing
+ * directory. In place, missing ancestors come back too.
+ */
+public final class History {
+  /**
+   * An entry of the trash.
+   *
+   * @param id the same as that of its {@link FileVersion}
+   * @param lengthBytes for a directory, the length of all its files
+   * @param entries the number of its files and directories, including itself
+   */
+  public record TrashEntry(
+      String id, String path, boolean directory, Instant removed, long lengthBytes, long entries) {}
+
+  private final MasterCalls masters;
+
+  History(MasterCalls masters) {
+    this.masters = masters;
+  }
+
+  /**
+   * Returns the versions of a path that the caller may see, newest first. They include those in the
+   * snapshots of ancestors and in removed directories. Of files with the same content and
+   * attributes, only the newest is listed.
+   */
+  public List<FileVersion> versions(String path) {
+    List<Version> all = source(path).all(FilePath.parse(path));
+    all.sort(Version.OLDEST_FIRST.reversed());
+    Set<Object> seen = new HashSet<>();
+    return all.stream()
+        .filter(version -> version.isDirectory() || seen.add(version.fileKey()))
+        .map(History::describe)
+        .toList();
+  }
+
+  /**
+   * Plans to undo the last removal of a path, including a recursive one on a mount. Fails with
+   * NOT_FOUND if the trash does not have the path, and with ALREADY_EXISTS if the target exists. In
+   * place, whole entries leave the trash; everything else is copied and stays there.
+   */
+  public RestorePlan planUndelete(String path, String target) {
+    return plan(planner(source(path), path, target).lastRemoval());
+  }
+
+  /**
+   * Plans to make the target a copy of one version, or fails with NOT_FOUND.
+   *
+   * @param id a {@link FileVersion#id}, or the name of a snapshot if only one that has the path has
+   *     that name
+   */
+  public RestorePlan planVersion(String path, String id, String target) {
+    VersionSource source = source(path);
+    List<Version> all = source.all(FilePath.parse(path));
+    List<Version> found = all.stream().filter(one -> idOf(one.store()).equals(id)).toList();
+    if (found.isEmpty()) {
+      found =
+          all.stream()
+              .filter(one -> one.store().isSnapshot() && one.store().root().name().equals(id))
+              .toList();
+    }
+    if (found.size() != 1) {
+      throw (found.isEmpty()
+              ? LeaseFsException.at(path, ErrorCode.NOT_FOUND, "has no version '" + id + "'")
+              : LeaseFsException.at(
+                  path, ErrorCode.INVALID_ARGUMENT, "is in several snapshots named '" + id + "'"))
+          .hinting("give an id that 'leasefs history' lists");
+    }
+    return plan(planner(source, path, target).version(found.get(0)));
+  }
+
+  /**
+   * Plans to make the target a copy of the path as it was at a time by the master's clock. Entries
+   * of the target that did not exist then go to the trash. Fails with NOT_FOUND if nothing is kept
+   * from that time.
+   */
+  public RestorePlan planAt(String path, Instant time, String target) {
+    return plan(planner(source(path), path, target).at(time.toEpochMilli()));
+  }
+
+  /** Returns the trash entries at and below a path that the caller may purge, newest first. */
+  public List<TrashEntry> trash(String path) {
+    VersionSource source = source(path);
+    List<Version> all = new ArrayList<>(source.versions(Listing.TRASH, FilePath.parse(path)));
+    all.addAll(source.versions(Listing.TRASH_BELOW, FilePath.parse(path)));
+    return all.stream()
+        .filter(version -> version.isWholeEntry() && version.store().own())
+        .sorted(Version.OLDEST_FIRST.reversed())
+        .map(
+            version ->
+                new TrashEntry(
+                    idOf(version.store()),
+                    version.path().text(),
+                    version.isDirectory(),
+                    Instant.ofEpochMilli(version.store().untilMillis()),
+                    version.node().treeBytes(),
+                    version.node().treeEntries()))
+        .toList();
+  }
+
+  /** Permanently deletes trash entries, and returns how many of them were still there. */
+  public int purge(List<TrashEntry> entries) {
+    List<SmallFiles.Change> changes = entries.stream().map(History::purgeOf).toList();
+    int longest = changes.stream().mapToInt(SmallFiles.Change::pathChars).max().orElse(1);
+    int size = Math.min(SmallFiles.MAX_BATCH, SmallFiles.MAX_BATCH_PATH_CHARS / longest);
+    int purged = 0;
+    for (List<SmallFiles.Change> batch : Lists.partition(changes, size)) {
+      for (SmallFiles.Outcome outcome : send("purge trash entries", batch)) {
+        if (!(outcome instanceof SmallFiles.Failed failure)) {
+          purged++;
+        } else if (failure.code() != ErrorCode.NOT_FOUND) {
+          throw failure.toException();
+        }
+      }
+    }
+    return purged;
+  }
+
+  private static SmallFiles.Change purgeOf(TrashEntry entry) {
+    Long ordinal = Longs.tryParse(entry.id());
+    if (ordinal == null) {
+      throw LeaseFsException.invalid("'" + entry.id() + "' is not the id of a trash entry");
+    }
+    return new PathChange.PurgeEntry(ordinal).at(new FilePath(entry.path()));
+  }
+
+  private VersionSource source(String path) {
+    return new VersionSource(
+        query -> masters.ask("versions of " + path, master -> master.listVersions(query)));
+  }
+
+  private static HistoryPlanner planner(VersionSource source, String path, String target) {
+    return new HistoryPlanner(source, FilePath.parse(path), FilePath.parse(target));
+  }
+
+  private RestorePlan plan(Plan plan) {
+    return new RestorePlan(
+        plan, () -> new StepRunner(plan, batch -> send("restore " + plan.target(), batch)).run());
+  }
+
+  private List<SmallFiles.Outcome> send(String what, List<SmallFiles.Change> changes) {
+    masters.beforeRequest();
+    SmallFiles.Batch batch = new SmallFiles.Batch(changes, List.of(), false);
+    return Waits.change(masters.router().writeFiles(what, batch)).outcomes();
+  }
+
+  private static FileVersion describe(Version version) {
+    Store store = version.store();
+    if (store.isLive()) {
+      return new FileVersion(
+          idOf(store), FileVersion.Source.CURRENT, Optional.empty(), version.status());
+    }
+    return new FileVersion(
+        idOf(store),
+        store.isTrash() ? FileVersion.Source.TRASH : FileVersion.Source.SNAPSHOT,
+        Optional.of(Instant.ofEpochMilli(store.untilMillis())),
+        version.status());
+  }
+
+  private static String idOf(Store store) {
+    if (store.isLive()) {
+      return "current";
+    }
+    return store.isTrash() ? Long.toString(store.entry()) : store.root().text();
+  }
+}

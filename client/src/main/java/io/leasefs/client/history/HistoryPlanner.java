@@ -1,0 +1,185 @@
+package io.leasefs.client.history;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.leasefs.client.history.Step.Kind;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.Versions.Listing;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Xattrs;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Plans the restore of one path to a target, which may be that path. It changes nothing. */
+public final class HistoryPlanner {
+  /**
+   * Marks a directory whose removal is not completely undone yet, so that the restore can be
+   * repeated. It holds the first and the last ordinal of that removal.
+   */
+  static final String UNFINISHED = "system.leasefs.restoring";
+
+  private static final Pattern ORDINALS = Pattern.compile("([0-9a-f]{1,16}) ([0-9a-f]{1,16})");
+
+  private final VersionSource source;
+  private final FilePath path;
+  private final FilePath target;
+
+  public HistoryPlanner(VersionSource source, FilePath path, FilePath target) {
+    if (path.isWithin(target) && !path.equals(target)) {
+      throw LeaseFsException.invalid(
+          target + ": contains " + path + ", so it cannot be the target", "name a new path");
+    }
+    this.source = source;
+    this.path = path;
+    this.target = target;
+  }
+
+  /** Undoes the last removal. It replaces nothing. */
+  public Plan lastRemoval() {
+    Optional<Version> existing = source.current(target);
+    Optional<Matcher> unfinished =
+        existing
+            .flatMap(version -> version.status().details().xattrs().get(UNFINISHED))
+            .map(value -> ORDINALS.matcher(new String(value, UTF_8)))
+            .filter(Matcher::matches);
+    if (unfinished.isPresent() && existing.get().isDirectory()) {
+      return resume(
+          existing.get(),
+          Long.parseUnsignedLong(unfinished.get().group(1), 16),
+          Long.parseUnsignedLong(unfinished.get().group(2), 16));
+    }
+    Version top =
+        source.versions(Listing.TRASH, path).stream()
+            .max(Comparator.comparingLong(Version::entry))
+            .orElseThrow(this::notInTrash);
+    if (existing.isPresent()) {
+      throw LeaseFsException.at(target.text(), ErrorCode.ALREADY_EXISTS, "exists already");
+    }
+    List<Version> series = RemovalPolicy.removedWith(source, top);
+    StepPlanner planner = planner(true, top);
+    int first = planner.steps.size();
+    // Below recreated ancestors, a move would take the entry out of their own removal.
+    boolean move = inPlace() && first == 0;
+    planner.plan(target, RemovalPolicy.with(Choice.withEntries(top), path, series), null, move);
+    if (planner.steps.size() > first + 1) {
+      long oldest = series.isEmpty() ? top.entry() : series.get(series.size() - 1).entry();
+      byte[] range = "%x %x".formatted(oldest, top.entry()).getBytes(UTF_8);
+      PathChange mark = new PathChange.SetXattr(Xattrs.NONE.with(UNFINISHED, range), true, true);
+      planner.steps.add(first + 1, new Step(Kind.OPTIONAL, target, mark));
+      planner.steps.add(unmark());
+    }
+    long left =
+        top.isDirectory() && top.store().expendable()
+            ? source.versions(Listing.TRASH_BELOW, path).size() - series.size()
+            : 0;
+    return new Plan(target, planner.steps, planner.doubts, left);
+  }
+
+  private Plan resume(Version existing, long first, long last) {
+    Optional<Version> copied =
+        source.versions(Listing.TRASH, path).stream()
+            .filter(version -> version.entry() == last && version.isDirectory())
+            .findFirst();
+    Choice choice = copied.map(Choice::withEntries).orElseGet(() -> new Choice(null));
+    RemovalPolicy.with(choice, path, RemovalPolicy.between(source, path, first, last));
+    StepPlanner planner = new StepPlanner(source, true, inPlace());
+    planner.plan(target, choice, existing, inPlace() && copied.isEmpty());
+    planner.steps.add(unmark());
+    return new Plan(target, planner.steps, planner.doubts, 0);
+  }
+
+  /** Makes the target equal to one version of the path. */
+  public Plan version(Version top) {
+    if (top.store().isLive() && !inPlace() && target.isWithin(path)) {
+      throw LeaseFsException.invalid(target + ": cannot copy " + path + " into itself");
+    }
+    List<Version> series = RemovalPolicy.removedWith(source, top);
+    return replacing(RemovalPolicy.with(Choice.withEntries(top), path, series));
+  }
+
+  /** Makes the target equal to the path as it was at a time. */
+  public Plan at(long wallMillis) {
+    return replacing(
+        new TimePolicy(source, wallMillis, target)
+            .choose(path)
+            .orElseThrow(
+                () ->
+                    LeaseFsException.at(
+                            path.text(),
+                            ErrorCode.NOT_FOUND,
+                            "no version from " + Instant.ofEpochMilli(wallMillis) + " is kept")
+                        .hinting("'leasefs history' lists the versions")));
+  }
+
+  private Plan replacing(Choice choice) {
+    Version existing = source.current(target).orElse(null);
+    Version top = choice.version;
+    if (!inPlace()
+        && existing != null
+        && existing.isDirectory()
+        && top != null
+        && !top.isDirectory()) {
+      throw LeaseFsException.at(target.text(), ErrorCode.IS_A_DIRECTORY, "is a directory")
+          .hinting("give the path of the new file");
+    }
+    StepPlanner planner =
+        existing != null || top == null
+            ? new StepPlanner(source, false, inPlace())
+            : planner(false, top);
+    planner.plan(target, choice, existing, false);
+    return new Plan(target, planner.steps, planner.doubts, 0);
+  }
+
+  /** Returns a planner whose first steps recreate the missing ancestors of a version. */
+  private StepPlanner planner(boolean onlyAdds, Version top) {
+    List<Step> ancestors = new ArrayList<>();
+    for (FilePath at = target.parent();
+        !at.isRoot() && source.current(at).isEmpty();
+        at = at.parent()) {
+      Version directory =
+          (inPlace() ? source.all(at) : List.<Version>of())
+              .stream()
+                  .filter(one -> one.isDirectory() && one.untilMillis() >= top.untilMillis())
+                  .min(Version.OLDEST_FIRST)
+                  .orElseThrow(() -> ErrorReason.NO_PARENT.at(target.text()));
+      PathChange copy =
+          new PathChange.CopyVersion(directory.entry(), directory.path(), false, false);
+      ancestors.add(0, new Step(Kind.CREATE, at, copy).of(directory));
+    }
+    StepPlanner planner = new StepPlanner(source, onlyAdds, inPlace());
+    planner.steps.addAll(ancestors);
+    return planner;
+  }
+
+  private Step unmark() {
+    return new Step(Kind.OPTIONAL, target, new PathChange.RemoveXattr(UNFINISHED));
+  }
+
+  private LeaseFsException notInTrash() {
+    LeaseFsException failure =
+        LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "not in the trash");
+    Optional<Version> inSnapshot =
+        source.versions(Listing.SNAPSHOTS, path).stream().max(Version.OLDEST_FIRST);
+    if (inSnapshot.isPresent()) {
+      return failure.hinting(
+          "the snapshot "
+              + inSnapshot.get().store().root()
+              + " has it: restore it with --id and that path");
+    }
+    return source.versions(Listing.TRASH_BELOW, path).isEmpty()
+        ? failure
+        : failure.hinting("the trash has entries below it: restore them with --at TIME");
+  }
+
+  private boolean inPlace() {
+    return path.equals(target);
+  }
+}

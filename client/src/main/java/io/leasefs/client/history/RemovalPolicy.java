@@ -1,0 +1,88 @@
+package io.leasefs.client.history;
+
+import io.leasefs.common.api.Versions.Listing;
+import io.leasefs.common.model.FilePath;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Finds the trash entries that went with a directory. A recursive removal on a mount is a series of
+ * expendable entries that ends with that of the directory, and nothing marks its beginning. So the
+ * series is followed backwards until it pauses, or until files were still being created.
+ */
+final class RemovalPolicy {
+  static final long PAUSE_MILLIS = 10_000;
+
+  private RemovalPolicy() {}
+
+  /** The entries that were removed with this version, newest first. */
+  static List<Version> removedWith(VersionSource source, Version top) {
+    List<Version> series = new ArrayList<>();
+    if (!top.isDirectory() || !top.isWholeEntry() || !top.store().expendable()) {
+      return series;
+    }
+    long previous =
+        source.items(Listing.TRASH, top.path()).stream()
+            .mapToLong(item -> item.store().entry())
+            .filter(entry -> entry < top.entry())
+            .max()
+            .orElse(0);
+    long earliestMillis = top.untilMillis() - PAUSE_MILLIS;
+    long createdMillis = top.createdMillis();
+    for (Version entry : between(source, top.path(), previous + 1, top.entry())) {
+      if (entry.untilMillis() < Math.max(earliestMillis, createdMillis - PAUSE_MILLIS)) {
+        break;
+      }
+      series.add(entry);
+      earliestMillis = entry.untilMillis() - PAUSE_MILLIS;
+      createdMillis = Math.max(createdMillis, entry.createdMillis());
+    }
+    return series;
+  }
+
+  /**
+   * The last expendable entry of each path below a directory, in a range of ordinals and newest
+   * first. Leaves out the entries of an earlier directory with the same path.
+   */
+  static List<Version> between(VersionSource source, FilePath top, long first, long last) {
+    List<Version> entries = new ArrayList<>(source.versions(Listing.TRASH_BELOW, top));
+    entries.removeIf(entry -> entry.entry() < first || entry.entry() > last);
+    entries.sort(Comparator.comparingLong(Version::entry).reversed());
+    Set<FilePath> seen = new HashSet<>();
+    Set<FilePath> closed = new HashSet<>();
+    List<Version> kept = new ArrayList<>();
+    for (Version entry : entries) {
+      boolean wanted = seen.add(entry.path()) && entry.store().expendable();
+      for (FilePath at = entry.path().parent(); wanted && !at.equals(top); at = at.parent()) {
+        wanted = !closed.contains(at);
+      }
+      if (wanted) {
+        kept.add(entry);
+      }
+      if (!wanted || !entry.isDirectory()) {
+        closed.add(entry.path());
+      }
+    }
+    return kept;
+  }
+
+  /** Adds entries that were removed below {@code top} to its choice. */
+  static Choice with(Choice choice, FilePath top, List<Version> entries) {
+    int depth = top.names().size();
+    for (Version entry : entries) {
+      List<String> names = entry.path().names();
+      Choice at = choice;
+      for (String name : names.subList(depth, names.size())) {
+        at = at.children.computeIfAbsent(name, absent -> new Choice(null));
+      }
+      if (entry.isDirectory() || at.children.isEmpty()) {
+        at.version = entry;
+        at.withEntries = true;
+      }
+    }
+    return choice;
+  }
+}

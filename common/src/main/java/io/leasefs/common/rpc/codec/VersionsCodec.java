@@ -1,0 +1,93 @@
+package io.leasefs.common.rpc.codec;
+
+import io.leasefs.common.api.Versions;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.proto.v1.ListVersionsRequest;
+import io.leasefs.proto.v1.ListVersionsResponse;
+import java.util.Optional;
+
+/** Converts the messages of {@link Versions}. */
+public final class VersionsCodec {
+  private static final EnumTable<Versions.Listing, ListVersionsRequest.Listing> LISTING =
+      new EnumTable<>(Versions.Listing.class, ListVersionsRequest.Listing.class, "LISTING_");
+
+  private VersionsCodec() {}
+
+  public static ListVersionsRequest toProto(Versions.Query value) {
+    return ListVersionsRequest.newBuilder()
+        .setListing(LISTING.toProto(value.listing()))
+        .setPath(value.path().text())
+        .setEntry(value.entry())
+        .setCursor(value.cursor())
+        .build();
+  }
+
+  public static ListVersionsResponse toProto(Versions.Page value) {
+    var to = ListVersionsResponse.newBuilder();
+    value.items().forEach(item -> to.addItems(toProto(item)));
+    value.next().ifPresent(to::setNext);
+    return to.build();
+  }
+
+  private static ListVersionsResponse.Item.Builder toProto(Versions.Item value) {
+    Versions.Store store = value.store();
+    var to =
+        ListVersionsResponse.Item.newBuilder()
+            .setEntry(store.entry())
+            .setRoot(store.root().text())
+            .setUntilMillis(store.untilMillis())
+            .setExpendable(store.expendable())
+            .setOwn(store.own());
+    value.node().ifPresent(node -> to.setNode(toProto(node)));
+    return to;
+  }
+
+  private static ListVersionsResponse.Node.Builder toProto(Versions.Node value) {
+    return ListVersionsResponse.Node.newBuilder()
+        .setStatus(ProtoCodec.toProto(value.status()))
+        .setSinceMillis(value.sinceMillis())
+        .setContentKey(value.contentKey())
+        .setLinked(value.linked())
+        .setHasSnapshots(value.hasSnapshots())
+        .setHasSettings(value.hasSettings())
+        .setTreeBytes(value.treeBytes())
+        .setTreeEntries(value.treeEntries());
+  }
+
+  public static Versions.Query toModel(ListVersionsRequest from) {
+    return new Versions.Query(
+        LISTING.toModel(from.getListing()),
+        new FilePath(from.getPath()),
+        from.getEntry(),
+        from.getCursor());
+  }
+
+  public static Versions.Page toModel(ListVersionsResponse from) {
+    return new Versions.Page(
+        from.getItemsList().stream().map(VersionsCodec::toModel).toList(),
+        from.hasNext() ? Optional.of(from.getNext()) : Optional.empty());
+  }
+
+  private static Versions.Item toModel(ListVersionsResponse.Item from) {
+    return new Versions.Item(
+        new Versions.Store(
+            from.getEntry(),
+            new FilePath(from.getRoot()),
+            from.getUntilMillis(),
+            from.getExpendable(),
+            from.getOwn()),
+        from.hasNode() ? Optional.of(toModel(from.getNode())) : Optional.empty());
+  }
+
+  private static Versions.Node toModel(ListVersionsResponse.Node from) {
+    return new Versions.Node(
+        ProtoCodec.toModel(from.getStatus()),
+        from.getSinceMillis(),
+        from.getContentKey(),
+        from.getLinked(),
+        from.getHasSnapshots(),
+        from.getHasSettings(),
+        from.getTreeBytes(),
+        from.getTreeEntries());
+  }
+}

@@ -1,0 +1,234 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Quota;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.namespace.Namespace.IfExists;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/**
+ * Restores, copies or purges a chosen version for one caller, whose access to that version it
+ * checks. A method that throws {@link LeaseFsException} has changed nothing.
+ */
+public final class Recoveries {
+  private static final int SETUID = 04000;
+  private static final int SETGID = 02000;
+  private static final int GROUP_AND_OTHERS = 077;
+  private static final int SEARCH_BY_GROUP_AND_OTHERS = 011;
+
+  private final Namespace namespace;
+  private final ChunkTable chunks;
+  private final FileAccess access;
+  private final TrashAccess trash;
+
+  public Recoveries(Namespace namespace, ChunkTable chunks, FileAccess access) {
+    this.namespace = namespace;
+    this.chunks = chunks;
+    this.access = access;
+    this.trash = new TrashAccess(namespace, access);
+  }
+
+  public Inode restore(FilePath path, PathChange.RestoreEntry restore, long wallMillis) {
+    Trash.Entry entry = trash.requireEntry(restore.entry(), path);
+    Inode.Directory parent = namespace.slotFor(path, false).existing();
+    Inode inode = namespace.known(entry.inode());
+    namespace.quotas().checkMove(inode, 0, parent, null);
+    long modifiedMillis = restore.keepParentTime() ? parent.modifiedMillis : wallMillis;
+    namespace.trash().remove(entry);
+    namespace.formerAncestors.remove(inode);
+    namespace.tree.retained.remove(inode);
+    namespace.attach(parent, inode, wallMillis);
+    parent.modifiedMillis = modifiedMillis;
+    return inode;
+  }
+
+  public Inode purge(FilePath path, PathChange.PurgeEntry purge) {
+    Trash.Entry entry = trash.requireEntry(purge.entry(), path);
+    if (!trash.isOwn(entry)) {
+      throw access.denied(path, "did not remove it, and so may not purge it");
+    }
+    Inode inode = namespace.known(entry.inode());
+    namespace.removals().evict(List.of(entry.ordinal()), true);
+    return inode;
+  }
+
+  public Inode copy(
+      FilePath path,
+      PathChange.CopyVersion copy,
+      String user,
+      LongSupplier ids,
+      LongSupplier trashOrdinals,
+      long wallMillis) {
+    Inode entry = source(copy);
+    Inode source = entry.named();
+    Namespace.checkNotReserved(TrashAccess.checkNamed(path).name());
+    Inode existing = copy.replace() ? namespace.entryOrNull(path) : null;
+    if (existing != null) {
+      namespace.writers().checkReplaceWithToken(path, namespace.requireFile(path).id, 0);
+    }
+    Inode.Directory parent =
+        existing == null
+            ? namespace.slotFor(path, false).existing()
+            : Objects.requireNonNull(existing.parent);
+    long bytes = 0;
+    if (source instanceof Inode.File file) {
+      checkShareable(copy.source(), file);
+      bytes = namespace.usage(file).lengthBytes();
+    }
+    namespace.quotas().checkAdd(parent, bytes, 1, existing);
+    InodeAttributes attributes = attributesOfCopy(source, user, parent);
+    if (!keepsOut(parent, restrictedAbove(copy, entry), attributes.owner())) {
+      attributes = attributes.withMode(attributes.mode() & ~GROUP_AND_OTHERS);
+    }
+    long modifiedMillis = copy.keepParentTime() ? parent.modifiedMillis : wallMillis;
+    if (existing != null) {
+      namespace
+          .removals()
+          .delete(path, false, IfExists.TRASH, user, trashOrdinals.getAsLong(), wallMillis);
+    }
+
+    Inode made = source.duplicate(ids.getAsLong(), wallMillis);
+    made.name = Namespace.bytes(path.name());
+    made.attributes = namespace.inodes.share(attributes);
+    made.changedMillis = wallMillis;
+    if (made instanceof Inode.Directory directory) {
+      directory.quota = Quota.NONE;
+    }
+    namespace.inodes.add(made);
+    if (made instanceof Inode.File file) {
+      namespace.references().share(file);
+    }
+    namespace.attach(parent, made, wallMillis);
+    parent.modifiedMillis = modifiedMillis;
+    return made;
+  }
+
+  /** The number of chunks that a copy would share; 0 if it would be refused. */
+  public int chunkCount(PathChange.CopyVersion copy) {
+    return sourceFile(copy).mapToInt(file -> file.chunks.size()).sum();
+  }
+
+  /** The chunks that must be sealed before a copy can share them. */
+  public List<ChunkEntry> unsettledChunks(PathChange.CopyVersion copy) {
+    return sourceFile(copy).flatMap(this::unsettledChunks).toList();
+  }
+
+  private Stream<ChunkEntry> unsettledChunks(Inode.File file) {
+    return chunks.inUse(new FileId(file.id)).stream()
+        .map(chunks::get)
+        .filter(chunk -> !chunk.isShareable());
+  }
+
+  private Stream<Inode.File> sourceFile(PathChange.CopyVersion copy) {
+    try {
+      return source(copy).named() instanceof Inode.File file ? Stream.of(file) : Stream.empty();
+    } catch (LeaseFsException refused) {
+      return Stream.empty();
+    }
+  }
+
+  private Inode source(PathChange.CopyVersion copy) {
+    FilePath path = TrashAccess.checkNamed(copy.source());
+    if (copy.entry() == 0) {
+      access.check(path, 0);
+    }
+    Inode entry =
+        copy.entry() == 0 ? namespace.requireEntry(path) : trash.require(copy.entry(), path);
+    if (!entry.isListed()) {
+      throw ErrorReason.NO_SUCH_PATH.at(path.text());
+    }
+    if ((copy.entry() != 0 && !trash.mayReach(entry))
+        || !(access.owns(entry) || access.permits(entry.named(), FileMode.READ))) {
+      throw access.denied(path, "may not read this version");
+    }
+    return entry;
+  }
+
+  private void checkShareable(FilePath path, Inode.File file) {
+    if (unsettledChunks(file).findAny().isPresent()) {
+      throw LeaseFsException.at(path.text(), ErrorCode.BUSY, "is still being written");
+    }
+    for (ChunkHandle chunk : file.chunks) {
+      if (chunks.sharerCount(chunk) >= ChunkTable.MAX_SHARERS) {
+        throw LeaseFsException.at(
+            path.text(),
+            ErrorCode.QUOTA_EXCEEDED,
+            ErrorReason.CLONE_LIMIT,
+            "already has " + ChunkTable.MAX_SHARERS + ErrorReason.CLONE_LIMIT.text());
+      }
+    }
+  }
+
+  /** A user's copy belongs to that user, and gives no rights to a group that had none. */
+  private InodeAttributes attributesOfCopy(Inode source, String user, Inode.Directory parent) {
+    InodeAttributes old = source.attributes;
+    if (access.isUnrestricted()) {
+      return old;
+    }
+    boolean member = access.isIn(old.group());
+    int mode = old.mode();
+    if (source instanceof Inode.File && !(access.owns(source) && member)) {
+      mode &= access.owns(source) ? ~SETGID : ~(SETUID | SETGID);
+    }
+    if (member || access.owns(source) || old.group().equals(parent.attributes.group())) {
+      return old.withOwner(user, old.group()).withMode(mode);
+    }
+    int both = (mode >> 3) & mode & FileMode.ALL;
+    return old.withOwner(user, parent.attributes.group())
+        .withMode((mode & ~GROUP_AND_OTHERS) | (both << 3) | both);
+  }
+
+  /** The directories above a version that not everyone could search. */
+  private Set<InodeAttributes> restrictedAbove(PathChange.CopyVersion copy, Inode entry) {
+    Set<InodeAttributes> above = new LinkedHashSet<>();
+    if (copy.entry() == 0) {
+      Inode at = namespace.root();
+      for (String name : copy.source().names()) {
+        above.add(at.attributes);
+        at = Objects.requireNonNull(((Inode.Directory) at).children.get(Namespace.bytes(name)));
+      }
+    } else {
+      Inode top = entry;
+      for (Inode at = entry.parent; at != null; at = at.parent) {
+        above.add(at.attributes);
+        top = at;
+      }
+      FormerAncestors.Entry former = namespace.formerAncestors.of(top);
+      if (former != null) {
+        above.addAll(former.restricted());
+      }
+    }
+    above.removeIf(one -> (one.mode() & SEARCH_BY_GROUP_AND_OTHERS) == SEARCH_BY_GROUP_AND_OTHERS);
+    return above;
+  }
+
+  /** Whether the way to a directory keeps out everyone whom the restricted ones kept out. */
+  private static boolean keepsOut(
+      Inode.Directory directory, Set<InodeAttributes> restricted, String owner) {
+    List<InodeAttributes> open = new ArrayList<>(restricted);
+    for (Inode at = directory; at != null && !open.isEmpty(); at = at.parent) {
+      InodeAttributes now = at.attributes;
+      int search = now.mode() & SEARCH_BY_GROUP_AND_OTHERS;
+      open.removeIf(
+          then ->
+              (search & ~then.mode()) == 0
+                  && (search == 0 || now.group().equals(then.group()))
+                  && List.of(then.owner(), owner, "").contains(now.owner()));
+    }
+    return open.isEmpty();
+  }
+}

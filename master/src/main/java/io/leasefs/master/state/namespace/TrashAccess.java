@@ -1,0 +1,92 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds what a caller may see in the trash: what it has removed or owns, and what it may list in
+ * such a directory. The former ancestors must let it in. Whatever it may not see is not found.
+ */
+final class TrashAccess {
+  private final Namespace namespace;
+  private final FileAccess access;
+
+  TrashAccess(Namespace namespace, FileAccess access) {
+    this.namespace = namespace;
+    this.access = access;
+  }
+
+  /** Whether the caller made the removal or is an administrator. */
+  boolean isOwn(Trash.Entry entry) {
+    return access.isUnrestricted() || access.is(entry.user());
+  }
+
+  /** The directory entry that had this path when the trash entry was made. */
+  @Nullable Inode find(Trash.Entry entry, FilePath path) {
+    if (!path.isWithin(entry.path())) {
+      return null;
+    }
+    Inode at = namespace.known(entry.inode());
+    if (path.equals(entry.path())) {
+      return isOwn(entry) || access.mayReach(at, at.named()) ? at : null;
+    }
+    List<String> names = path.names();
+    for (String name : names.subList(entry.path().names().size(), names.size())) {
+      at = child(at, name);
+    }
+    return at != null && mayReach(at) ? at : null;
+  }
+
+  Inode require(long ordinal, FilePath path) {
+    Trash.Entry entry = namespace.trash().withOrdinal(ordinal);
+    Inode inode = entry == null ? null : find(entry, path);
+    if (inode == null) {
+      throw notInTrash(path);
+    }
+    return inode;
+  }
+
+  /** The trash entry with this ordinal, which must be that of this path. */
+  Trash.Entry requireEntry(long ordinal, FilePath path) {
+    Trash.Entry entry = namespace.trash().withOrdinal(ordinal);
+    if (entry == null || !entry.path().equals(path) || find(entry, path) == null) {
+      throw notInTrash(path);
+    }
+    return entry;
+  }
+
+  /** Whether the caller may reach an entry in the trash, as the owner of it or of a tree above. */
+  boolean mayReach(Inode entry) {
+    if (access.isUnrestricted()) {
+      return true;
+    }
+    Inode owned = entry;
+    while (owned.parent != null && !access.owns(owned)) {
+      owned = owned.parent;
+    }
+    return access.mayReach(entry, owned.named());
+  }
+
+  static @Nullable Inode child(@Nullable Inode parent, String name) {
+    Inode child =
+        parent instanceof Inode.Directory directory
+            ? directory.children.get(Namespace.bytes(name))
+            : null;
+    return child != null && child.isListed() ? child : null;
+  }
+
+  static FilePath checkNamed(FilePath path) {
+    if (path.anchor().isPresent()) {
+      throw LeaseFsException.at(
+          path.text(), ErrorCode.INVALID_PATH, "versions are found by name, not by id");
+    }
+    return path;
+  }
+
+  private static LeaseFsException notInTrash(FilePath path) {
+    return LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "not in the trash");
+  }
+}
