@@ -1,0 +1,285 @@
+package io.leasefs.cluster.loopback;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.base.Splitter;
+import io.leasefs.client.BulkWriter;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.FileWriter;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The commands history, restore and trash rm, and the owners that cp keeps. */
+class HistoryCommandsTest {
+  private static InProcessCluster cluster;
+
+  @AutoClose private final LeaseFs fs = cluster.client();
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = InProcessCluster.start(1, "--replication", "1");
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void listsDistinctVersionsAndRestoresAnyOfThem() {
+    put("/list/d/f", "one");
+    fs.snapshots().create("/list", "first");
+    fs.delete("/list/d/f", false, true);
+    assertThat(run("restore /list/d/f").mustBe(3).err()).contains("/list/.snapshot/first");
+    put("/list/d/f", "two");
+    put("/list/d/f", "three");
+    fs.snapshots().create("/list", "second");
+
+    List<String> ids = run("history -o name /list/d/f").mustBe(0).outLines();
+    assertThat(ids).hasSize(3).startsWith("current").endsWith("/list/.snapshot/first");
+    run("restore /list/d/f").mustFail(4, "exists already");
+    run("restore /list/d/f --to /list/two --id " + ids.get(1)).mustBe(0);
+    assertThat(run("history -o name /list/d/f").outLines()).isEqualTo(ids);
+    run("restore /list/d/f --id first").mustBe(0);
+    assertThat(List.of(cat("/list/two"), cat("/list/d/f"))).containsExactly("two", "one");
+    run("restore /list/d/f --to /list/three").mustBe(0);
+    assertThat(cat("/list/three")).isEqualTo("three");
+
+    run("history /list/none").mustFail(3, "/list/none");
+    run("restore /list/d/f --id 99999").mustFail(3, "no version");
+    run("restore /list/d/f --id first --to /list/d").mustFail(2, "contains");
+    run("restore /list/d/f --at soon").mustFail(2, "not a time");
+    run("restore /list/d/f --at 2999-01-01").mustFail(2, "future");
+    cluster.shell().run("restore", "/list/d/f", "--at", "2 days ago").mustFail(3, "no version");
+  }
+
+  @Test
+  void undoesARemovalOnAMountWithLinksAndAttributes() {
+    List<String> before = tree("/mount");
+    Instant then = tick();
+    removeAsAMount("/mount");
+
+    run("restore /mount --to /mount.copy --at " + then).mustBe(0);
+    assertThat(describe("/mount.copy", false)).isEqualTo(before);
+    run("restore /mount").mustBe(0);
+    assertThat(describe("/mount", false)).isEqualTo(before);
+    assertThat(fs.history().trash("/mount")).isEmpty();
+    run("restore /mount").mustFail(3, "not in the trash");
+  }
+
+  @Test
+  void restoresATreeAndItsPartsFromOneEntryOrASnapshot() {
+    tree("/whole/d");
+    List<String> before = describe("/whole/d", true);
+    fs.snapshots().create("/whole", "s");
+    Instant then = tick();
+    fs.delete("/whole/d", true, false);
+
+    run("restore /whole/d/sub/secret").mustBe(0);
+    assertThat(fs.stat("/whole/d/sub").mode()).isEqualTo(0550);
+    run("restore /whole/d --at " + then).mustBe(0);
+    assertThat(describe("/whole/d", true)).isEqualTo(before);
+    assertThat(run("restore /whole/d -o name --dry-run --at " + then).mustBe(0).out()).isEmpty();
+    run("restore /whole/d --id s --to /whole/copy").mustBe(0);
+    assertThat(describe("/whole/copy", true)).isEqualTo(before);
+  }
+
+  @Test
+  void finishesARestoreThatAQuotaHasStopped() {
+    List<String> before = tree("/quota/d");
+    removeAsAMount("/quota/d");
+    fs.setQuota("/quota", new Quota(Quota.UNLIMITED, 4));
+    assertThat(run("restore /quota/d").mustBe(1).err()).contains("not restored");
+    fs.setQuota("/quota", Quota.NONE);
+    run("restore /quota/d").mustBe(0);
+    assertThat(describe("/quota/d", false)).isEqualTo(before);
+  }
+
+  @Test
+  void asksBeforeItRemovesMuchAndListsWhatIsNotExact() {
+    put("/ask/edited", "old");
+    Instant then = tick();
+    try (FileWriter writer = fs.append("/ask/edited")) {
+      writer.write(ByteBuffer.wrap("er".getBytes(UTF_8)));
+    }
+    for (int i = 0; i < 10; i++) {
+      fs.mkdirs("/ask/later/" + i);
+    }
+    assertThat(run("restore /ask --dry-run --at " + then).mustBe(1).out())
+        .containsPattern("remove +11 +/ask/later");
+    run("restore /ask --at " + then).mustFail(2, "11 entries", "not confirmed");
+    assertThat(run("restore /ask --yes --at " + then).mustBe(1).err())
+        .contains("/ask/edited: was changed");
+    assertThat(cat("/ask/edited")).isEqualTo("older");
+    run("restore /ask/later").mustBe(0);
+    assertThat(fs.exists("/ask/later/9")).isTrue();
+  }
+
+  @Test
+  void copiesAFileThatIsOpenForWriting() {
+    try (FileWriter writer = fs.createWithChunk("/open", CreateOptions.DEFAULT)) {
+      writer.write(ByteBuffer.wrap("flushed".getBytes(UTF_8)));
+      writer.flush();
+      run("restore /open --id current --to /open.copy").mustBe(0);
+      writer.write(ByteBuffer.wrap(" later".getBytes(UTF_8)));
+    }
+    assertThat(List.of(cat("/open.copy"), cat("/open")))
+        .containsExactly("flushed", "flushed later");
+  }
+
+  @Test
+  void purgesSingleEntriesAfterAsking() {
+    put("/purge/d/f", "12345");
+    put("/purge/d/f", "123");
+    put("/purge/other", "x");
+    fs.delete("/purge/d", true, false);
+    fs.delete("/purge/other");
+    assertThat(run("trash ls").out()).containsPattern("3 +directory +/purge/d");
+    assertThat(run("trash empty --dry-run").out()).containsPattern("entries with [1-9]");
+    run("trash rm --yes /purge/d").mustFail(2, "add -r");
+    assertThat(run("trash rm -r /purge/d").mustBe(2).err())
+        .contains("/purge/d/f: 5 B", "2 entries with 8 B", "not confirmed");
+    run("trash rm -r --yes /purge/d").mustBe(0);
+    assertThat(run("trash rm -r --dry-run -o name /purge").outLines())
+        .containsExactly("/purge/other");
+    run("trash rm --yes /purge/d").mustFail(3, "no such entry");
+  }
+
+  @Test
+  void archiveCopiesKeepOwners() {
+    tree("/owners");
+    for (String options : List.of("-a", "-a --reflink", "-r")) {
+      String copy = "/owners" + options.replace(" ", "");
+      run("cp " + options + " /owners " + copy).mustBe(0);
+      for (String name : List.of("/sub", "/sub/secret", "/symlink")) {
+        assertThat(fs.stat(copy + name).owner()).isEqualTo(options.equals("-r") ? "" : "alice");
+      }
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  @Tag("nightly")
+  void bringsBack100000FilesWithin30Seconds() throws Exception {
+    List<Callable<String>> removals = new ArrayList<>();
+    try (BulkWriter writer = fs.bulkWriter()) {
+      for (int directory = 0; directory < 1000; directory++) {
+        String path = fs.mkdirs("/many/" + directory).path().text();
+        for (int file = 0; file < 100; file++) {
+          var _ = writer.put(path + "/" + file, ByteBuffer.allocate(0), CreateOptions.DEFAULT);
+        }
+        removals.add(() -> removeAsAMount(path));
+      }
+    }
+    try (ExecutorService threads = Executors.newFixedThreadPool(64)) {
+      for (Future<String> removal : threads.invokeAll(removals)) {
+        assertThat(fs.exists(removal.get())).isFalse();
+      }
+    }
+    removeAsAMount("/many");
+    long start = System.nanoTime();
+    run("restore /many").mustBe(0);
+    Duration took = Duration.ofNanos(System.nanoTime() - start);
+    System.out.println("restored 100,000 files in " + took);
+    assertThat(took).isLessThan(Duration.ofSeconds(30));
+    assertThat(fs.usage("/many").files()).isEqualTo(100_000);
+  }
+
+  /** Creates a tree with all kinds of entries, and describes it without times of directories. */
+  private List<String> tree(String top) {
+    put(top + "/file", "content");
+    put(top + "/sub/secret", "secret");
+    fs.mkdirs(top + "/empty");
+    fs.createLink(top + "/sub/link", top + "/file");
+    fs.createSymlink(top + "/symlink", "file");
+    fs.setXattr(top + "/file", "user.a", new byte[] {1});
+    fs.setXattr(top + "/sub", "user.b", new byte[] {2});
+    fs.setTimes(
+        top + "/file", new ExactTimes(Optional.empty(), Optional.of(Instant.ofEpochSecond(5, 7))));
+    for (String name : List.of("/sub", "/sub/secret", "/symlink")) {
+      fs.setOwner(top + name, "alice", "staff");
+    }
+    fs.setMode(top + "/sub/secret", 0640);
+    fs.setMode(top + "/sub", 0550);
+    return describe(top, false);
+  }
+
+  private List<String> describe(String path, boolean directoryTimes) {
+    FileStatus status = fs.stat(path);
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "%o %s:%s %s %d %s %s"
+            .formatted(
+                status.mode(),
+                status.owner(),
+                status.group(),
+                status.isDirectory() && !directoryTimes ? "" : status.modifiedTime(),
+                status.details().links(),
+                status.details().xattrs().names(),
+                status.details().linkTarget().orElseGet(() -> status.folder() ? "" : cat(path))));
+    if (status.isDirectory()) {
+      for (FileStatus child : fs.entries(path)) {
+        lines.add(child.path().name());
+        lines.addAll(describe(child.path().text(), directoryTimes));
+      }
+    }
+    return lines;
+  }
+
+  private String removeAsAMount(String directory) {
+    for (FileStatus child : fs.entries(directory)) {
+      if (child.isDirectory()) {
+        removeAsAMount(child.path().text());
+      } else {
+        unlink(child.path());
+      }
+    }
+    unlink(new FilePath(directory));
+    return directory;
+  }
+
+  private void unlink(FilePath path) {
+    fs.apply(List.of(new PathChange.Delete(false, true, true).at(path)));
+  }
+
+  /** Returns a time that is after all earlier changes and before all later ones. */
+  private static Instant tick() {
+    long start = System.currentTimeMillis();
+    while (System.currentTimeMillis() < start + 2) {
+      Thread.onSpinWait();
+    }
+    return Instant.ofEpochMilli(start + 1);
+  }
+
+  private static void put(String path, String content) {
+    cluster.shell().pipe(content.getBytes(UTF_8), "put", "-f", "-p", "-", path).mustBe(0);
+  }
+
+  private static String cat(String path) {
+    return run("cat " + path).mustBe(0).out();
+  }
+
+  private static CommandLineRun run(String line) {
+    return cluster.shell().run(Splitter.on(' ').splitToList(line).toArray(String[]::new));
+  }
+}
