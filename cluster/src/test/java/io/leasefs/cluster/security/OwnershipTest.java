@@ -77,7 +77,7 @@ class OwnershipTest {
   /** Greet ignores its client id, and each call in a batch is checked by itself. */
   private static final String NAME_NO_OWNED_OBJECT =
       """
-      ListMirrors OfferCalls
+      ListMirrors OfferCalls CountSpace
       Greet Stat List Usage Trash ListTrash ListVersions IsFileClosed CheckAccess GetQuota OpenLockSession
       GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Probe Calls ListSnapshots
       DiffSnapshots CompareDirectories ListSnapshotSchedules
@@ -93,6 +93,7 @@ class OwnershipTest {
       CreateBackup ReadBackup ListRevoked SetRevoked Register Heartbeat Peer Copy ServerEvents Fault
       Scrub ChangeDisk DescribeHost ReadClock ListRegistered CheckLinks ProbeLinks
       Space GetStatistics GetCopyRate SetCopyRate FinalizeUpgrade SetMaintenance CheckStop
+      MeasureDisks
       """;
 
   private static final FilePath PATH = new FilePath("/shared/new");

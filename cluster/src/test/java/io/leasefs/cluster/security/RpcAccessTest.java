@@ -89,7 +89,8 @@ class RpcAccessTest {
       --c- ChunkService Peer Copy
       -a-m ChunkService ServerEvents Fault Scrub ChangeDisk
       -a-m StatisticsService GetStatistics
-      -a-m DiagnosticsService DescribeHost ReadClock ListRegistered CheckLinks
+      ua-m SpaceService CountSpace
+      -a-m DiagnosticsService DescribeHost ReadClock ListRegistered CheckLinks MeasureDisks
       ---m DiagnosticsService ProbeLinks
       uacm DirectReadService Offer
       uacm DirectReadService OfferData
