@@ -267,6 +267,23 @@ groups:
           description: "See 'leasefs status'."
           runbook: "docs/operating/runbooks.md#a-schedule-fails"
 
+      - alert: LeaseFsQuotaAlmostFull
+        expr: max by (job, directory, limit) (leasefs_cluster_quota_used_ratio) > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Directory {{ $labels.directory }} uses over 90 % of its quota ({{ $labels.limit }})."
+          description: "See 'leasefs quota get -h --id {{ $labels.directory }}'."
+          runbook: "docs/operating/runbooks.md#a-quota-is-almost-full"
+
+      - alert: LeaseFsRemovalRefused
+        expr: increase(leasefs_removals_refused_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has refused to remove a replica, which means a fault in LeaseFS."
+          description: "The replica was kept. See 'leasefs events'."
+          runbook: "docs/operating/runbooks.md#a-removal-was-refused"
+
       # A restarted master counts the refusals in its log again. That is over before the 15 minutes are.
       - alert: LeaseFsQuotaReached
         expr: max by (job) (increase(leasefs_master_quota_refusals_total[10m])) > 0

@@ -456,3 +456,40 @@ tests:
               summary: "A directory's quota keeps refusing changes."
               description: "See 'leasefs quota ls -h'."
               runbook: "docs/operating/runbooks.md#a-quota-is-reached"
+
+  # Directory 7 fills up, and keeps its alert when the leader changes. Directory 8 stays at 90 %.
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_quota_used_ratio{job="leasefs", instance="m1", directory="7", limit="bytes"}
+        values: 0.5 0.5 0.95 0.95 stale
+      - series: leasefs_cluster_quota_used_ratio{job="leasefs", instance="m2", directory="7", limit="bytes"}
+        values: _x4 0.95+0x10
+      - series: leasefs_cluster_quota_used_ratio{job="leasefs", instance="m2", directory="8", limit="files"}
+        values: 0.9+0x14
+    alert_rule_test:
+      - { alertname: LeaseFsQuotaAlmostFull, eval_time: 6m, exp_alerts: [] }
+      - alertname: LeaseFsQuotaAlmostFull
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { job: leasefs, directory: "7", limit: bytes, severity: warning }
+            exp_annotations:
+              summary: "Directory 7 uses over 90 % of its quota (bytes)."
+              description: "See 'leasefs quota get -h --id 7'."
+              runbook: "docs/operating/runbooks.md#a-quota-is-almost-full"
+
+  # One refusal raises the alert for an hour.
+  - interval: 1m
+    input_series:
+      - series: leasefs_removals_refused_total{job="leasefs", instance="m1"}
+        values: 0+0x4 1+0x70
+    alert_rule_test:
+      - { alertname: LeaseFsRemovalRefused, eval_time: 4m, exp_alerts: [] }
+      - alertname: LeaseFsRemovalRefused
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { job: leasefs, instance: m1, severity: warning }
+            exp_annotations:
+              summary: "m1 has refused to remove a replica, which means a fault in LeaseFS."
+              description: "The replica was kept. See 'leasefs events'."
+              runbook: "docs/operating/runbooks.md#a-removal-was-refused"
+      - { alertname: LeaseFsRemovalRefused, eval_time: 70m, exp_alerts: [] }

@@ -28,6 +28,7 @@ import io.leasefs.master.log.ratis.RatisOperationLog;
 import io.leasefs.master.log.ratis.RatisSettings;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.service.IdentityService;
+import io.leasefs.master.state.SpaceReads;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.term.CacheLimits;
@@ -420,6 +421,11 @@ public final class MasterMain {
             "leasefs.master.quota.refusals", state, own -> own.read(StateView::quotaRefusals))
         .description("changes that a directory's quota has refused")
         .register(process.metrics());
+    QuotaMetrics quotas =
+        new QuotaMetrics(
+            process.metrics(),
+            (after, count) -> state.read(view -> new SpaceReads(view).quotasAfter(after, count)));
+    process.monitor(() -> quotas.step(master.role().leading()));
     Gauge.builder("leasefs.master.leading", () -> master.role().leading() ? 1 : 0)
         .register(process.metrics());
     Gauge.builder("leasefs.master.log.applied", state, ReplicatedState::lastApplied)

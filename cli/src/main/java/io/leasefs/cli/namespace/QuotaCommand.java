@@ -9,6 +9,7 @@ import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
@@ -59,11 +60,23 @@ final class QuotaCommand extends CommandGroup {
         description = "Sizes in KiB, MiB, GiB.")
     private boolean human;
 
-    @Parameters(paramLabel = "PATH", arity = "1..*", description = "Directories.")
+    @Option(
+        names = "--id",
+        paramLabel = "ID",
+        description = "The directory with this id, as an alert or a metric names it.")
+    private @Nullable Long id;
+
+    @Parameters(paramLabel = "PATH", arity = "0..*", description = "Directories.")
     private List<String> paths = new ArrayList<>();
 
     @Override
     protected int run() throws Exception {
+      if (paths.isEmpty() == (id == null) || (id != null && id < 0)) {
+        throw usageError("give either a PATH, or --id with the number of a directory");
+      }
+      if (id != null) {
+        paths = List.of(client().stat(FilePath.ofId(new FileId(id)).text()).path().text());
+      }
       Listing listing = listing(this);
       int exit = each(paths, path -> add(listing, path, client().quota(path.text()), human));
       listing.finish();

@@ -7,6 +7,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.state.namespace.ChunkUses;
+import io.leasefs.master.state.namespace.QuotaFill;
 import java.util.Optional;
 
 /** What the log says about the use of space. It must not be kept beyond the read. */
@@ -36,5 +37,10 @@ public final class SpaceReads {
   /** The chunk's known length, and what its replicas and its share of the parity store. */
   public MasterApi.Usage usage(ChunkHandle chunk) {
     return view.chunks.usage(chunk);
+  }
+
+  /** See {@link QuotaFill#after}. */
+  public QuotaFill.Page quotasAfter(long id, int count) {
+    return QuotaFill.after(view.namespace, id, count);
   }
 }

@@ -1,5 +1,6 @@
 package io.leasefs.master.state.namespace;
 
+import io.leasefs.common.model.Quota;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import java.util.ArrayList;
@@ -8,8 +9,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -28,6 +31,10 @@ public final class InodeTable {
   private final Map<InodeAttributes, InodeAttributes> sharedAttributes = new HashMap<>();
   private final List<Capture> captures = new ArrayList<>();
   private final Consumer<Inode> onEdit;
+
+  /** The ids of the directories that have a quota, including deleted ones and copies. */
+  private final NavigableSet<Long> limited = new TreeSet<>();
+
   private long size;
 
   /** The slot of the last access, because ids come in runs. Readers may race to replace it. */
@@ -82,6 +89,18 @@ public final class InodeTable {
     return page.has(id) ? page.inodes[page.position(id)] : null;
   }
 
+  /** The lowest id above this one of a directory that may have a quota. */
+  @Nullable Long limitedAfter(long id) {
+    return limited.higher(id);
+  }
+
+  /** Must be called after a directory's quota has changed. */
+  void indexQuota(Inode inode) {
+    if (inode instanceof Inode.Directory directory) {
+      var _ = directory.quota.equals(Quota.NONE) ? limited.remove(inode.id) : limited.add(inode.id);
+    }
+  }
+
   void forEach(Consumer<Inode> visitor) {
     pages.values().forEach(slot -> Arrays.asList(slot.page.inodes).forEach(visitor));
   }
@@ -96,6 +115,7 @@ public final class InodeTable {
     System.arraycopy(page.inodes, at, inodes, at + 1, page.inodes.length - at);
     inodes[at] = inode;
     store(inode.id, new Page(page.present | bit(inode.id), inodes));
+    indexQuota(inode);
     size++;
   }
 
@@ -119,6 +139,7 @@ public final class InodeTable {
       present |= bit(inode.id);
       lastId = inode.id;
       store(lastId, new Page(present, buffer));
+      indexQuota(inode);
       size++;
     }
 
@@ -145,6 +166,7 @@ public final class InodeTable {
     } else {
       store(id, new Page(page.present & ~bit(id), inodes));
     }
+    limited.remove(id);
     size--;
   }
 
