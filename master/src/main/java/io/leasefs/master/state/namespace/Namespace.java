@@ -459,6 +459,7 @@ public final class Namespace {
 
   public void setQuota(Inode.Directory directory, Quota quota) {
     edit(directory).quota = quota;
+    inodes.indexQuota(directory);
     tree.retained.checkLimit(directory);
   }
 
