@@ -34,6 +34,9 @@ import org.junit.jupiter.api.Timeout;
 class SpaceReportTest {
   private static final int MIB = 1 << 20;
 
+  /** The master knows neither of a hole inside a chunk, nor how long an open chunk is. */
+  private static final CreateOptions ONE_CHUNK = CreateOptions.DEFAULT.withChunkBytes(16 * MIB);
+
   @AutoClose private final InProcessCluster cluster = InProcessCluster.start(4);
   @AutoClose private final LeaseFs fs = cluster.client();
   @AutoClose private final DiagnosticsClient servers = new DiagnosticsClient(Optional.empty());
@@ -63,7 +66,11 @@ class SpaceReportTest {
     fs.delete("/gone", true, false);
     fs.hold(put("/held/file", 4 * MIB).id());
     fs.delete("/held/file", false, true);
-    try (FileHandle file = fs.handles().open(put("/sparse/file", 8 * MIB))) {
+    fs.mkdirs("/sparse");
+    try (FileWriter writer = fs.create("/sparse/file", ONE_CHUNK)) {
+      writer.write(random(8 * MIB));
+    }
+    try (FileHandle file = fs.handles().open(fs.stat("/sparse/file"))) {
       file.punchHole(MIB, 6 * MIB);
     }
     fs.extend("/sparse/file", 1L << 32);
@@ -80,7 +87,7 @@ class SpaceReportTest {
       Thread.sleep(50);
     }
     fs.mkdirs("/growing");
-    try (FileWriter log = fs.create("/growing/log")) {
+    try (FileWriter log = fs.create("/growing/log", ONE_CHUNK)) {
       log.write(random(4 * MIB));
       log.sync();
 
