@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { it } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { follow, inspect, origin, origins, page, press, shown } from "./browser.js";
 import { directory, leasefs, until } from "./fixture.js";
 
@@ -162,6 +163,7 @@ export function fileTests() {
     await shown(/an earlier version/);
     await inspect("trash", ["light"]);
     await press("Restore /data/logs/index.html");
+    await press("Restore");
     await shown(/^Restored/);
     assert.equal(await content("/data/logs/index.html"), "new");
   });
@@ -197,6 +199,64 @@ export function fileTests() {
     await press("Delete nightly");
     await press("Delete permanently");
     await shown(/There are no snapshots/);
+  });
+
+  it("restores a version of a file, and a directory to a time", async () => {
+    /** @type {(name: string, body: string) => Promise<unknown>} */
+    const store = (name, body) =>
+      fetch(`${origin}/console/upload?path=/notes/${name}&size=${body.length}&replace=1`, {
+        method: "POST",
+        body,
+      });
+    await fetch(`${origin}/console/change?action=mkdir&path=/notes`, { method: "POST" });
+    await store("todo", "first");
+    await sleep(1000);
+    const then = new Date().toLocaleString("sv").replace(" ", "T").replace(/:00$/, "");
+    await sleep(100);
+    await store("todo", "the second");
+    await store("later", "added later");
+
+    await page.goto(`${origin}/#files=/notes/todo`);
+    await follow("History of /notes/todo");
+    await page.getByRole("button", { name: /^Restore a copy of trash entry/ }).click();
+    await press("Next");
+    await shown(/^Restore .notes.todo.old. This brings back 1 entry\./);
+    await press("Restore");
+    await shown(/^Restored .notes.todo.old/);
+    assert.equal(await content("/notes/todo.old"), "first");
+    await page.getByRole("button", { name: /^Restore trash entry/ }).click();
+    await shown(/and moves 1 entry to the trash/);
+    await press("Cancel");
+    assert.equal(await content("/notes/todo"), "the second");
+    await inspect("versions");
+
+    await follow("notes");
+    await follow("History of /notes");
+    await page.getByLabel("State at").fill(then);
+    await press("Restore to that time");
+    await shown(/and moves 3 entries to the trash/);
+    await press("Restore");
+    await shown(/^Restored .notes\./);
+    assert.equal(await content("/notes/todo"), "first");
+  });
+
+  it("leads from the trash to a deleted path's history, and purges one entry", async () => {
+    await page.goto(`${origin}/#trash=1&filter=/notes/later`);
+    await follow("History of /notes/later");
+    await page.getByRole("row", { name: /11 B trash entry/ }).waitFor();
+    await fetch(`${origin}/console/change?action=delete&path=/notes`, { method: "POST" });
+    await follow("Trash");
+    await page.getByRole("row", { name: /^.notes. 5 B/ }).waitFor();
+    for (const path of ["/notes/later", "/notes"]) {
+      await press(`Purge ${path}`);
+      await press("Delete permanently");
+      await shown(new RegExp(`^Purged ${path}\\.`));
+      assert.equal(
+        await page.getByRole("button", { name: `Purge ${path}`, exact: true }).count(),
+        0,
+      );
+    }
+    await page.getByRole("button", { name: "Purge /notes/todo.old" }).waitFor();
   });
 
   it("divides the space by directory, and explains the overhead", async () => {

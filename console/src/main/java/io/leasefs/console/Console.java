@@ -70,6 +70,10 @@ public final class Console implements MasterPlugin {
         request -> JsonPage.checked("GET", request, () -> transfers.download(request)));
     server.add("/console/snapshots", CLIENT, get(clients, SnapshotBrowser::list));
     server.add("/console/diff", CLIENT, get(clients, SnapshotBrowser::diff));
+    VersionBrowser versions = new VersionBrowser(access, clients);
+    server.add("/console/versions", CLIENT, get(clients, VersionBrowser::list));
+    server.add("/console/check-restore", CLIENT, get(versions::preview));
+    server.add("/console/restore", CLIENT, new JsonPage("POST", versions::restore));
     server.add("/console/check-upload", CLIENT, get(transfers::checkUpload));
     server.addUpload(
         "/console/upload",

@@ -17,6 +17,8 @@ record FileChanges(ConsoleAccess access, UserClients clients) {
         case "mkdir" -> client.mkdir(path.text());
         case "delete" -> client.delete(path.text(), /* recursive= */ true, /* skipTrash= */ false);
         case "restore" -> TrashBrowser.restore(client, path, request.required("id"));
+        case "purge" ->
+            TrashBrowser.purge(client, path, request.required("id"), request.required("deleted"));
         case "copy" -> client.clone(path.text(), request.required("target"));
         case "create-snapshot" -> client.snapshots().create(path.text(), request.required("name"));
         case "delete-snapshot" -> client.snapshots().delete(path.text(), request.required("name"));

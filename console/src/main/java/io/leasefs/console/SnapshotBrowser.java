@@ -54,7 +54,7 @@ final class SnapshotBrowser {
         page(differences, request));
   }
 
-  private static <T> Page<T> page(Stream<T> all, AdminRequest request) {
+  static <T> Page<T> page(Stream<T> all, AdminRequest request) {
     int offset = request.number("cursor", 0, MAX_SCANNED);
     List<T> found = all.skip(offset).limit(PAGE + 1).toList();
     if (found.size() <= PAGE) {

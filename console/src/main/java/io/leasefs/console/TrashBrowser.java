@@ -4,18 +4,22 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import static io.leasefs.console.DirectoryScan.MAX_SCANNED;
 import static io.leasefs.console.DirectoryScan.PAGE;
 
+import io.leasefs.client.FileVersion;
+import io.leasefs.client.History.TrashEntry;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.server.admin.AdminRequest;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
-/** Lists and restores the newest entries of a user's trash. */
+/** Lists, restores and purges the newest entries of a user's trash. */
 final class TrashBrowser {
   /** {@code partial} is set if older entries were not searched. */
   record Page(List<Trashed> entries, Optional<String> next, boolean partial) {}
@@ -60,5 +64,42 @@ final class TrashBrowser {
           "restore that one first, and rename it");
     }
     client.restore(path.text());
+  }
+
+  /** Permanently deletes the entry that a page listed with this file id and time of deletion. */
+  static void purge(LeaseFs client, FilePath path, String id, String deletedMillis) {
+    Predicate<Instant> isThen = time -> Long.toString(time.toEpochMilli()).equals(deletedMillis);
+    // The versions leave out equal files, and the entries of a directory include all below it.
+    List<TrashEntry> found =
+        client.history().versions(path.text()).stream()
+            .filter(
+                one ->
+                    one.source() == FileVersion.Source.TRASH
+                        && one.status().id().toString().equals(id)
+                        && one.until().filter(isThen).isPresent())
+            .map(
+                one ->
+                    new TrashEntry(
+                        one.id(),
+                        path.text(),
+                        one.status().isDirectory(),
+                        one.until().orElseThrow(),
+                        0,
+                        0))
+            .toList();
+    if (found.isEmpty()) {
+      found =
+          client.history().trash(path.text()).stream()
+              .filter(one -> one.path().equals(path.text()) && isThen.test(one.removed()))
+              .toList();
+    }
+    if (found.size() > 1) {
+      throw invalid(
+          path + ": several entries were deleted at that time", "use 'leasefs trash rm --id'");
+    }
+    if (client.history().purge(found) == 0) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, path + ": that entry is no longer in the trash");
+    }
   }
 }

@@ -18,6 +18,7 @@ import { previewCard } from "./preview.js";
 import { isInSnapshot } from "./snapshots.js";
 import { change, link, mayChange, mayRead, route, state } from "./store.js";
 import { dropTarget, uploadButton } from "./uploads.js";
+import { historyLink } from "./versions.js";
 import { badge, button, card, div, meter, serverName, span, table } from "./widgets.js";
 
 /** @type {Record<string, string>} */
@@ -199,6 +200,7 @@ const directoryTools = (path) =>
       refreshButton(),
       !isInSnapshot(path) &&
         h("a", { class: "button", href: link({ snapshots: path }) }, "Snapshots…"),
+      !isInSnapshot(path) && historyLink(path),
       path !== "/" && copyButton(path),
       isWritable(path) && [button("New directory", () => makeDirectory(path)), uploadButton(path)],
       isInSnapshot(path) && badge("info", "read-only snapshot"),
@@ -231,7 +233,12 @@ const fileBody = ({ status, chunks, next }) => [
     h("code", null, status.mode),
     span("", `${status.owner}:${status.group}`),
     span("", `modified ${date(status.modifiedMillis)}`),
-    div("tools", copyButton(status.path), downloadLink(status.path)),
+    div(
+      "tools",
+      !isInSnapshot(status.path) && historyLink(status.path),
+      copyButton(status.path),
+      downloadLink(status.path),
+    ),
   ),
   chunks.length > 0 && replicaMap(chunks),
   div(

@@ -1,5 +1,6 @@
 const NUMBER = new Intl.NumberFormat("en");
 const DATE = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+const INSTANT = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
 const TIME = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 
 /** @param {number} value */
@@ -13,8 +14,8 @@ export const count = (value, one, many = `${one}s`) =>
 export const time = (millis) => TIME.format(millis);
 
 /** Shows a time outside the range of Date as a number. @param {number} millis */
-export const date = (millis) =>
-  Math.abs(millis) <= 8.64e15 ? DATE.format(millis) : String(millis);
+export const date = (millis, withSeconds = false) =>
+  Math.abs(millis) <= 8.64e15 ? (withSeconds ? INSTANT : DATE).format(millis) : String(millis);
 
 /** @param {number} millis */
 export function duration(millis, digits = 1) {

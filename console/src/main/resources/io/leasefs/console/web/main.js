@@ -28,6 +28,7 @@ import { spacePage } from "./space.js";
 import { timelineCard } from "./timeline.js";
 import { trashCard } from "./trash.js";
 import { uploadsCard } from "./uploads.js";
+import { versionsCard } from "./versions.js";
 import { alert, card, consoleLink, div, span } from "./widgets.js";
 
 const POLL_MILLIS = 500;
@@ -111,6 +112,7 @@ const PAGES = {
   overview: () => (state.overview ? overviewPage(state.overview) : mastersCard(state.masters)),
   files: filesPage,
   trash: trashCard,
+  versions: versionsCard,
   space: spacePage,
   problems: problemsCard,
   history: historyPage,

@@ -67,6 +67,7 @@ export const link = (parameters) =>
 const REQUESTS = {
   files: ({ files, cursor, filter, sort }) => ({ path: files ?? "/", cursor, filter, sort }),
   trash: ({ cursor, filter }) => ({ cursor, filter }),
+  versions: ({ versions, cursor }) => ({ path: versions, cursor }),
   space: ({ space }) => ({ path: space }),
   problems: ({ cursor }) => ({ cursor }),
   snapshots: ({ snapshots, cursor }) => ({ path: snapshots, cursor }),

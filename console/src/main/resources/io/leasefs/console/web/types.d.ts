@@ -37,6 +37,7 @@ export interface Session {
 export interface Pages {
   files: FilePage;
   trash: TrashPage;
+  versions: Paged<Version>;
   problems: Problems;
   history: History;
   snapshots: { snapshots: Paged<Snapshot>; problems: string[] };
@@ -130,6 +131,23 @@ export interface SpaceReport {
     otherBytes: number;
   };
   warnings: string[];
+}
+
+export interface Version {
+  id: string;
+  source: "CURRENT" | "TRASH" | "SNAPSHOT";
+  folder: boolean;
+  lengthBytes: number;
+  modifiedMillis: number;
+  untilMillis?: number;
+  path: string;
+}
+
+export interface RestoreOutcome {
+  restored: number;
+  trashed: number;
+  problems: { path: string; reason: string }[];
+  problemCount: number;
 }
 
 export interface TrashPage {

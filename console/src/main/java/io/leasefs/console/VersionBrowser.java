@@ -1,0 +1,163 @@
+package io.leasefs.console;
+
+import io.leasefs.client.FileVersion;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.RestorePlan;
+import io.leasefs.client.RestorePlan.Action;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.server.admin.AdminRequest;
+import io.leasefs.server.admin.ConsoleAccess;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Lists and restores the versions of a path, as the caller. */
+record VersionBrowser(ConsoleAccess access, UserClients clients) {
+  /** A plan is kept in the master's heap, so the command line must restore larger trees. */
+  private static final int MAX_ENTRIES = 50_000;
+
+  private static final int MAX_PROBLEMS = 10;
+
+  /** {@code path} is where a version in a snapshot can be read. */
+  record Version(
+      String id,
+      FileVersion.Source source,
+      boolean folder,
+      long lengthBytes,
+      long modifiedMillis,
+      Optional<Long> untilMillis,
+      FilePath path) {}
+
+  /**
+   * What a restore does.
+   *
+   * @param restored the entries that come back, or get their former attributes
+   * @param trashed the entries that go to the trash
+   * @param problems the first of the {@code problemCount} paths that do not come back exactly
+   */
+  record Outcome(
+      long restored, long trashed, List<RestorePlan.Problem> problems, int problemCount) {}
+
+  /** Parameters: the {@code path}, which need not exist, and the {@code cursor} of a later page. */
+  static SnapshotBrowser.Page<Version> list(LeaseFs client, AdminRequest request) {
+    return SnapshotBrowser.page(
+        client.history().versions(request.required("path")).stream()
+            .map(version -> describe(client, version)),
+        request);
+  }
+
+  private static Version describe(LeaseFs client, FileVersion version) {
+    FileStatus status = client.withFlushedLength(version.status());
+    return new Version(
+        version.id(),
+        version.source(),
+        status.isDirectory(),
+        status.lengthBytes(),
+        status.modifiedMillis(),
+        version.until().map(Instant::toEpochMilli),
+        status.path());
+  }
+
+  /** Tells what {@link #restore} would do with the same parameters. */
+  Outcome preview(AdminRequest request) {
+    access.require(ConsoleAccess.WRITE);
+    return clients.call(
+        request,
+        client -> {
+          RestorePlan plan = plan(client, request);
+          return outcome(plan, plan.problems());
+        });
+  }
+
+  /**
+   * Restores the version {@code id} of {@code path}, or its state {@code at} a time in ISO 8601, or
+   * else undoes its last removal. With a {@code target}, it puts a copy there.
+   */
+  Outcome restore(AdminRequest request) {
+    access.require(ConsoleAccess.WRITE);
+    return clients.call(
+        request,
+        client -> {
+          RestorePlan plan = plan(client, request);
+          try {
+            return outcome(plan, plan.apply());
+          } catch (LeaseFsException e) {
+            if (e.reason() != ErrorReason.UNSUPPORTED
+                || Stream.of("id", "at", "target")
+                    .anyMatch(name -> request.parameter(name).isPresent())) {
+              throw e;
+            }
+            // Below feature level 4, a master can restore only the last entry of the path itself.
+            client.restore(request.required("path"));
+            return outcome(plan, List.of());
+          }
+        });
+  }
+
+  private static RestorePlan plan(LeaseFs client, AdminRequest request) {
+    String path = request.required("path");
+    String target = request.parameter("target").orElse(path);
+    requireSmall(client, FilePath.parse(path));
+    Optional<String> id = request.parameter("id");
+    if (id.isPresent()) {
+      return client.history().planVersion(path, id.get(), target);
+    }
+    return request
+        .parameter("at")
+        .map(at -> client.history().planAt(path, parseTime(at), target))
+        .orElseGet(() -> client.history().planUndelete(path, target));
+  }
+
+  private static Instant parseTime(String text) {
+    try {
+      return Instant.parse(text);
+    } catch (DateTimeParseException e) {
+      throw LeaseFsException.invalid(
+          "'" + text + "' is not a time", "write it as 2027-01-31T12:00:00Z");
+    }
+  }
+
+  /** Estimates the tree from its present and its snapshots, and from the newest of the trash. */
+  private static void requireSmall(LeaseFs client, FilePath path) {
+    List<FileVersion> directories =
+        client.history().versions(path.text()).stream()
+            .filter(version -> version.status().isDirectory())
+            .toList();
+    if (directories.isEmpty()) {
+      return;
+    }
+    long largest =
+        directories.stream()
+            .filter(version -> version.source() != FileVersion.Source.TRASH)
+            .flatMap(
+                version ->
+                    Leader.visible(() -> client.usage(version.status().path().text())).stream())
+            .mapToLong(usage -> usage.files() + usage.folders())
+            .max()
+            .orElse(0);
+    long trashed =
+        client
+            .trashEntries()
+            .limit(DirectoryScan.MAX_SCANNED)
+            .filter(entry -> entry.path().isWithin(path))
+            .count();
+    if (largest + trashed > MAX_ENTRIES) {
+      throw LeaseFsException.invalid(
+          path + ": has too many entries to be restored in the console", "use 'leasefs restore'");
+    }
+  }
+
+  private static Outcome outcome(RestorePlan plan, List<RestorePlan.Problem> problems) {
+    long replaced = plan.count(Action.REPLACE);
+    return new Outcome(
+        plan.count(Action.CREATE) + plan.count(Action.ADJUST) + replaced,
+        plan.count(Action.REMOVE) + replaced,
+        problems.stream().limit(MAX_PROBLEMS).toList(),
+        problems.size());
+  }
+}
