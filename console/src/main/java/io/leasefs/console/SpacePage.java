@@ -23,12 +23,11 @@ record SpacePage(Leader leader, LongSupplier wallMillis) {
   /** Parameter: the {@code path} of a directory. */
   View get(LeaseFs client, AdminRequest request) {
     FilePath path = FilePath.parse(request.required("path"));
-    client.checkAccess(path.text(), 0); // Fails before the disks are measured.
     String cluster = Leader.await(leader.admin().status()).clusterId();
     long deadline = wallMillis.getAsLong() + TIMEOUT_MILLIS;
     SpaceReport all =
         new SpaceSurvey(
-                client.admin(),
+                client,
                 node -> new DiagnosticsRpcs(leader.chunkServer(node, cluster).calls()),
                 () -> checkDeadline(deadline))
             .run(path);

@@ -64,11 +64,10 @@ final class DfCommand extends BaseCommand {
   }
 
   private void printReport(FilePath directory) {
-    client().checkAccess(directory.text(), 0); // Fails before the disks are measured.
     try (var servers = DiagnosticsClient.open(settings().clientConfig().credentials())) {
       SpaceReport result =
           new SpaceSurvey(
-                  client().admin(),
+                  client(),
                   node -> servers.diagnostics(Target.chunkserver(node.server(), node.address())),
                   () -> {})
               .run(directory);

@@ -53,6 +53,7 @@ public final class SpaceSurvey {
   private Share total = Share.NONE;
   private long measuredBytes;
 
+  private final LeaseFs client;
   private final AdminApi admin;
   private final Function<NodeStatus, DiagnosticsApi> servers;
   private final Runnable betweenPages;
@@ -64,13 +65,14 @@ public final class SpaceSurvey {
    * @param betweenPages may throw to give up
    */
   public SpaceSurvey(
-      AdminApi admin, Function<NodeStatus, DiagnosticsApi> servers, Runnable betweenPages) {
-    this.admin = admin;
+      LeaseFs client, Function<NodeStatus, DiagnosticsApi> servers, Runnable betweenPages) {
+    this.client = client;
+    this.admin = client.admin();
     this.servers = servers;
     this.betweenPages = betweenPages;
   }
 
-  /** Blocks until all chunks are counted. Call it once. */
+  /** Blocks until all chunks are counted. The directory may be a deleted one. Call it once. */
   public SpaceReport run(FilePath directory) {
     boolean superuser =
         LeaseFs.join(admin.identities().whoAmI()).map(Identity::isSuperuser).orElse(true);
@@ -78,6 +80,9 @@ public final class SpaceSurvey {
       measureServers();
     }
     countChunks(directory);
+    if (directories.isEmpty()) {
+      client.checkAccess(directory.text(), 0); // Fails if the path does not exist either.
+    }
     return new SpaceReport(
         directory,
         total,

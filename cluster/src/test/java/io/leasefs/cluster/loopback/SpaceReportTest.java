@@ -106,6 +106,7 @@ class SpaceReportTest {
       assertThat(rows.get("/small").stored().files()).isEqualTo(3 * 1_200 * 2_000);
       assertThat(byName(report.owners())).containsEntry("alice", rows.get("/gone"));
       assertThat(report.warnings()).isEmpty();
+      assertThat(report("/gone").total()).isEqualTo(rows.get("/gone"));
       assertShare(report("/snapped/sub").total(), new Stored(0, 12, 0, 0), new Freed(0, 12, 0, 12));
 
       long before = bytesOnDisks();
@@ -137,6 +138,7 @@ class SpaceReportTest {
     assertThat(shell.run("df", "--report", "--json", "/d").mustBe(0).out())
         .contains("\"trashBytes\": " + 6 * MIB)
         .doesNotContain("overhead");
+    assertThat(shell.run("df", "--report", "/missing").err()).contains("/missing: no such");
     shell.run("df", "/d").mustFail(2, "a path needs --report");
     assertThat(shell.run("df", "--report", "/d/kept").err()).contains("not a directory");
 
@@ -156,7 +158,7 @@ class SpaceReportTest {
 
   private SpaceReport report(String path) {
     return new SpaceSurvey(
-            fs.admin(),
+            fs,
             node -> servers.diagnostics(Target.chunkserver(node.server(), node.address())),
             () -> {})
         .run(FilePath.parse(path));

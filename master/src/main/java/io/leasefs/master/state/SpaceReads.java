@@ -18,10 +18,14 @@ public final class SpaceReads {
     this.view = view;
   }
 
-  /** Fails unless the path is a directory outside the snapshots that the caller may list. */
+  /**
+   * Fails unless the path is missing, or is a directory outside the snapshots that the caller may
+   * list.
+   */
   public FilePath requireListable(FilePath path, Optional<Identity> caller) {
     view.access(caller).checkList(path);
-    if (view.namespace.snapshots().isReadOnly(view.namespace.requireDirectory(path))) {
+    if (view.exists(path)
+        && view.namespace.snapshots().isReadOnly(view.namespace.requireDirectory(path))) {
       throw LeaseFsException.at(
           path.text(),
           ErrorCode.INVALID_ARGUMENT,
