@@ -21,20 +21,25 @@ final class SnapshotBrowser {
   /** {@code names} are all snapshots of the directory, oldest first. */
   record Diff(List<String> names, Page<Difference> differences) {}
 
-  /** {@code problems} are those of the schedules. */
-  record Listing(Page<SnapshotStatus> snapshots, List<String> problems) {}
+  /** A {@link Page} with the problems of the schedules. */
+  record Listing(
+      List<SnapshotStatus> entries,
+      Optional<String> next,
+      boolean partial,
+      List<String> problems) {}
 
   private SnapshotBrowser() {}
 
   /** The snapshots at and below {@code path}, newest first. */
   static Listing list(LeaseFs client, AdminRequest request) {
     FilePath path = FilePath.parse(request.required("path"));
-    return new Listing(
+    Page<SnapshotStatus> page =
         page(
             client.snapshots().listBelow(path.text()).stream()
                 .sorted(Comparator.comparingLong(SnapshotStatus::createdMillis).reversed()),
-            request),
-        ScheduleProblems.within(client, path));
+            request);
+    return new Listing(
+        page.entries(), page.next(), page.partial(), ScheduleProblems.within(client, path));
   }
 
   /** Compares the snapshot {@code from} of {@code path} with {@code to}, or with the present. */

@@ -59,6 +59,7 @@ class ConsolePagesTest {
     "GET, /console/versions?path=/, 200, CURRENT",
     "GET, /console/restore?path=/a, 405, needs POST",
     "POST, /console/restore?path=/a, 403, --console-access write",
+    "GET, /console/snapshots?path=/, 200, '{\"entries\":[],\"partial\":false,\"problems\":[]}'",
     "GET, /console/problems, 200, findings",
     "GET, /console/history?seconds=3601, 400, from 0 to 3600",
     "GET, /console/download, 400, path is missing",

@@ -86,7 +86,7 @@ function snapshotCells(snapshot) {
 
 export function snapshotsCard() {
   const path = route().snapshots;
-  const { snapshots: page, problems = [] } = state.page.snapshots ?? {};
+  const page = state.page.snapshots;
   const headings = [
     "Name",
     "Directory",
@@ -106,7 +106,7 @@ export function snapshotsCard() {
       ),
     ],
     messages(),
-    problems.map((cause) => alert(`Warning: ${printable(cause)}`)),
+    page?.problems.map((cause) => alert(`Warning: ${printable(cause)}`)),
     page && [
       page.entries.length
         ? table(headings, page.entries.map(snapshotCells))

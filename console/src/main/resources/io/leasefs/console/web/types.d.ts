@@ -40,7 +40,7 @@ export interface Pages {
   versions: Paged<Version>;
   problems: Problems;
   history: History;
-  snapshots: { snapshots: Paged<Snapshot>; problems: string[] };
+  snapshots: Paged<Snapshot> & { problems: string[] };
   space: { report: SpaceReport; partial: boolean };
   diff: { names: string[]; differences: Paged<Difference> };
 }
