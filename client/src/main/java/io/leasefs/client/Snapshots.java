@@ -4,14 +4,19 @@ import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.DiffPage;
 import io.leasefs.common.api.SnapshotApi.Difference;
+import io.leasefs.common.api.SnapshotApi.ScheduleStatus;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.common.model.SnapshotTiers;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -32,7 +37,8 @@ public final class Snapshots {
   /**
    * Takes a snapshot: one instant across all files, with every write that was acknowledged before
    * the call. It copies no data, and writers in the directory pause briefly. Fails with
-   * QUOTA_EXCEEDED at {@link SnapshotApi#MAX_PER_DIRECTORY} or {@link SnapshotApi#MAX_SNAPSHOTS}.
+   * QUOTA_EXCEEDED at {@link SnapshotApi#MAX_PER_DIRECTORY}, at the cluster's limit, or when the
+   * owner's share of that limit is used up.
    *
    * @return the status of the snapshot's root, whose creation time is the time of the snapshot
    */
@@ -116,7 +122,11 @@ public final class Snapshots {
     return changes(parse(directory, from), from, Optional.of(to));
   }
 
-  /** Has the master take and expire snapshots of the directory. Replaces an earlier schedule. */
+  /**
+   * Has the master take and expire snapshots of the directory. Replaces an earlier schedule, but
+   * fails with INVALID_ARGUMENT if that would drop one of several tiers. Existing snapshots expire
+   * no sooner than before, except below feature level 4, where the new expiry applies to them.
+   */
   public void setSchedule(String directory, SnapshotSchedule schedule) {
     changeSchedule(FilePath.parse(directory), Optional.of(schedule));
   }
@@ -133,16 +143,92 @@ public final class Snapshots {
         (master, id) -> master.lockSnapshotSchedule(id, path, schedule, millis));
   }
 
+  /**
+   * Sets or replaces the directory's schedule. Existing snapshots expire no sooner than before, and
+   * later if a new tier keeps them longer. Needs feature level 4.
+   */
+  public void setTiers(String directory, SnapshotTiers tiers) {
+    changeTiers(directory, tiers, OptionalLong.empty(), /* shorten= */ false);
+  }
+
+  /** Like {@link #setTiers}, with the locks of {@link #setLockedSchedule}. */
+  public void setLockedTiers(String directory, SnapshotTiers tiers, Duration duration) {
+    long millis = TimeUnit.MILLISECONDS.convert(duration);
+    changeTiers(directory, tiers, OptionalLong.of(millis), /* shorten= */ false);
+  }
+
+  /**
+   * Like {@link #setTiers}, but the master permanently deletes the schedule's existing snapshots as
+   * soon as the new tiers do not keep them. Fails with PERMISSION if the schedule is locked.
+   */
+  public void shortenTiers(String directory, SnapshotTiers tiers) {
+    changeTiers(directory, tiers, OptionalLong.empty(), /* shorten= */ true);
+  }
+
+  /**
+   * Accepts that a rename has moved a locked schedule to this directory, which ends the warning in
+   * the cluster's status. If an administrator has set the schedule, only an administrator may.
+   */
+  public void acknowledgeMove(String directory) {
+    FilePath path = FilePath.parse(directory);
+    masters.change(
+        "acknowledge the move of " + path,
+        (master, id) -> master.acknowledgeScheduleMove(new SnapshotApi.ScheduleMove(id, path)));
+  }
+
   /** Removes the directory's schedule, if any. Its snapshots stay, and no longer expire. */
   public void clearSchedule(String directory) {
     changeSchedule(FilePath.parse(directory), Optional.empty());
   }
 
   /** Returns the schedules of a directory and of those below it that the caller may list. */
-  public List<SnapshotApi.ScheduleStatus> schedules(String directory) {
+  public List<ScheduleStatus> schedules(String directory) {
     FilePath path = FilePath.parse(directory);
+    return Tolerated.ifSupported(() -> schedulesInPages(path, true))
+        .orElseGet(() -> schedulesAtOnce(path));
+  }
+
+  /** Returns the directory's own schedule, if it has one. */
+  public Optional<ScheduleStatus> schedule(String directory) {
+    FilePath path = FilePath.parse(directory);
+    return Tolerated.ifSupported(() -> schedulesInPages(path, false).stream().findFirst())
+        .orElseGet(
+            () -> {
+              FilePath own = masters.ask("stat " + path, master -> master.stat(path)).path();
+              return schedulesAtOnce(path).stream()
+                  .filter(status -> status.directory().equals(own))
+                  .findFirst();
+            });
+  }
+
+  private List<ScheduleStatus> schedulesInPages(FilePath path, boolean recursive) {
+    List<ScheduleStatus> all = new ArrayList<>();
+    long next = 0;
+    do {
+      var query = new SnapshotApi.ScheduleQuery(path, recursive, next);
+      SnapshotApi.SchedulePage page =
+          masters.ask("snapshot schedules of " + path, master -> master.listSchedules(query));
+      all.addAll(page.entries());
+      next = page.next();
+    } while (next != 0);
+    all.sort(Comparator.comparing(status -> status.directory().text()));
+    return List.copyOf(all);
+  }
+
+  /** Asks a master that has no pages. */
+  private List<ScheduleStatus> schedulesAtOnce(FilePath path) {
     return masters.ask(
         "snapshot schedules of " + path, master -> master.listSnapshotSchedules(path));
+  }
+
+  private void changeTiers(
+      String directory, SnapshotTiers tiers, OptionalLong lockMillis, boolean shorten) {
+    FilePath path = FilePath.parse(directory);
+    masters.change(
+        "schedule snapshots of " + path,
+        (master, id) ->
+            master.changeSchedule(
+                new SnapshotApi.ScheduleChange(id, path, tiers, lockMillis, shorten)));
   }
 
   private void changeSchedule(FilePath path, Optional<SnapshotSchedule> schedule) {

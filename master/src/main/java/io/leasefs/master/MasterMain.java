@@ -31,6 +31,7 @@ import io.leasefs.master.service.IdentityService;
 import io.leasefs.master.state.SpaceReads;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.ServerEntry;
+import io.leasefs.master.state.snapshot.SnapshotShares;
 import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
@@ -292,7 +293,8 @@ public final class MasterMain {
         new ControlSettings.Limits(
             Math.clamp(writingMounts, MIN_PENDING, MAX_PENDING),
             ControlSettings.COPY_SLICE,
-            caches),
+            caches,
+            SnapshotShares.forHeap(Runtime.getRuntime().maxMemory())),
         mine.copyRate(),
         new FeatureLevel(config.get(MasterConfig.INITIAL_FEATURE_LEVEL).intValue()));
   }

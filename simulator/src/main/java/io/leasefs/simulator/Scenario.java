@@ -44,6 +44,7 @@ import io.leasefs.simulator.workload.RemovalRules;
 import io.leasefs.simulator.workload.SimulatedClient;
 import io.leasefs.simulator.workload.SnapshotLockRules;
 import io.leasefs.simulator.workload.SnapshotRules;
+import io.leasefs.simulator.workload.SnapshotTierRules;
 import io.leasefs.simulator.workload.SnapshotWorkload;
 import io.leasefs.simulator.workload.StreamWorkload;
 import io.leasefs.simulator.workload.UpgradeWorkload;
@@ -84,6 +85,7 @@ final class Scenario {
   static final long RESTORE = 0x726573746f726500L;
   private static final long QUOTAS = 0x71756f7461730000L;
   static final long SNAPSHOTS = 0x736e617073000000L;
+  private static final long TIERS = 0x7469657273000000L;
   private static final long CLONES = 0x636c6f6e65730000L;
   private static final long OPEN_FILES = 0x6f70656e66696c65L;
   private static final long ATTRIBUTES = 0x7861747472730000L;
@@ -218,6 +220,7 @@ final class Scenario {
     if (snapshots != null) {
       world.checks().observe(snapshots);
       world.checks().observe(new SnapshotLockRules(loop, swarm.clocksInBound()));
+      world.checks().observe(new SnapshotTierRules(loop));
       world.checks().observe(sliceTime);
       Random slicing = streamOf(SNAPSHOTS);
       world.masters().setCopySlice(slicing.nextBoolean() ? 0 : 2 + slicing.nextInt(30));
@@ -378,7 +381,8 @@ final class Scenario {
       client.run(new ErasureWorkload(client.stack(), streamOf(ERASURE)));
     }
     if (snapshots != null && position < 2) {
-      client.run(new SnapshotWorkload(client.stack(), snapshots, streamOf(SNAPSHOTS)));
+      client.run(
+          new SnapshotWorkload(client.stack(), snapshots, streamOf(SNAPSHOTS), streamOf(TIERS)));
       client.run(
           new CloneWorkload(
               world, client.stack(), snapshots, streamOf(CLONES), client::gaveUpOpening));

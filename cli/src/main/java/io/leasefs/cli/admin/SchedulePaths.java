@@ -3,51 +3,48 @@ package io.leasefs.cli.admin;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.ClusterHealth;
 import io.leasefs.common.api.Problem;
-import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.SnapshotApi.ScheduleStatus;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import java.util.HashMap;
+import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 
 /**
- * Puts paths into the warnings about failing schedules. The master names a directory only by its
- * id, because every user may read the status. This looks up the ones that the caller may list.
+ * Puts paths into the warnings about schedules. The master names a directory only by its id,
+ * because every user may read the status. This looks up the ones that the caller may list.
  */
 final class SchedulePaths {
   private SchedulePaths() {}
 
   static ClusterHealth addTo(ClusterHealth health, LeaseFs client) {
-    if (health.problems().stream().noneMatch(SchedulePaths::isFailingSchedule)) {
-      return health;
-    }
-    Map<String, String> paths = pathsById(client);
-    List<Problem> problems = health.problems().stream().map(one -> withPath(one, paths)).toList();
-    return new ClusterHealth(health.state(), problems, health.electionsLastHour());
-  }
-
-  private static boolean isFailingSchedule(Problem problem) {
-    return problem.kind() == Problem.Kind.SNAPSHOTS_FAILING;
-  }
-
-  private static Problem withPath(Problem problem, Map<String, String> paths) {
-    String path = paths.get(problem.subject());
-    if (path == null || !isFailingSchedule(problem)) {
-      return problem;
-    }
-    String cause = problem.cause().replace("directory " + problem.subject(), path);
-    return new Problem(problem.kind(), problem.subject(), cause, problem.command());
-  }
-
-  private static Map<String, String> pathsById(LeaseFs client) {
-    Map<String, String> paths = new HashMap<>();
+    List<Problem> problems = new ArrayList<>(health.problems());
     try {
-      for (SnapshotApi.ScheduleStatus schedule : client.snapshots().schedules("/")) {
-        String path = schedule.directory().text();
-        client.find(path).ifPresent(directory -> paths.put(directory.id().toString(), path));
-      }
+      problems.replaceAll(
+          one -> scheduleOf(one, client).map(found -> withPaths(one, found)).orElse(one));
     } catch (LeaseFsException e) {
       // The status must be shown even if lookups fail. The other warnings keep their ids.
     }
-    return paths;
+    return new ClusterHealth(health.state(), problems, health.electionsLastHour());
+  }
+
+  private static Optional<ScheduleStatus> scheduleOf(Problem problem, LeaseFs client) {
+    if (problem.kind() != Problem.Kind.SNAPSHOTS_FAILING || problem.subject().isEmpty()) {
+      return Optional.empty();
+    }
+    String byId = FilePath.ofId(new FileId(Long.parseLong(problem.subject()))).text();
+    return Tolerated.get(
+            () -> client.snapshots().schedule(byId), ErrorCode.PERMISSION, ErrorCode.NOT_FOUND)
+        .flatMap(found -> found);
+  }
+
+  private static Problem withPaths(Problem problem, ScheduleStatus schedule) {
+    String former = schedule.formerPath().map(path -> " (formerly " + path + ")").orElse("");
+    String cause =
+        problem.cause().replace("directory " + problem.subject(), schedule.directory() + former);
+    return new Problem(problem.kind(), problem.subject(), cause, problem.command());
   }
 }

@@ -6,22 +6,32 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.client.Snapshots;
+import io.leasefs.common.api.SnapshotApi.ScheduleStatus;
+import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.common.model.SnapshotTiers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs snapshot schedule|unschedule|schedules}. */
+/** {@code leasefs snapshot schedule|unschedule|schedules|acknowledge}. */
 final class ScheduleCommands {
   private ScheduleCommands() {}
 
@@ -30,6 +40,19 @@ final class ScheduleCommands {
     @Override
     protected boolean isClusterPath(String label, int index, int count) {
       return label.equals("DIR");
+    }
+
+    /** An owner may change the schedule of a directory that it cannot list. */
+    final Optional<ScheduleStatus> scheduleOf(String path) {
+      return Tolerated.get(() -> client().snapshots().schedule(path), ErrorCode.PERMISSION)
+          .flatMap(found -> found);
+    }
+
+    /** For a change that deletes nothing, which a script may therefore make without --yes. */
+    final void confirmAtTerminal(String what) {
+      if (streams().inIsTerminal()) {
+        confirm(what);
+      }
     }
   }
 
@@ -40,12 +63,15 @@ final class ScheduleCommands {
           """
 
           They are named auto-TIME. Rename one to keep it.
+          Repeat --every and --keep for several tiers. One snapshot serves all tiers that are due.
+          This replaces the directory's schedule, and asks first if the new one keeps less.
+          Existing snapshots are kept as long as before, unless you add --shorten.
           With --lock, nobody can remove or weaken the schedule for that long. Until it is removed,
           it locks each new snapshot for that long too, but not for longer than --keep.
 
           Examples:
             leasefs mkdir -p /reports
-            leasefs snapshot schedule /reports --every 1h --keep 7d
+            leasefs snapshot schedule /reports --every 1h --keep 2d --every 1d --keep 30d
           """)
   static final class Schedule extends OnDirectory {
     @Parameters(paramLabel = "DIR", description = "The directory.")
@@ -56,14 +82,14 @@ final class ScheduleCommands {
         required = true,
         paramLabel = "DURATION",
         description = "The interval, at least 1s.")
-    private String every = "";
+    private List<String> every = new ArrayList<>();
 
     @Option(
         names = "--keep",
         required = true,
         paramLabel = "DURATION",
         description = "When they expire, after 1 to 200 intervals.")
-    private String keep = "";
+    private List<String> keep = new ArrayList<>();
 
     @Option(
         names = "--lock",
@@ -71,30 +97,124 @@ final class ScheduleCommands {
         description = "Lock the schedule and its snapshots. This cannot be undone.")
     private @Nullable String lock;
 
+    @Option(
+        names = "--shorten",
+        description = "Also delete the existing snapshots that the new schedule does not keep.")
+    private boolean shorten;
+
     @Override
     protected int run() {
-      var schedule =
-          new SnapshotSchedule(
-              Quantities.parseDuration(every) / 1_000_000,
-              Quantities.parseDuration(keep) / 1_000_000);
+      SnapshotTiers tiers = tiers();
+      if (shorten && lock != null) {
+        throw usageError("--shorten cannot be combined with --lock; shorten first, then lock");
+      }
       String path = FilePath.parse(directory).text();
-      String answer = path + " gets a snapshot every " + every + ", kept for " + keep;
-      if (lock == null) {
-        client().snapshots().setSchedule(directory, schedule);
-      } else {
-        Duration time =
-            SnapshotLockCommand.confirmed(lock, "the schedule of " + path, this::confirm);
-        client().snapshots().setLockedSchedule(directory, schedule, time);
-        long leftMillis =
-            Tolerated.get(() -> client().snapshots().schedules(path), ErrorCode.PERMISSION).stream()
-                .flatMap(List::stream)
-                .filter(status -> status.directory().text().equals(path))
-                .mapToLong(SnapshotApi.ScheduleStatus::lockedMillis)
-                .sum();
-        answer += "; the schedule " + SnapshotLockCommand.outcome(time, leftMillis);
+      Optional<ScheduleStatus> former = scheduleOf(path);
+      // The master refuses to weaken a locked schedule, so there is nothing to ask.
+      former
+          .filter(old -> old.lockedMillis() == 0 && (shorten || !tiers.covers(old.tiers())))
+          .ifPresent(old -> confirmWeakening(old, tiers));
+      Optional<Duration> time =
+          Optional.ofNullable(lock)
+              .map(
+                  text ->
+                      SnapshotLockCommand.confirmed(
+                          text, "the schedule of " + path, this::confirm));
+      set(tiers, time);
+      List<String> typed = new ArrayList<>();
+      for (int i = 0; i < every.size(); i++) {
+        typed.add("every " + every.get(i) + ", kept for " + keep.get(i));
+      }
+      String answer = path + " gets a snapshot " + String.join(", and ", typed);
+      if (time.isPresent()) {
+        long leftMillis = scheduleOf(path).map(ScheduleStatus::lockedMillis).orElse(0L);
+        answer += "; the schedule " + SnapshotLockCommand.outcome(time.get(), leftMillis);
       }
       out().answer(Json.object("scheduled", path), Printable.of(answer));
+      former
+          .filter(old -> !old.tiers().equals(tiers))
+          .ifPresent(old -> note("leasefs: the former schedule was " + old.tiers()));
       return ExitCode.DONE;
+    }
+
+    private SnapshotTiers tiers() {
+      if (every.size() != keep.size()) {
+        throw usageError("give one --keep for each --every");
+      }
+      List<SnapshotSchedule> tiers = new ArrayList<>();
+      for (int i = 0; i < every.size(); i++) {
+        tiers.add(
+            new SnapshotSchedule(
+                Quantities.parseDuration(every.get(i)) / 1_000_000,
+                Quantities.parseDuration(keep.get(i)) / 1_000_000));
+      }
+      return new SnapshotTiers(tiers);
+    }
+
+    /** Only a longer interval for a single tier shortens no history, so a script may set that. */
+    private void confirmWeakening(ScheduleStatus old, SnapshotTiers tiers) {
+      boolean shorter = tiers.longestExpiryMillis() < old.tiers().longestExpiryMillis();
+      String fate =
+          shorten || (shorter && !clusterHasTiers())
+              ? "deletes up to %d of its %s now, and the others when the new one says"
+                  .formatted(countExpired(old.directory(), tiers), snapshots(old))
+              : "keeps less from now on, but does not shorten the life of its " + snapshots(old);
+      String question =
+          "replace the schedule of %s (%s) with one that %s"
+              .formatted(old.directory(), old.tiers(), fate);
+      if (shorten || shorter || old.tiers().tiers().size() > 1) {
+        confirm(question);
+      } else {
+        confirmAtTerminal(question);
+      }
+    }
+
+    private boolean clusterHasTiers() {
+      return await(client().admin().status())
+          .featureLevel()
+          .filter(level -> level.has(Feature.SCHEDULE_TIERS))
+          .isPresent();
+    }
+
+    /** An upper bound, because a snapshot of an earlier schedule has the same kind of name. */
+    private int countExpired(FilePath path, SnapshotTiers tiers) {
+      List<SnapshotStatus> scheduled =
+          client().snapshots().list(path.text()).stream()
+              .filter(snapshot -> snapshot.name().startsWith("auto-"))
+              .sorted(Comparator.comparingLong(SnapshotStatus::createdMillis))
+              .toList();
+      long now = System.currentTimeMillis();
+      int count = 0;
+      for (int i = 0; i < scheduled.size() - 1; i++) {
+        long created = scheduled.get(i).createdMillis();
+        long previous = i == 0 ? 0 : scheduled.get(i - 1).createdMillis();
+        long expiry =
+            Math.max(
+                tiers.tiers().getFirst().expiryMillis(), tiers.expiryMillisAt(created, previous));
+        count += now - created >= expiry && scheduled.get(i).lockedMillis() == 0 ? 1 : 0;
+      }
+      return count;
+    }
+
+    private void set(SnapshotTiers tiers, Optional<Duration> time) {
+      Snapshots snapshots = client().snapshots();
+      try {
+        if (shorten) {
+          snapshots.shortenTiers(directory, tiers);
+        } else if (time.isPresent()) {
+          snapshots.setLockedTiers(directory, tiers, time.get());
+        } else {
+          snapshots.setTiers(directory, tiers);
+        }
+      } catch (LeaseFsException e) {
+        if (e.reason() != ErrorReason.UNSUPPORTED || tiers.tiers().size() > 1) {
+          throw e;
+        }
+        SnapshotSchedule only = tiers.tiers().getFirst();
+        time.ifPresentOrElse(
+            duration -> snapshots.setLockedSchedule(directory, only, duration),
+            () -> snapshots.setSchedule(directory, only));
+      }
     }
   }
 
@@ -114,12 +234,48 @@ final class ScheduleCommands {
 
     @Override
     protected int run() {
-      client().snapshots().clearSchedule(directory);
       String path = FilePath.parse(directory).text();
+      scheduleOf(path)
+          .filter(old -> old.lockedMillis() == 0)
+          .ifPresent(
+              old ->
+                  confirmAtTerminal(
+                      "take no more snapshots of %s, and keep its %s for good"
+                          .formatted(path, snapshots(old))));
+      client().snapshots().clearSchedule(directory);
       out()
           .answer(
               Json.object("unscheduled", path),
               Printable.of(path) + " has no schedule now; its snapshots stay");
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
+      name = "acknowledge",
+      description = "Accept that a rename has moved a locked schedule.",
+      footer =
+          """
+
+          A schedule moves with its directory. If it is locked, status then warns that the former
+          path is unprotected. This ends the warning. DIR is where the directory is now.
+
+          Examples:
+            leasefs mkdir -p /drafts && leasefs snapshot schedule /drafts --every 1d --keep 7d
+            leasefs snapshot acknowledge /drafts
+          """)
+  static final class Acknowledge extends OnDirectory {
+    @Parameters(paramLabel = "DIR", description = "The directory.")
+    private String directory = "";
+
+    @Override
+    protected int run() {
+      client().snapshots().acknowledgeMove(directory);
+      String path = FilePath.parse(directory).text();
+      out()
+          .answer(
+              Json.object("acknowledged", path),
+              "the schedule now belongs at " + Printable.of(path));
       return ExitCode.DONE;
     }
   }
@@ -130,6 +286,7 @@ final class ScheduleCommands {
       footer =
           """
 
+          EVERY and KEEP have one value for each tier.
           If any schedule was set with --lock, LOCKED shows how much longer it is locked itself,
           and LOCKS how long it locks each new snapshot.
 
@@ -143,7 +300,7 @@ final class ScheduleCommands {
 
     @Override
     protected int run() {
-      List<SnapshotApi.ScheduleStatus> found = client().snapshots().schedules(directory);
+      List<ScheduleStatus> found = client().snapshots().schedules(directory);
       boolean locks = found.stream().anyMatch(status -> status.snapshotLockMillis() > 0);
       Listing listing =
           locks
@@ -151,10 +308,19 @@ final class ScheduleCommands {
               : out().listing(">EVERY", ">KEEP", ">SNAPSHOTS", "LAST", "PATH");
       found.forEach(status -> add(listing, status, locks));
       listing.finish();
+      for (ScheduleStatus status : found) {
+        status
+            .formerPath()
+            .ifPresent(
+                former ->
+                    warn(
+                        "%s is unprotected, because its locked schedule has moved; move it back, or run 'leasefs snapshot acknowledge %s'"
+                            .formatted(former, Printable.shellWord(status.directory().text()))));
+      }
       return ExitCode.DONE;
     }
 
-    private static void add(Listing listing, SnapshotApi.ScheduleStatus status, boolean locks) {
+    private static void add(Listing listing, ScheduleStatus status, boolean locks) {
       String path = status.directory().text();
       SnapshotSchedule schedule = status.schedule();
       Map<String, Object> object =
@@ -172,11 +338,23 @@ final class ScheduleCommands {
       }
       object.put("lockedMillis", status.lockedMillis());
       object.put("snapshotLockMillis", status.snapshotLockMillis());
+      object.put(
+          "tiers",
+          status.tiers().tiers().stream()
+              .map(
+                  tier ->
+                      Json.object(
+                          "intervalMillis",
+                          tier.intervalMillis(),
+                          "expiryMillis",
+                          tier.expiryMillis()))
+              .toList());
+      status.formerPath().ifPresent(former -> object.put("formerPath", former.text()));
       List<String> cells = new ArrayList<>();
       Collections.addAll(
           cells,
-          Quantities.exactDuration(schedule.intervalMillis()),
-          Quantities.exactDuration(schedule.expiryMillis()),
+          cell(status, SnapshotSchedule::intervalMillis),
+          cell(status, SnapshotSchedule::expiryMillis),
           Integer.toString(status.snapshots()),
           status.lastMillis() == 0 ? "never" : Quantities.minute(status.lastMillis()));
       if (locks) {
@@ -186,5 +364,15 @@ final class ScheduleCommands {
       cells.add(path);
       listing.add(path, object, cells.toArray(String[]::new));
     }
+
+    private static String cell(ScheduleStatus status, ToLongFunction<SnapshotSchedule> millis) {
+      return status.tiers().tiers().stream()
+          .map(tier -> Quantities.exactDuration(millis.applyAsLong(tier)))
+          .collect(Collectors.joining(","));
+    }
+  }
+
+  private static String snapshots(ScheduleStatus status) {
+    return Quantities.count(status.snapshots(), "snapshot", "snapshots");
   }
 }

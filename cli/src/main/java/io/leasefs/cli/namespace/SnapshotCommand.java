@@ -40,7 +40,8 @@ import picocli.CommandLine.Parameters;
       SnapshotLockCommand.class,
       ScheduleCommands.Schedule.class,
       ScheduleCommands.Unschedule.class,
-      ScheduleCommands.Schedules.class
+      ScheduleCommands.Schedules.class,
+      ScheduleCommands.Acknowledge.class
     },
     footer =
         """
@@ -298,6 +299,8 @@ final class SnapshotCommand extends CommandGroup {
       footer =
           """
 
+          At a terminal, it asks first.
+
           Examples:
             leasefs mkdir -p /docs && leasefs snapshot create /docs monday
             leasefs snapshot rm /docs monday
@@ -305,6 +308,10 @@ final class SnapshotCommand extends CommandGroup {
   static final class Rm extends OnSnapshot {
     @Override
     protected int run() {
+      // A script has named this one snapshot, and one that rotates snapshots must keep working.
+      if (streams().inIsTerminal()) {
+        confirm("delete the snapshot " + snapshotPath() + " permanently");
+      }
       client().snapshots().delete(directory, name);
       out().jsonAnswer("removed", snapshotPath().text());
       return ExitCode.DONE;

@@ -11,6 +11,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -164,6 +165,47 @@ class SnapshotCommandsTest {
     ok("snapshot ls /hourly -o name")
         .outLines()
         .forEach(path -> ok("snapshot rm /hourly " + FilePath.parse(path).name()));
+  }
+
+  @Test
+  void aScheduleThatKeepsLessNeedsConfirmation() throws Exception {
+    ok("mkdir /tiers");
+    ok("snapshot schedule /tiers --every 1s --keep 1m");
+    new Waiting("three snapshots", 30_000_000_000L)
+        .until(() -> client.snapshots().list("/tiers").size() >= 3);
+    assertThat(ok("snapshot schedule /tiers --every 1d --keep 30d --every 1s --keep 1m").err())
+        .contains("the former schedule was every 1s, kept for 60s");
+    assertThat(ok("snapshot schedules /tiers").out()).contains("1s,1d", ",30d");
+    assertThat(run("snapshot schedule /tiers --every 1s --every 1d --keep 1m").mustBe(2).err())
+        .contains("one --keep for each --every");
+    assertThat(run("snapshot schedule /tiers --every 1d --keep 30d").mustBe(2).err())
+        .containsPattern("does not shorten the life of its [1-9][0-9]* snapshots")
+        .contains("--yes");
+    assertThat(run("snapshot schedule /tiers --every 1s --keep 1s --shorten").mustBe(2).err())
+        .containsPattern("deletes up to [1-9][0-9]* of its");
+
+    ok("snapshot schedule /tiers --every 1s --keep 1s --shorten --yes");
+    new Waiting("the expiry", 30_000_000_000L)
+        .until(() -> client.snapshots().list("/tiers").size() <= 2);
+    ok("snapshot unschedule /tiers");
+  }
+
+  @Test
+  void statusNamesBothPathsOfAMovedLockedSchedule() throws Exception {
+    try (InProcessCluster own = InProcessCluster.start(1)) {
+      Function<String, CommandLineRun> shell = line -> own.shell().run(line.split(" ", -1));
+      List.of(
+              "mkdir /books",
+              "snapshot schedule /books --every 1h --keep 1d --lock 1h",
+              "mv /books /old")
+          .forEach(line -> shell.apply(line).mustBe(0));
+      new Waiting("the warning", 30_000_000_000L)
+          .until(() -> shell.apply("status").out().contains("schedule of /old (formerly /books)"));
+      assertThat(shell.apply("snapshot schedules").err()).contains("snapshot acknowledge /old");
+
+      shell.apply("snapshot acknowledge /old").mustBe(0);
+      assertThat(shell.apply("status").out()).doesNotContain("unprotected");
+    }
   }
 
   @Test

@@ -8,8 +8,10 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.common.model.SnapshotTiers;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -23,7 +25,10 @@ public interface SnapshotApi {
   /** The maximum number of snapshots of one directory. */
   int MAX_PER_DIRECTORY = 256;
 
-  /** The maximum number of snapshots in a cluster. */
+  /**
+   * The maximum number of snapshots in a cluster below feature level 4. From that level on, the
+   * limit is higher, and follows the leader's heap.
+   */
   int MAX_SNAPSHOTS = 16_384;
 
   /** How a clone treats its target. */
@@ -106,10 +111,13 @@ public interface SnapshotApi {
   /**
    * A directory's schedule.
    *
+   * @param schedule the tier with the shortest interval
    * @param snapshots how many of its snapshots will expire
    * @param lastMillis when it last took one; 0 if never
    * @param lockedMillis how much longer the schedule is locked; 0 if it is not
-   * @param snapshotLockMillis how long it locks each snapshot that it takes; 0 if not at all
+   * @param snapshotLockMillis how long it locks the snapshots of its longest tier; 0 if not at all
+   * @param formerPath the path that a rename of this locked schedule has left unprotected, if the
+   *     caller may see that path
    */
   record ScheduleStatus(
       FilePath directory,
@@ -117,11 +125,71 @@ public interface SnapshotApi {
       int snapshots,
       long lastMillis,
       long lockedMillis,
-      long snapshotLockMillis) {
+      long snapshotLockMillis,
+      SnapshotTiers tiers,
+      Optional<FilePath> formerPath) {
+    /** A schedule with one tier that has not moved. */
+    public ScheduleStatus(
+        FilePath directory,
+        SnapshotSchedule schedule,
+        int snapshots,
+        long lastMillis,
+        long lockedMillis,
+        long snapshotLockMillis) {
+      this(
+          directory,
+          schedule,
+          snapshots,
+          lastMillis,
+          lockedMillis,
+          snapshotLockMillis,
+          SnapshotTiers.of(schedule),
+          Optional.empty());
+    }
+
     /** A schedule without locks. */
     public ScheduleStatus(
         FilePath directory, SnapshotSchedule schedule, int snapshots, long lastMillis) {
       this(directory, schedule, snapshots, lastMillis, 0, 0);
+    }
+  }
+
+  /**
+   * A request to set or replace a directory's schedule.
+   *
+   * @param lockMillis for how long to lock the schedule and its snapshots
+   * @param shorten whether existing snapshots expire by the new tiers even if that is sooner
+   */
+  @Internal
+  record ScheduleChange(
+      RequestId id,
+      FilePath directory,
+      SnapshotTiers tiers,
+      OptionalLong lockMillis,
+      boolean shorten) {}
+
+  /** A request to accept that a locked schedule is now at this directory's path. */
+  @Internal
+  record ScheduleMove(RequestId id, FilePath directory) {}
+
+  /**
+   * A request for a page of schedules.
+   *
+   * @param recursive includes those of the directories below that the caller may list
+   * @param after the cursor from the previous page; 0 for the first page
+   */
+  @Internal
+  record ScheduleQuery(FilePath directory, boolean recursive, long after) {}
+
+  /**
+   * Some schedules, in no particular order.
+   *
+   * @param next the cursor of the next page, which may follow even an empty one; 0 on the last page
+   */
+  @Internal
+  record SchedulePage(List<ScheduleStatus> entries, long next) {
+    public SchedulePage {
+      entries = List.copyOf(entries);
     }
   }
 
@@ -215,6 +283,24 @@ public interface SnapshotApi {
   /** Sets a schedule that locks its snapshots, and is itself locked for at least this long. */
   default CompletableFuture<FileStatus> lockSnapshotSchedule(
       RequestId id, FilePath directory, SnapshotSchedule schedule, long millis) {
+    return unsupported();
+  }
+
+  /** Needs feature level 4. Returns the directory's status. */
+  @Internal
+  default CompletableFuture<FileStatus> changeSchedule(ScheduleChange request) {
+    return unsupported();
+  }
+
+  /** Needs feature level 4. Returns the directory's status. */
+  @Internal
+  default CompletableFuture<FileStatus> acknowledgeScheduleMove(ScheduleMove request) {
+    return unsupported();
+  }
+
+  /** Like {@link #listSnapshotSchedules}, for any number of schedules. */
+  @Internal
+  default CompletableFuture<SchedulePage> listSchedules(ScheduleQuery request) {
     return unsupported();
   }
 

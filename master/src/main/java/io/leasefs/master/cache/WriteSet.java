@@ -84,6 +84,8 @@ final class WriteSet {
       case Operation.ExpireSnapshot o -> replaces(view, o.snapshot().parent());
       case Operation.SetSnapshotSchedule o -> reaches(view, o.directory(), false);
       case Operation.LockSchedule o -> reaches(view, o.directory(), false);
+      case Operation.ChangeSchedule o -> reaches(view, o.directory(), false);
+      case Operation.AcknowledgeScheduleMove o -> reaches(view, o.directory(), false);
       case Operation.LockSnapshot o -> reaches(view, o.snapshot(), false);
       case Operation.RenameSnapshot o -> replaces(view, o.snapshot().parent());
       case Operation.ChangeMirror o when endsDelegations(o.transition().step()) ->

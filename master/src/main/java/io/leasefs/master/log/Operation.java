@@ -26,9 +26,11 @@ import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.common.model.SnapshotTiers;
 import io.leasefs.common.security.Identity;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * An entry of the master's log (protocol, section 3). It carries everything needed to apply it
@@ -667,6 +669,35 @@ public sealed interface Operation {
 
   /** Sets a schedule that locks its snapshots, and is itself locked for at least this long. */
   record LockSchedule(ClientCall call, FilePath directory, SnapshotSchedule schedule, long millis)
+      implements SnapshotOperation, NamespaceOperation {}
+
+  /**
+   * Sets or replaces a directory's schedule, from feature level 4.
+   *
+   * @param lockMillis as in {@link LockSchedule}
+   * @param maxSnapshots the leader's limit, from which the limits on schedules follow
+   */
+  record ChangeSchedule(
+      ClientCall call,
+      FilePath directory,
+      SnapshotTiers tiers,
+      OptionalLong lockMillis,
+      Mode mode,
+      int maxSnapshots)
+      implements SnapshotOperation, NamespaceOperation {
+    /** How it treats an earlier schedule. */
+    public enum Mode {
+      /** Existing snapshots expire no sooner than before. */
+      REPLACE,
+      /** Existing snapshots expire by the new tiers. */
+      SHORTEN,
+      /** Like {@link #REPLACE}, but must not drop one of several tiers. */
+      UNAWARE_OF_TIERS
+    }
+  }
+
+  /** Records the directory's present path as the one that its locked schedule is to protect. */
+  record AcknowledgeScheduleMove(ClientCall call, FilePath directory)
       implements SnapshotOperation, NamespaceOperation {}
 
   /**

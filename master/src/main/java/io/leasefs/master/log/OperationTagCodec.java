@@ -96,6 +96,9 @@ final class OperationTagCodec {
       case EXPIRE_SNAPSHOT -> SnapshotOperationCodec.toModel(from.getExpireSnapshot());
       case LOCK_SNAPSHOT -> SnapshotOperationCodec.toModel(from.getLockSnapshot());
       case LOCK_SCHEDULE -> SnapshotOperationCodec.toModel(from.getLockSchedule());
+      case CHANGE_SCHEDULE -> SnapshotOperationCodec.toModel(from.getChangeSchedule());
+      case ACKNOWLEDGE_SCHEDULE_MOVE ->
+          SnapshotOperationCodec.toModel(from.getAcknowledgeScheduleMove());
       case ADVANCE_LOCK_CLOCK -> SnapshotOperationCodec.toModel(from.getAdvanceLockClock());
       case RESERVE_COPY -> SnapshotOperationCodec.toModel(from.getReserveCopy());
       case ABANDON_COPY -> SnapshotOperationCodec.toModel(from.getAbandonCopy());

@@ -9,6 +9,7 @@ import io.leasefs.common.rpc.codec.EnumTable;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.SnapshotsCodec;
 import io.leasefs.master.log.Operation.AbandonCopy;
+import io.leasefs.master.log.Operation.ChangeSchedule;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.Operation.DeleteSnapshot;
 import io.leasefs.master.log.Operation.DropStagedCopy;
@@ -19,11 +20,15 @@ import io.leasefs.master.log.Operation.SnapshotOperation;
 import io.leasefs.master.log.Operation.StageCopy;
 import io.leasefs.proto.v1.OperationProto;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Converts the operations on snapshots, clones and shared chunks to and from their messages. */
 final class SnapshotOperationCodec {
   private static final EnumTable<CopyTree.Kind, OperationProto.CopyKind> KIND =
       new EnumTable<>(CopyTree.Kind.class, OperationProto.CopyKind.class, "COPY_KIND_");
+  private static final EnumTable<ChangeSchedule.Mode, OperationProto.ScheduleMode> MODE =
+      new EnumTable<>(
+          ChangeSchedule.Mode.class, OperationProto.ScheduleMode.class, "SCHEDULE_MODE_");
 
   private SnapshotOperationCodec() {}
 
@@ -55,6 +60,12 @@ final class SnapshotOperationCodec {
                   .setWallMillis(o.wallMillis()));
       case Operation.LockSnapshot o -> to.setLockSnapshot(message(o));
       case Operation.LockSchedule o -> to.setLockSchedule(message(o));
+      case ChangeSchedule o -> to.setChangeSchedule(message(o));
+      case Operation.AcknowledgeScheduleMove o ->
+          to.setAcknowledgeScheduleMove(
+              OperationProto.AcknowledgeScheduleMove.newBuilder()
+                  .setCall(SharedFieldsCodec.toProto(o.call()))
+                  .setDirectory(o.directory().text()));
       case Operation.AdvanceLockClock o -> to.setAdvanceLockClock(message(o));
       case ReserveCopy o ->
           to.setReserveCopy(
@@ -124,6 +135,33 @@ final class SnapshotOperationCodec {
         .setReadingMillis(o.readingMillis())
         .setReadAfter(o.readAfter())
         .build();
+  }
+
+  private static OperationProto.ChangeSchedule message(ChangeSchedule o) {
+    var to =
+        OperationProto.ChangeSchedule.newBuilder()
+            .setCall(SharedFieldsCodec.toProto(o.call()))
+            .setDirectory(o.directory().text())
+            .addAllTiers(SnapshotsCodec.fromTiers(o.tiers()))
+            .setMode(MODE.toProto(o.mode()))
+            .setMaxSnapshots(o.maxSnapshots());
+    o.lockMillis().ifPresent(to::setLockMillis);
+    return to.build();
+  }
+
+  static Operation toModel(OperationProto.ChangeSchedule from) {
+    return new ChangeSchedule(
+        SharedFieldsCodec.toModel(from.getCall()),
+        new FilePath(from.getDirectory()),
+        SnapshotsCodec.toTiers(from.getTiersList()),
+        from.hasLockMillis() ? OptionalLong.of(from.getLockMillis()) : OptionalLong.empty(),
+        MODE.toModel(from.getMode()),
+        from.getMaxSnapshots());
+  }
+
+  static Operation toModel(OperationProto.AcknowledgeScheduleMove from) {
+    return new Operation.AcknowledgeScheduleMove(
+        SharedFieldsCodec.toModel(from.getCall()), new FilePath(from.getDirectory()));
   }
 
   static Operation toModel(OperationProto.LockSnapshot from) {

@@ -11,12 +11,14 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.common.model.SnapshotTiers;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.ChangeSchedule;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.Operation.DeleteSnapshot;
 import io.leasefs.master.log.Operation.RenameSnapshot;
@@ -25,6 +27,7 @@ import io.leasefs.master.snapshot.TreeCopies;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -133,7 +136,9 @@ final class SnapshotService implements SnapshotApi {
         id,
         (leader, call) -> {
           leader.features.require(Feature.SNAPSHOT_SCHEDULES, call);
-          return new Operation.SetSnapshotSchedule(call, directory, schedule);
+          return schedule.isPresent() && leader.features.has(Feature.SCHEDULE_TIERS)
+              ? oneTier(leader, call, directory, schedule.get(), OptionalLong.empty())
+              : new Operation.SetSnapshotSchedule(call, directory, schedule);
         });
   }
 
@@ -142,7 +147,7 @@ final class SnapshotService implements SnapshotApi {
     Optional<Identity> caller = Caller.current();
     return requests.lookUp(
         new Scope(directory, true),
-        view -> view.snapshots().schedules().list(view.access(caller), directory));
+        view -> view.snapshots().scheduleReads().list(view.access(caller), directory));
   }
 
   @Override
@@ -163,8 +168,63 @@ final class SnapshotService implements SnapshotApi {
         id,
         (leader, call) -> {
           checkLock(leader, call, directory, millis);
-          return new Operation.LockSchedule(call, directory, schedule, millis);
+          return leader.features.has(Feature.SCHEDULE_TIERS)
+              ? oneTier(leader, call, directory, schedule, OptionalLong.of(millis))
+              : new Operation.LockSchedule(call, directory, schedule, millis);
         });
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> changeSchedule(ScheduleChange request) {
+    return requests.mutateFile(
+        request.id(),
+        (leader, call) -> {
+          leader.features.require(Feature.SCHEDULE_TIERS, call);
+          request
+              .lockMillis()
+              .ifPresent(millis -> checkLock(leader, call, request.directory(), millis));
+          return new ChangeSchedule(
+              call,
+              request.directory(),
+              request.tiers(),
+              request.lockMillis(),
+              request.shorten() ? ChangeSchedule.Mode.SHORTEN : ChangeSchedule.Mode.REPLACE,
+              leader.settings.limits().snapshots().maxSnapshots());
+        });
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> acknowledgeScheduleMove(ScheduleMove request) {
+    return requests.mutateFile(
+        request.id(),
+        (leader, call) -> {
+          leader.features.require(Feature.SCHEDULE_TIERS, call);
+          return new Operation.AcknowledgeScheduleMove(call, request.directory());
+        });
+  }
+
+  @Override
+  public CompletableFuture<SchedulePage> listSchedules(ScheduleQuery request) {
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUp(
+        new Scope(request.directory(), request.recursive()),
+        view -> view.snapshots().scheduleReads().page(view.access(caller), request));
+  }
+
+  /** The operation for a request that predates tiers, so that it too gets this leader's limits. */
+  private static Operation oneTier(
+      LeaderState leader,
+      Operation.ClientCall call,
+      FilePath directory,
+      SnapshotSchedule schedule,
+      OptionalLong lockMillis) {
+    return new ChangeSchedule(
+        call,
+        directory,
+        SnapshotTiers.of(schedule),
+        lockMillis,
+        ChangeSchedule.Mode.UNAWARE_OF_TIERS,
+        leader.settings.limits().snapshots().maxSnapshots());
   }
 
   private static void checkLock(

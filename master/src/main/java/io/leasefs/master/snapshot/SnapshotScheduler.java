@@ -27,15 +27,16 @@ import io.leasefs.master.term.TermTasks;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,15 +51,26 @@ public final class SnapshotScheduler {
   private static final DateTimeFormatter NAME =
       DateTimeFormatter.ofPattern("'auto-'uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
 
+  /** The most directories that a round visits for each cause. A round begins once a second. */
+  private static final int ROUND_LIMIT = 256;
+
+  /** The most warnings of each sort in the status. */
+  private static final int MAX_PROBLEMS = 32;
+
+  /** What could end a field or a line of the log, or control a terminal. */
+  private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}\"]");
+
+  /** A failed snapshot, and when it is tried again. Each attempt can pause writers. */
+  private record Failure(Problem problem, long retryNanos) {}
+
   /** The directories that the current round has yet to visit. */
-  private final Deque<FileId> round = new ArrayDeque<>();
+  private final SequencedSet<FileId> round = new LinkedHashSet<>();
 
-  /** When a failed snapshot is tried again. Each attempt can pause writers. */
-  private final Map<FileId, Long> failures = new HashMap<>();
+  /** The schedules whose last snapshot failed, the least recent failure first. */
+  private final Map<FileId, Failure> failures = new LinkedHashMap<>();
 
-  /** The schedules whose last snapshot failed. */
-  private final Map<FileId, Problem> problems = new LinkedHashMap<>();
-
+  private final ScheduleTable.Cursor cursor = new ScheduleTable.Cursor();
+  private final MovedSchedules moved;
   private final Clock clock;
   private final ExpiryClock expiry;
   private final StateReads metadata;
@@ -87,14 +99,14 @@ public final class SnapshotScheduler {
     this.gate = gate;
     this.copies = copies;
     this.random = random;
+    this.moved = new MovedSchedules(metadata);
   }
 
   /** Called once a second. */
   public void tick() {
+    moved.tick();
     if (!busy) {
-      failures.values().removeIf(nanos -> clock.nanos() >= nanos);
-      round.addAll(metadata.read(view -> view.snapshots().schedules().directories()));
-      problems.keySet().retainAll(new HashSet<>(round));
+      round.addAll(nextDue(cursor, ROUND_LIMIT));
       advance();
     }
   }
@@ -106,7 +118,7 @@ public final class SnapshotScheduler {
   public CompletableFuture<Void> takeDueWithin(FilePath tree) {
     long wallMillis = clock.wallMillis();
     List<FileId> awaited =
-        metadata.read(view -> view.snapshots().schedules().directories()).stream()
+        nextDue(new ScheduleTable.Cursor(), Integer.MAX_VALUE).stream()
             .flatMap(directory -> due(directory, wallMillis).stream())
             .filter(due -> due.directory().isWithin(tree) && mayTake(due))
             .map(ScheduleTable.Due::id)
@@ -115,7 +127,7 @@ public final class SnapshotScheduler {
       return CompletableFuture.completedFuture(null);
     }
     CompletableFuture<Void> ended = roundEnded;
-    awaited.stream().filter(directory -> !round.contains(directory)).forEach(round::add);
+    round.addAll(awaited);
     if (!busy) {
       advance();
     }
@@ -128,7 +140,32 @@ public final class SnapshotScheduler {
   }
 
   public List<Problem> problems() {
-    return List.copyOf(problems.values());
+    List<Problem> problems = new ArrayList<>();
+    long wallMillis = clock.wallMillis();
+    var all = failures.entrySet().iterator();
+    while (all.hasNext() && problems.size() < MAX_PROBLEMS) {
+      Map.Entry<FileId, Failure> failure = all.next();
+      if (due(failure.getKey(), wallMillis).isPresent()) {
+        problems.add(failure.getValue().problem());
+      } else {
+        all.remove();
+      }
+    }
+    if (all.hasNext()) {
+      problems.add(
+          new Problem(
+              Problem.Kind.SNAPSHOTS_FAILING,
+              "",
+              "further scheduled snapshots have failed, and the leader's log names them",
+              "leasefs snapshot schedules /"));
+    }
+    problems.addAll(moved.problems(MAX_PROBLEMS));
+    return problems;
+  }
+
+  private List<FileId> nextDue(ScheduleTable.Cursor position, int limit) {
+    long wallMillis = clock.wallMillis();
+    return metadata.read(view -> view.snapshots().schedules().nextDue(position, wallMillis, limit));
   }
 
   private void advance() {
@@ -137,7 +174,7 @@ public final class SnapshotScheduler {
       FileId directory = round.removeFirst();
       long wallMillis = clock.wallMillis();
       due(directory, wallMillis)
-          .ifPresentOrElse(due -> start(due, wallMillis), () -> problems.remove(directory));
+          .ifPresentOrElse(due -> start(due, wallMillis), () -> failures.remove(directory));
     }
     if (!busy) {
       CompletableFuture<Void> ended = roundEnded;
@@ -147,7 +184,10 @@ public final class SnapshotScheduler {
   }
 
   private boolean mayTake(ScheduleTable.Due due) {
-    return due.snapshot() && !failures.containsKey(due.id()) && !awaitsMirror(due);
+    Failure failure = failures.get(due.id());
+    return due.snapshot()
+        && (failure == null || clock.nanos() >= failure.retryNanos())
+        && !awaitsMirror(due);
   }
 
   private boolean awaitsMirror(ScheduleTable.Due due) {
@@ -160,12 +200,12 @@ public final class SnapshotScheduler {
 
   /** Expiry comes first, because it may make room within a quota. */
   private void start(ScheduleTable.Due due, long wallMillis) {
-    long expiryMillis = expiry.millis(due.schedule().expiryMillis());
-    Optional<FilePath> expired = due(due.id(), expiryMillis).flatMap(ScheduleTable.Due::expired);
+    Optional<ScheduleTable.Expired> expired =
+        metadata.read(view -> view.snapshots().schedules().expired(due.id(), expiry::millis));
     if (expired.isPresent()) {
       busy = true;
       log.propose(
-          new Operation.ExpireSnapshot(expired.get(), expiryMillis),
+          new Operation.ExpireSnapshot(expired.get().snapshot(), expired.get().wallMillis()),
           (committed, _) -> {
             if (committed != null && committed.result().isApplied()) {
               round.addLast(due.id());
@@ -225,16 +265,25 @@ public final class SnapshotScheduler {
   }
 
   private void ended(ScheduleTable.Due due, @Nullable Throwable failure) {
-    problems.remove(due.id());
+    failures.remove(due.id());
     if (failure != null && !awaitsMirror(due)) {
-      problems.put(due.id(), problem(due.id(), failure));
-      long pauseMillis = Math.min(MAX_RETRY_MILLIS, due.schedule().intervalMillis());
-      failures.put(due.id(), clock.nanos() + pauseMillis * 1_000_000);
+      long pauseMillis =
+          Math.min(MAX_RETRY_MILLIS, due.tiers().tiers().getFirst().intervalMillis());
+      failures.put(
+          due.id(),
+          new Failure(problem(due.id(), failure), clock.nanos() + pauseMillis * 1_000_000));
       logger.warn(
           "scheduled snapshot failed directory={} reason=\"{}\"",
-          due.directory(),
-          Throwables.getRootCause(failure).getMessage());
+          printable(due.directory().text()),
+          printable(String.valueOf(Throwables.getRootCause(failure).getMessage())));
     }
     advance();
+  }
+
+  private static String printable(String text) {
+    return UNPRINTABLE
+        .matcher(text)
+        .replaceAll(
+            found -> Matcher.quoteReplacement("\\u%04x".formatted(found.group().codePointAt(0))));
   }
 }

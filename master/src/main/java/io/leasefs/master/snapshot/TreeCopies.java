@@ -90,6 +90,9 @@ public final class TreeCopies {
     @Nullable FileId paused;
     boolean announced;
 
+    /** The user whose share the snapshot will use. */
+    Optional<String> owner = Optional.empty();
+
     Job(Request request, Clock clock) {
       this.request = request;
       this.result = new LongRequest<>(clock, "the copy of " + request.source);
@@ -175,6 +178,9 @@ public final class TreeCopies {
     }
     heap.requireRoom();
     checkReconciled(request.source);
+    if (request.kind.isSnapshot()) {
+      admitSnapshot(job);
+    }
     jobs.put(new Key(request), job);
     step(job);
     return job.result;
@@ -191,6 +197,31 @@ public final class TreeCopies {
     List<Job> unfinished = List.copyOf(jobs.values());
     jobs.clear();
     unfinished.forEach(job -> job.result.completeExceptionally(term.notServing()));
+  }
+
+  /** The limits follow this leader's heap, so the log cannot check them. Other jobs count too. */
+  private void admitSnapshot(Job job) {
+    Request request = job.request;
+    if (metadata.read(
+        view ->
+            !view.featureLevel().has(Feature.SNAPSHOT_SHARES)
+                || view.mirrors().isPromoting(call(job)))) {
+      return;
+    }
+    boolean scheduled = request.kind == CopyTree.Kind.SCHEDULED_SNAPSHOT;
+    job.owner =
+        scheduled
+            ? metadata.read(view -> view.snapshots().scheduleOwner(request.source))
+            : request.caller.filter(caller -> !caller.isSuperuser()).map(Identity::name);
+    long total = metadata.read(view -> view.snapshots().count());
+    long owned = metadata.read(view -> job.owner.map(view.snapshots()::countOf).orElse(0L));
+    for (Job other : jobs.values()) {
+      if (other.request.kind.isSnapshot()) {
+        total++;
+        owned += other.owner.equals(job.owner) ? 1 : 0;
+      }
+    }
+    settings.limits().snapshots().checkSnapshot(request.source, total, job.owner, owned, scheduled);
   }
 
   /** After a restore from a backup, replicas may be newer than the records that a copy shares. */

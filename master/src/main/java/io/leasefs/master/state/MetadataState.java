@@ -55,6 +55,7 @@ import io.leasefs.master.state.session.RequestHistory;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.state.session.SessionTable;
+import io.leasefs.master.state.snapshot.ScheduleApplier;
 import io.leasefs.master.state.snapshot.SnapshotApplier;
 import io.leasefs.master.state.snapshot.SnapshotGuard;
 import io.leasefs.master.state.snapshot.SnapshotLockApplier;
@@ -80,6 +81,7 @@ public final class MetadataState extends StateView {
   private final RestoreApplier restoreApplier;
   private final SnapshotApplier snapshotApplier;
   private final SnapshotLockApplier lockApplier;
+  private final ScheduleApplier scheduleApplier;
   private final CopyOnWriteApplier copyOnWrite;
   private final StripeApplier stripeApplier;
   private final MirrorApplier mirrorApplier;
@@ -105,7 +107,8 @@ public final class MetadataState extends StateView {
     fileApplier = new FileApplier(namespace, chunks, chunkApplier, sessionApplier, mirrorGuard);
     restoreApplier = new RestoreApplier(namespace, chunks, sessions);
     snapshotApplier = new SnapshotApplier(namespace, chunks, mirrors());
-    lockApplier = new SnapshotLockApplier(namespace, snapshotApplier);
+    lockApplier = new SnapshotLockApplier(namespace);
+    scheduleApplier = new ScheduleApplier(namespace);
     copyOnWrite = new CopyOnWriteApplier(namespace, chunks, sessions, chunkApplier);
     stripeApplier = new StripeApplier(namespace, chunks, sessions, stripes());
     mirrorApplier = new MirrorApplier(namespace, chunks, mirrors());
@@ -291,7 +294,7 @@ public final class MetadataState extends StateView {
               o.call(),
               at,
               term,
-              _ -> fileApplier.touched(snapshotApplier.schedule(o, access(o.call().caller()))));
+              _ -> fileApplier.touched(scheduleApplier.set(o, access(o.call().caller()))));
       case Operation.ExpireSnapshot o -> {
         mirrorGuard.checkNotPinned(o.snapshot());
         yield applied(snapshotApplier.expire(o, access(Optional.empty())));
@@ -307,7 +310,19 @@ public final class MetadataState extends StateView {
               o.call(),
               at,
               term,
-              _ -> fileApplier.touched(lockApplier.lock(o, access(o.call().caller()), at)));
+              _ -> fileApplier.touched(scheduleApplier.lock(o, access(o.call().caller()), at)));
+      case Operation.ChangeSchedule o ->
+          once(
+              o.call(),
+              at,
+              term,
+              _ -> fileApplier.touched(scheduleApplier.change(o, access(o.call().caller()), at)));
+      case Operation.AcknowledgeScheduleMove o ->
+          once(
+              o.call(),
+              at,
+              term,
+              _ -> fileApplier.touched(scheduleApplier.acknowledge(o, access(o.call().caller()))));
       case Operation.AdvanceLockClock o -> {
         SessionApplier.checkTerm(o.term(), term);
         yield applied(lockApplier.advance(o));
@@ -365,7 +380,11 @@ public final class MetadataState extends StateView {
 
   private Value raise(FeatureLevel level) {
     boolean hadOrigins = namespace.has(Feature.CHUNK_ORIGINS);
+    boolean hadTiers = namespace.has(Feature.SCHEDULE_TIERS);
     namespace.raiseFeatureLevel(level);
+    if (!hadTiers && namespace.has(Feature.SCHEDULE_TIERS)) {
+      namespace.schedules().recordLockedPaths();
+    }
     if (!hadOrigins && namespace.has(Feature.CHUNK_ORIGINS)) {
       // Unfinished copies and parity have no origin, so restoring a later backup would not find
       // them.

@@ -4,6 +4,7 @@ import io.leasefs.common.api.Copies;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.state.snapshot.SnapshotShares;
 import java.time.Duration;
 
 /**
@@ -47,7 +48,8 @@ public record ControlSettings(
    * @param maxPending the maximum number of client requests in progress; further ones get BUSY
    * @param copySlice the most inodes and chunks that one log entry of a snapshot or clone copies
    */
-  public record Limits(int maxPending, int copySlice, CacheLimits caches) {}
+  public record Limits(
+      int maxPending, int copySlice, CacheLimits caches, SnapshotShares snapshots) {}
 
   /** A lock cannot be undone, so a mistyped duration must not hold space for years. */
   public static final Duration MAX_SNAPSHOT_LOCK = Duration.ofDays(90);

@@ -168,7 +168,7 @@ class SnapshotLocksTest {
     loaded.invariant();
     var access = loaded.access(Optional.empty());
     assertThat(loaded.snapshots().list(access, DIR, false, "", 99)).isEqualTo(snapshots());
-    assertThat(loaded.snapshots().schedules().list(access, DIR))
+    assertThat(loaded.snapshots().scheduleReads().list(access, DIR))
         .isEqualTo(world.get(client.listSnapshotSchedules(DIR)));
   }
 

@@ -67,6 +67,7 @@ import io.leasefs.master.service.Layouts;
 import io.leasefs.master.state.MetadataState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.snapshot.SnapshotShares;
 import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
@@ -141,6 +142,10 @@ final class World {
   }
 
   World(FeatureLevel initialLevel) {
+    this(initialLevel, SnapshotShares.SMALLEST);
+  }
+
+  World(FeatureLevel initialLevel, SnapshotShares shares) {
     settings =
         new ControlSettings(
             new ServerId("m1"),
@@ -153,7 +158,7 @@ final class World {
             new ControlSettings.Retention(
                 6 * 3_600_000L, QUARANTINE, ControlSettings.MAX_SNAPSHOT_LOCK),
             RepairDelays.defaults(terms),
-            new ControlSettings.Limits(1000, COPY_SLICE, CacheLimits.DEFAULT),
+            new ControlSettings.Limits(1000, COPY_SLICE, CacheLimits.DEFAULT, shares),
             Copies.Rate.DEFAULT,
             initialLevel);
     MasterClock clock =

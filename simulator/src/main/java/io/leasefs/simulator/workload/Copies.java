@@ -7,9 +7,11 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.common.model.SnapshotTiers;
 import io.leasefs.master.state.StateView;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -64,6 +66,18 @@ final class Copies {
         client.router.change(
             "lock the schedule",
             (master, id) -> master.lockSnapshotSchedule(id, FilePath.ROOT, schedule, millis)),
+        Set.of(ErrorCode.INVALID_ARGUMENT));
+  }
+
+  /** Like {@link #schedule}, with tiers and perhaps a lock. */
+  CompletableFuture<?> schedule(SnapshotTiers tiers, OptionalLong lockMillis) {
+    return ClientStack.tolerate(
+        client.router.change(
+            "schedule tiers",
+            (master, id) ->
+                master.changeSchedule(
+                    new SnapshotApi.ScheduleChange(
+                        id, FilePath.ROOT, tiers, lockMillis, /* shorten= */ false))),
         Set.of(ErrorCode.INVALID_ARGUMENT));
   }
 

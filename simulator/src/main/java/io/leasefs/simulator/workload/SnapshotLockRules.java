@@ -64,6 +64,16 @@ public final class SnapshotLockRules implements Checks.LogObserver {
         add(o.directory(), o.millis());
         perSnapshotMillis.put(o.directory(), Math.min(o.millis(), o.schedule().expiryMillis()));
       }
+      case Operation.ChangeSchedule o when isFirst(o.call()) -> {
+        long expiry = o.tiers().tiers().getFirst().expiryMillis();
+        o.lockMillis()
+            .ifPresent(
+                millis -> {
+                  add(o.directory(), millis);
+                  perSnapshotMillis.put(o.directory(), millis);
+                });
+        perSnapshotMillis.computeIfPresent(o.directory(), (_, millis) -> Math.min(millis, expiry));
+      }
       case Operation.SetSnapshotSchedule o when isFirst(o.call()) -> {
         long expiry = o.schedule().map(SnapshotSchedule::expiryMillis).orElse(0L);
         perSnapshotMillis.computeIfPresent(o.directory(), (_, millis) -> Math.min(millis, expiry));
@@ -94,7 +104,7 @@ public final class SnapshotLockRules implements Checks.LogObserver {
     return Trees.isSnapshot(path)
         ? view.snapshots().list(access, FilePath.ROOT, true, "", Integer.MAX_VALUE).stream()
             .anyMatch(one -> one.path().equals(path) && one.lockedMillis() > 0)
-        : view.snapshots().schedules().list(access, FilePath.ROOT).stream()
+        : view.snapshots().scheduleReads().list(access, FilePath.ROOT).stream()
             .anyMatch(one -> one.directory().equals(path) && one.lockedMillis() > 0);
   }
 }

@@ -3,10 +3,12 @@ package io.leasefs.simulator.workload;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.common.model.SnapshotTiers;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -29,16 +31,21 @@ public final class SnapshotWorkload extends SteppedWorkload {
 
   private final Copies requests;
   private final List<SnapshotRules.Copy> own = new ArrayList<>();
+  private final Random tierDraws;
   private boolean scheduled;
 
-  public SnapshotWorkload(ClientStack client, SnapshotRules rules, Random random) {
+  public SnapshotWorkload(
+      ClientStack client, SnapshotRules rules, Random random, Random tierDraws) {
     super(SnapshotRules.NAME, client, random, STEPS, Set.of());
     this.requests = new Copies(client, rules);
+    this.tierDraws = tierDraws;
   }
 
   @Override
   protected CompletableFuture<?> prepare() {
-    return snapshotRoot();
+    return tierDraws.nextInt(8) == 0
+        ? snapshotRoot().thenCompose(_ -> scheduleTiers())
+        : snapshotRoot();
   }
 
   @Override
@@ -60,12 +67,31 @@ public final class SnapshotWorkload extends SteppedWorkload {
 
   private CompletableFuture<?> schedule() {
     scheduled = true;
-    long interval = Math.max(1_000, client.swarm.loadNanos() / 1_000_000 / STEPS);
+    long interval = intervalMillis();
     var schedule = new SnapshotSchedule(interval, interval * random.nextInt(1, 3));
     return Copies.unlessLocked(
         random.nextBoolean()
             ? requests.lock(schedule, lockMillis())
             : Copies.schedule(client, Optional.of(schedule)));
+  }
+
+  /** A later {@link #schedule} tries to replace these tiers, as an older client would. */
+  private CompletableFuture<?> scheduleTiers() {
+    scheduled = true;
+    long interval = intervalMillis();
+    var tiers =
+        SnapshotTiers.of(
+            new SnapshotSchedule(interval, interval),
+            new SnapshotSchedule(2 * interval, interval * tierDraws.nextInt(2, 5)));
+    OptionalLong lockMillis =
+        tierDraws.nextBoolean()
+            ? OptionalLong.of(tierDraws.nextLong(1_000, MAX_LOCK_MILLIS))
+            : OptionalLong.empty();
+    return Copies.unlessLocked(requests.schedule(tiers, lockMillis));
+  }
+
+  private long intervalMillis() {
+    return Math.max(1_000, client.swarm.loadNanos() / 1_000_000 / STEPS);
   }
 
   private CompletableFuture<?> snapshotRoot() {

@@ -16,6 +16,7 @@ import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.ServerEntry;
+import io.leasefs.master.state.snapshot.SnapshotShares;
 import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
@@ -293,7 +294,8 @@ public final class SimulatedMasters {
                 10_000,
                 copySlice > 0 ? copySlice : ControlSettings.COPY_SLICE,
                 // So few that the small workloads revoke and recall over several tasks.
-                CacheLimits.DEFAULT.withSliceItems(2)),
+                CacheLimits.DEFAULT.withSliceItems(2),
+                SnapshotShares.SMALLEST),
             Copies.Rate.DEFAULT,
             initialLevel);
     Master master =

@@ -6,6 +6,7 @@ import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.common.model.SnapshotTiers;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.tools.torture.Workload.Step;
 import java.time.Duration;
@@ -22,7 +23,10 @@ import java.util.function.BooleanSupplier;
 public final class ScheduleWorkload implements Workload {
   static final String NAME = "schedules";
 
-  private static final SnapshotSchedule SCHEDULE = new SnapshotSchedule(1_000, 2_000);
+  /** The first snapshot serves both tiers, so it must outlive those that follow it. */
+  private static final SnapshotTiers TIERS =
+      SnapshotTiers.of(new SnapshotSchedule(1_000, 2_000), new SnapshotSchedule(60_000, 3_600_000));
+
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static final int FILE_BYTES = 16 << 10;
 
@@ -60,18 +64,25 @@ public final class ScheduleWorkload implements Workload {
     Snapshots snapshots = directory.client().snapshots();
     String root = directory.root();
     try {
-      snapshots.setSchedule(root, SCHEDULE);
+      snapshots.setTiers(root, TIERS);
       Set<String> seen = new HashSet<>();
+      Set<String> seenFirst = new HashSet<>();
       await(
           "an expiry",
           () -> {
             List<String> names = snapshots.list(root).stream().map(SnapshotStatus::name).toList();
+            if (seen.isEmpty()) {
+              seenFirst.addAll(names);
+            }
             seen.addAll(names);
             return seen.size() > names.size();
           });
       snapshots.clearSchedule(root);
       List<SnapshotStatus> kept = snapshots.list(root);
       Violation.unless(!kept.isEmpty(), "the newest snapshot has expired");
+      Violation.unless(
+          kept.stream().anyMatch(one -> seenFirst.contains(one.name())),
+          "the first snapshot has expired before its longest tier allows");
       String saved = kept.getLast().path() + "/" + file;
       Violation.unless(
           Observer.readBytes(admin, saved)

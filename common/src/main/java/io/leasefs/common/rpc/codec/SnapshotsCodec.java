@@ -9,11 +9,14 @@ import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.common.model.SnapshotTiers;
+import io.leasefs.proto.v1.ChangeScheduleRequest;
 import io.leasefs.proto.v1.CloneModeProto;
 import io.leasefs.proto.v1.CompareDirectoriesResponse;
 import io.leasefs.proto.v1.DiffSnapshotsResponse;
 import io.leasefs.proto.v1.DifferenceKindProto;
 import io.leasefs.proto.v1.DifferenceProto;
+import io.leasefs.proto.v1.ListSchedulesResponse;
 import io.leasefs.proto.v1.ListSnapshotSchedulesResponse;
 import io.leasefs.proto.v1.ListSnapshotsResponse;
 import io.leasefs.proto.v1.SnapshotRequest;
@@ -21,6 +24,7 @@ import io.leasefs.proto.v1.SnapshotScheduleProto;
 import io.leasefs.proto.v1.SnapshotStatusProto;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Converts the values of {@code SnapshotApi} to and from their messages. */
 public final class SnapshotsCodec {
@@ -156,31 +160,80 @@ public final class SnapshotsCodec {
     return new SnapshotSchedule(from.getIntervalMillis(), from.getExpiryMillis());
   }
 
-  public static ListSnapshotSchedulesResponse fromSchedules(
-      List<SnapshotApi.ScheduleStatus> schedules) {
-    var to = ListSnapshotSchedulesResponse.newBuilder();
-    for (SnapshotApi.ScheduleStatus one : schedules) {
-      to.addEntriesBuilder()
-          .setDirectory(one.directory().text())
-          .setSchedule(fromSchedule(one.schedule()))
-          .setSnapshots(one.snapshots())
-          .setLastMillis(one.lastMillis())
-          .setLockedMillis(one.lockedMillis())
-          .setSnapshotLockMillis(one.snapshotLockMillis());
-    }
+  public static List<SnapshotScheduleProto> fromTiers(SnapshotTiers tiers) {
+    return tiers.tiers().stream().map(SnapshotsCodec::fromSchedule).toList();
+  }
+
+  public static SnapshotTiers toTiers(List<SnapshotScheduleProto> from) {
+    return new SnapshotTiers(ProtoCodec.each(from, SnapshotsCodec::toSchedule));
+  }
+
+  public static ChangeScheduleRequest fromChange(SnapshotApi.ScheduleChange change) {
+    var to =
+        ChangeScheduleRequest.newBuilder()
+            .setId(ProtoCodec.toProto(change.id()))
+            .setDirectory(change.directory().text())
+            .addAllTiers(fromTiers(change.tiers()))
+            .setShorten(change.shorten());
+    change.lockMillis().ifPresent(to::setLockMillis);
     return to.build();
   }
 
+  public static SnapshotApi.ScheduleChange toChange(ChangeScheduleRequest from) {
+    return new SnapshotApi.ScheduleChange(
+        ProtoCodec.toModel(from.getId()),
+        new FilePath(from.getDirectory()),
+        toTiers(from.getTiersList()),
+        from.hasLockMillis() ? OptionalLong.of(from.getLockMillis()) : OptionalLong.empty(),
+        from.getShorten());
+  }
+
+  public static ListSnapshotSchedulesResponse fromSchedules(
+      List<SnapshotApi.ScheduleStatus> schedules) {
+    return ListSnapshotSchedulesResponse.newBuilder()
+        .addAllEntries(schedules.stream().map(SnapshotsCodec::fromStatus).toList())
+        .build();
+  }
+
   public static List<SnapshotApi.ScheduleStatus> toSchedules(ListSnapshotSchedulesResponse from) {
-    return ProtoCodec.each(
-        from.getEntriesList(),
-        one ->
-            new SnapshotApi.ScheduleStatus(
-                new FilePath(one.getDirectory()),
-                toSchedule(one.getSchedule()),
-                one.getSnapshots(),
-                one.getLastMillis(),
-                one.getLockedMillis(),
-                one.getSnapshotLockMillis()));
+    return ProtoCodec.each(from.getEntriesList(), SnapshotsCodec::toStatus);
+  }
+
+  public static ListSchedulesResponse fromPage(SnapshotApi.SchedulePage page) {
+    return ListSchedulesResponse.newBuilder()
+        .addAllEntries(page.entries().stream().map(SnapshotsCodec::fromStatus).toList())
+        .setNext(page.next())
+        .build();
+  }
+
+  public static SnapshotApi.SchedulePage toPage(ListSchedulesResponse from) {
+    return new SnapshotApi.SchedulePage(
+        ProtoCodec.each(from.getEntriesList(), SnapshotsCodec::toStatus), from.getNext());
+  }
+
+  private static ListSnapshotSchedulesResponse.Entry fromStatus(SnapshotApi.ScheduleStatus one) {
+    var to =
+        ListSnapshotSchedulesResponse.Entry.newBuilder()
+            .setDirectory(one.directory().text())
+            .setSchedule(fromSchedule(one.schedule()))
+            .setSnapshots(one.snapshots())
+            .setLastMillis(one.lastMillis())
+            .setLockedMillis(one.lockedMillis())
+            .setSnapshotLockMillis(one.snapshotLockMillis())
+            .addAllTiers(fromTiers(one.tiers()));
+    one.formerPath().ifPresent(path -> to.setFormerPath(path.text()));
+    return to.build();
+  }
+
+  private static SnapshotApi.ScheduleStatus toStatus(ListSnapshotSchedulesResponse.Entry one) {
+    return new SnapshotApi.ScheduleStatus(
+        new FilePath(one.getDirectory()),
+        toSchedule(one.getSchedule()),
+        one.getSnapshots(),
+        one.getLastMillis(),
+        one.getLockedMillis(),
+        one.getSnapshotLockMillis(),
+        toTiers(one.getTiersCount() == 0 ? List.of(one.getSchedule()) : one.getTiersList()),
+        one.hasFormerPath() ? Optional.of(new FilePath(one.getFormerPath())) : Optional.empty());
   }
 }

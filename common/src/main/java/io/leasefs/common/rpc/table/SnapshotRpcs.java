@@ -10,10 +10,13 @@ import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.SnapshotsCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
+import io.leasefs.proto.v1.AcknowledgeScheduleMoveRequest;
+import io.leasefs.proto.v1.ChangeScheduleRequest;
 import io.leasefs.proto.v1.CloneRequest;
 import io.leasefs.proto.v1.CompareDirectoriesRequest;
 import io.leasefs.proto.v1.DeleteSnapshotResponse;
 import io.leasefs.proto.v1.DiffSnapshotsRequest;
+import io.leasefs.proto.v1.ListSchedulesRequest;
 import io.leasefs.proto.v1.ListSnapshotSchedulesRequest;
 import io.leasefs.proto.v1.ListSnapshotsRequest;
 import io.leasefs.proto.v1.LockSnapshotRequest;
@@ -289,5 +292,59 @@ public interface SnapshotRpcs extends SnapshotApi {
   default CompletableFuture<List<ScheduleStatus>> listSnapshotSchedules(FilePath directory) {
     return LIST_SNAPSHOT_SCHEDULES.call(
         calls(), ListSnapshotSchedulesRequest.newBuilder().setDirectory(directory.text()).build());
+  }
+
+  Rpc<ChangeScheduleRequest, FileStatus> CHANGE_SCHEDULE =
+      TABLE.addStatus(
+          SnapshotServiceGrpc.getChangeScheduleMethod(),
+          Access.CLIENTS.withAudit(),
+          (api, request) -> api.changeSchedule(SnapshotsCodec.toChange(request)));
+
+  @Override
+  default CompletableFuture<FileStatus> changeSchedule(ScheduleChange request) {
+    return CHANGE_SCHEDULE.call(calls(), SnapshotsCodec.fromChange(request));
+  }
+
+  Rpc<AcknowledgeScheduleMoveRequest, FileStatus> ACKNOWLEDGE_SCHEDULE_MOVE =
+      TABLE.addStatus(
+          SnapshotServiceGrpc.getAcknowledgeScheduleMoveMethod(),
+          Access.CLIENTS.withAudit(),
+          (api, request) ->
+              api.acknowledgeScheduleMove(
+                  new ScheduleMove(
+                      ProtoCodec.toModel(request.getId()), new FilePath(request.getDirectory()))));
+
+  @Override
+  default CompletableFuture<FileStatus> acknowledgeScheduleMove(ScheduleMove request) {
+    return ACKNOWLEDGE_SCHEDULE_MOVE.call(
+        calls(),
+        AcknowledgeScheduleMoveRequest.newBuilder()
+            .setId(ProtoCodec.toProto(request.id()))
+            .setDirectory(request.directory().text())
+            .build());
+  }
+
+  Rpc<ListSchedulesRequest, SchedulePage> LIST_SCHEDULES =
+      TABLE.add(
+          SnapshotServiceGrpc.getListSchedulesMethod(),
+          Access.CLIENTS,
+          (api, request) ->
+              api.listSchedules(
+                  new ScheduleQuery(
+                      new FilePath(request.getDirectory()),
+                      request.getRecursive(),
+                      request.getAfter())),
+          SnapshotsCodec::fromPage,
+          SnapshotsCodec::toPage);
+
+  @Override
+  default CompletableFuture<SchedulePage> listSchedules(ScheduleQuery request) {
+    return LIST_SCHEDULES.call(
+        calls(),
+        ListSchedulesRequest.newBuilder()
+            .setDirectory(request.directory().text())
+            .setRecursive(request.recursive())
+            .setAfter(request.after())
+            .build());
   }
 }

@@ -105,8 +105,8 @@ public final class MirrorGuard {
   }
 
   /**
-   * Throws if the change would move, replace or delete a mirrored directory, or make a path in one
-   * too long.
+   * Throws if the change would move, replace or delete a mirrored directory, or make a path too
+   * long for a mirror or a snapshot schedule.
    */
   public void checkStays(FilePath path, PathChange change) {
     headroom.checkMove(path, change);

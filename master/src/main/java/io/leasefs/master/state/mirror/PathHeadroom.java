@@ -4,6 +4,7 @@ import io.leasefs.common.api.MirrorApi.Role;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.InodeTree;
@@ -11,12 +12,16 @@ import io.leasefs.master.state.namespace.Namespace;
 import java.util.function.IntPredicate;
 
 /**
- * Keeps the paths in a source short enough for the snapshots of both sides. Otherwise one path of
- * any user would stop the mirror.
+ * Keeps the paths in a mirror's source short enough for the snapshots of both sides, and those
+ * below a snapshot schedule short enough for its snapshots. Otherwise one path of any user would
+ * stop the mirror or the schedule.
  */
 final class PathHeadroom {
   /** Enough for the name of a snapshot, and for the mirror's working directory within it. */
   private static final int RESERVED_BYTES = 128;
+
+  /** No more than a schedule needs, so that the working directory of a mirror fits below one. */
+  private static final int SCHEDULE_BYTES = "/.snapshot/auto-20270101T000000Z".length();
 
   private final Namespace namespace;
   private final MirrorTable mirrors;
@@ -31,18 +36,32 @@ final class PathHeadroom {
   }
 
   void checkMove(FilePath path, PathChange change) {
-    if (mirrors.all().isEmpty()) {
+    if (mirrors.all().isEmpty() && !guardsSchedules()) {
       return;
     }
     if (change instanceof PathChange.Exchange exchange) {
-      checkArrival(path, exchange.other());
-      checkArrival(exchange.other(), path);
+      checkMove(path, exchange.other());
+      checkMove(exchange.other(), path);
     } else if (change instanceof PathChange.Rename rename) {
       FilePath target = rename.target();
       boolean into =
           rename.mode() == PathChange.Rename.Mode.INTO_DIRECTORY
               && namespace.findOrNull(target) instanceof Inode.Directory;
-      checkArrival(path, into ? target.child(namespace.canonical(path).name()) : target);
+      checkMove(path, into ? target.child(namespace.canonical(path).name()) : target);
+    }
+  }
+
+  /** A tree takes its own schedules along. */
+  private void checkMove(FilePath from, FilePath to) {
+    checkArrival(from, to);
+    if (guardsSchedules() && namespace.findOrNull(from) instanceof Inode.Directory top) {
+      int toBytes = bytes(namespace.canonical(to));
+      if (toBytes > bytes(namespace.canonical(from))
+          && !fits(
+              toBytes + SCHEDULE_BYTES, needed -> InodeTree.pathsFit(top, needed, Inode::isListed))
+          && namespace.schedules().isSetWithin(top)) {
+        throw tooLong(from, "is or contains a directory with a snapshot schedule", SCHEDULE_BYTES);
+      }
     }
   }
 
@@ -62,17 +81,33 @@ final class PathHeadroom {
         int longerOnStandby =
             bytes(mirror.pairing().peer().directory()) - bytes(mirror.directory());
         int reserved = RESERVED_BYTES + Math.max(0, longerOnStandby);
-        int needed = bytes(path) + reserved;
-        if (needed > FilePath.MAX_PATH_BYTES || !entriesFit.test(needed)) {
-          throw LeaseFsException.at(
-              mirror.directory().text(),
-              ErrorCode.INVALID_PATH,
-              "is mirrored, so a path in it has at most "
-                  + (FilePath.MAX_PATH_BYTES - reserved)
-                  + " bytes");
+        if (!fits(bytes(path) + reserved, entriesFit)) {
+          throw tooLong(mirror.directory(), "is mirrored", reserved);
         }
       }
     }
+    if (guardsSchedules()) {
+      FilePath path = namespace.canonical(requested);
+      if (!fits(bytes(path) + SCHEDULE_BYTES, entriesFit)
+          && !namespace.schedules().above(path).isEmpty()) {
+        throw tooLong(requested, "is below a snapshot schedule", SCHEDULE_BYTES);
+      }
+    }
+  }
+
+  private boolean guardsSchedules() {
+    return namespace.schedules().count() > 0 && namespace.has(Feature.SNAPSHOT_SHARES);
+  }
+
+  private static boolean fits(int bytes, IntPredicate entriesFit) {
+    return bytes <= FilePath.MAX_PATH_BYTES && entriesFit.test(bytes);
+  }
+
+  private static LeaseFsException tooLong(FilePath path, String why, int reserved) {
+    return LeaseFsException.at(
+        path.text(),
+        ErrorCode.INVALID_PATH,
+        why + ", so a path in it has at most " + (FilePath.MAX_PATH_BYTES - reserved) + " bytes");
   }
 
   private static int bytes(FilePath path) {

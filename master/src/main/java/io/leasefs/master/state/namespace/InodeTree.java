@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Links inodes to directories and keeps each directory's subtree totals current. */
 public final class InodeTree {
@@ -191,6 +192,12 @@ public final class InodeTree {
 
   /** As above, for only some entries. */
   public static boolean pathsFit(Inode.Directory top, int pathBytes, Predicate<Inode> included) {
+    return firstTooLong(top, pathBytes, included) == null;
+  }
+
+  /** An entry for which {@link #pathsFit} fails, if there is one. */
+  public static @Nullable Inode firstTooLong(
+      Inode.Directory top, int pathBytes, Predicate<Inode> included) {
     record Below(Inode.Directory directory, int length) {}
     Deque<Below> todo = new ArrayDeque<>(List.of(new Below(top, pathBytes)));
     while (!todo.isEmpty()) {
@@ -204,14 +211,14 @@ public final class InodeTree {
         }
         int length = below.length + 1 + child.name.length;
         if (length > FilePath.MAX_PATH_BYTES) {
-          return false;
+          return child;
         }
         if (child instanceof Inode.Directory next) {
           todo.addLast(new Below(next, length));
         }
       }
     }
-    return true;
+    return null;
   }
 
   /** More or fewer chunks count towards a snapshot whose entries are shared. */

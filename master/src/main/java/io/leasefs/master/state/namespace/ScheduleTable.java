@@ -1,204 +1,311 @@
 package io.leasefs.master.state.namespace;
 
-import io.leasefs.common.api.SnapshotApi;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.common.model.SnapshotTiers;
 import io.leasefs.master.state.chunk.ChunkEntryCodec;
+import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.namespace.ScheduleRow.Taken;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 
 /** The directories that have a snapshot schedule, and which of their snapshots expire. */
 public final class ScheduleTable {
-  /** A listing of this many longest paths fits in one message. */
-  private static final int MAX_SCHEDULES = 512;
-
   /** What a directory's schedule asks for now. */
   public record Due(
       FileId id,
       FilePath directory,
-      SnapshotSchedule schedule,
+      SnapshotTiers tiers,
       boolean snapshot,
       Optional<FilePath> expired) {}
 
-  /** The ids of the snapshots are in the order in which they were taken. */
-  private record Row(SnapshotSchedule schedule, long lastMillis, List<Long> snapshots) {
-    /** Once per multiple of the interval. A time far ahead came from a wrong clock. */
-    boolean isDue(long wallMillis) {
-      long intervals =
-          wallMillis / schedule.intervalMillis() - lastMillis / schedule.intervalMillis();
-      return lastMillis == 0 || intervals > 0 || intervals < -1;
-    }
+  /** A snapshot that has expired at this time. */
+  public record Expired(FilePath snapshot, long wallMillis) {}
 
-    boolean isTooOld(Inode snapshot, long wallMillis) {
-      return wallMillis - snapshot.createdMillis >= schedule.expiryMillis();
-    }
+  /** A reader's position among the directories in which something may be due. */
+  public static final class Cursor {
+    private final DueIndex.Cursor snapshots = new DueIndex.Cursor();
+    private final DueIndex.Cursor datedAhead = new DueIndex.Cursor();
+    private final DueIndex.Cursor expiries = new DueIndex.Cursor();
   }
 
-  private final SortedMap<Long, Row> rows = new TreeMap<>();
+  final NavigableMap<Long, ScheduleRow> rows = new TreeMap<>();
+
+  private final DueIndex byNextSnapshot = new DueIndex();
+  private final DueIndex byNextExpiry = new DueIndex();
+
+  /** Holds negated times, because these are due before their time and not after it. */
+  private final DueIndex byDatedAhead = new DueIndex();
+
+  private final Multiset<String> users = HashMultiset.create();
   private final Namespace namespace;
 
   ScheduleTable(Namespace namespace) {
     this.namespace = namespace;
   }
 
-  /** See {@link SnapshotApi#listSnapshotSchedules}. */
-  public List<SnapshotApi.ScheduleStatus> list(FileAccess access, FilePath path) {
-    access.checkList(path);
-    Inode.Directory top = namespace.requireDirectory(path);
-    List<SnapshotApi.ScheduleStatus> found = new ArrayList<>();
-    rows.forEach(
-        (id, row) -> {
-          Inode directory = namespace.known(id);
-          if (directory.isWithin(top)
-              && (access.isUnrestricted() || access.mayAccess(directory, FileAccess.LIST))) {
-            found.add(
-                new SnapshotApi.ScheduleStatus(
-                    namespace.pathOf(directory),
-                    row.schedule(),
-                    row.snapshots().size(),
-                    row.lastMillis(),
-                    namespace.snapshotLocks().leftMillis(directory),
-                    namespace.snapshotLocks().perSnapshotMillis(directory, row.schedule())));
-          }
-        });
-    found.sort(Comparator.comparing(one -> one.directory().text()));
-    return found;
+  // ---------------------------------------------------------------- reading
+
+  /** The next directories in which something may be due: at most {@code limit} for each cause. */
+  public List<FileId> nextDue(Cursor cursor, long wallMillis, int limit) {
+    return Stream.of(
+            byNextSnapshot.next(cursor.snapshots, wallMillis, limit),
+            byDatedAhead.next(cursor.datedAhead, -wallMillis - 1, limit),
+            byNextExpiry.next(cursor.expiries, wallMillis, limit))
+        .flatMap(List::stream)
+        .distinct()
+        .sorted(Comparator.comparingLong(FileId::value))
+        .toList();
   }
 
   /** The work that is due in a directory. A schedule pauses in the trash. */
   public Optional<Due> due(FileId id, long wallMillis) {
-    Row row = rows.get(id.value());
+    ScheduleRow row = rows.get(id.value());
     if (row == null) {
       return Optional.empty();
     }
     Inode directory = namespace.known(id.value());
-    // One that is locked, or that a wrong clock dated ahead, must not hold up the others.
-    Optional<FilePath> expired =
-        expirable(row)
-            .filter(snapshot -> snapshot.createdMillis <= wallMillis)
-            .takeWhile(snapshot -> row.isTooOld(snapshot, wallMillis))
-            .filter(snapshot -> namespace.snapshotLocks().leftMillis(snapshot) == 0)
-            .findFirst()
-            .map(namespace::pathOf);
+    Optional<FilePath> expired = expired(id, _ -> wallMillis).map(Expired::snapshot);
     return (row.isDue(wallMillis) || expired.isPresent())
             && namespace.placeOf(directory) == FileEntry.Place.VISIBLE
         ? Optional.of(
-            new Due(
-                id, namespace.pathOf(directory), row.schedule(), row.isDue(wallMillis), expired))
+            new Due(id, namespace.pathOf(directory), row.tiers(), row.isDue(wallMillis), expired))
         : Optional.empty();
   }
 
+  /**
+   * The directory's first snapshot that has expired and is not locked.
+   *
+   * @param clock gives the time by which to judge a snapshot that is kept for so many milliseconds
+   */
+  public Optional<Expired> expired(FileId directory, LongUnaryOperator clock) {
+    ScheduleRow row = rows.get(directory.value());
+    for (Taken taken : row == null ? List.<Taken>of() : row.expirable()) {
+      long wallMillis = clock.applyAsLong(taken.expiryMillis());
+      if (taken.isTooOld(wallMillis)) {
+        Inode snapshot = namespace.known(taken.id());
+        if (namespace.snapshotLocks().leftMillis(snapshot) == 0) {
+          return Optional.of(new Expired(namespace.pathOf(snapshot), wallMillis));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  public boolean hasExpired(Inode snapshot, long wallMillis) {
+    ScheduleRow row = rows.get(directoryOf(snapshot));
+    return row != null
+        && row.expirable().stream()
+            .anyMatch(one -> one.id() == snapshot.id && one.isTooOld(wallMillis));
+  }
+
+  /** All directories with a schedule. Not for a request or a tick. */
   public List<FileId> directories() {
     return rows.keySet().stream().map(FileId::new).toList();
   }
 
-  /** Sets or replaces a schedule. A rejection has changed nothing. */
-  public void set(Inode.Directory directory, SnapshotSchedule schedule) {
-    if (rows.size() >= MAX_SCHEDULES && !rows.containsKey(directory.id)) {
-      throw LeaseFsException.at(
-          namespace.pathOf(directory).text(),
-          ErrorCode.QUOTA_EXCEEDED,
-          MAX_SCHEDULES + " directories have a schedule already; set one on a common ancestor");
+  public int count() {
+    return rows.size();
+  }
+
+  public int countOf(String user) {
+    return users.count(user);
+  }
+
+  public Optional<SnapshotTiers> of(Inode.Directory directory) {
+    return Optional.ofNullable(rows.get(directory.id)).map(ScheduleRow::tiers);
+  }
+
+  public boolean isSetOn(Inode.Directory directory) {
+    return rows.containsKey(directory.id);
+  }
+
+  /** Whether the directory or one below it has a schedule. This visits all schedules. */
+  public boolean isSetWithin(Inode.Directory top) {
+    return rows.keySet().stream().anyMatch(id -> namespace.known(id).isWithin(top));
+  }
+
+  public boolean isSetByAdministrator(Inode.Directory directory) {
+    ScheduleRow row = rows.get(directory.id);
+    return row != null && row.user().isEmpty();
+  }
+
+  /** The directories with a schedule that are at or above a path, which need not exist. */
+  public List<Inode.Directory> above(FilePath path) {
+    List<Inode.Directory> found = new ArrayList<>();
+    var names = path.names().iterator();
+    Inode at = namespace.root();
+    while (at instanceof Inode.Directory directory) {
+      if (isSetOn(directory)) {
+        found.add(directory);
+      }
+      at = names.hasNext() ? directory.children.get(Namespace.bytes(names.next())) : null;
     }
-    rows.merge(
+    return found;
+  }
+
+  // ---------------------------------------------------------------- changing
+
+  /** Sets or replaces a schedule; see {@link ScheduleRow#replaced}. */
+  public void set(
+      Inode.Directory directory, SnapshotTiers tiers, Optional<String> user, boolean shorten) {
+    ScheduleRow old = rows.get(directory.id);
+    put(
         directory.id,
-        new Row(schedule, 0, List.of()),
-        (old, _) -> new Row(schedule, old.lastMillis(), old.snapshots()));
+        old == null
+            ? new ScheduleRow(tiers, user, Optional.empty(), 0, List.of())
+            : old.replaced(tiers, user, shorten));
   }
 
   public void remove(Inode directory) {
-    if (rows.remove(directory.id) != null) {
+    if (drop(directory.id)) {
       namespace.snapshotLocks().forgetSchedule(directory);
     }
   }
 
-  Optional<SnapshotSchedule> of(Inode.Directory directory) {
-    return Optional.ofNullable(rows.get(directory.id)).map(Row::schedule);
+  /** Records the path that the directory's schedule is to protect while it is locked. */
+  public void recordPath(Inode directory) {
+    put(directory.id, row(directory).lockedAt(namespace.pathOf(directory)));
   }
 
-  boolean isSetOn(Inode.Directory directory) {
-    return rows.containsKey(directory.id);
+  /** Records the paths of the schedules that were locked below feature level 4. */
+  public void recordLockedPaths() {
+    List.copyOf(rows.keySet()).stream()
+        .map(namespace::known)
+        .filter(directory -> namespace.snapshotLocks().leftMillis(directory) > 0)
+        .forEach(this::recordPath);
   }
 
-  /** Records a scheduled snapshot. */
-  public void add(Inode.Directory directory, Inode snapshot, long wallMillis) {
-    rows.computeIfPresent(
+  /** Records a scheduled snapshot, and returns the age at which it expires. */
+  public long add(Inode.Directory directory, Inode snapshot, long wallMillis) {
+    ScheduleRow row = row(directory);
+    long expiryMillis = row.tiers().expiryMillisAt(wallMillis, row.lastMillis());
+    put(
         directory.id,
-        (_, row) ->
-            new Row(
-                row.schedule(),
-                wallMillis,
-                Stream.concat(row.snapshots().stream(), Stream.of(snapshot.id)).toList()));
+        row.with(new Taken(snapshot.id, snapshot.createdMillis, expiryMillis), wallMillis));
+    return expiryMillis;
   }
 
   /** Keeps a snapshot from expiring. Call it while the snapshot is still in its directory. */
   public void release(Inode snapshot) {
-    rows.computeIfPresent(
-        directoryOf(snapshot),
-        (_, row) ->
-            new Row(
-                row.schedule(),
-                row.lastMillis(),
-                row.snapshots().stream().filter(id -> id != snapshot.id).toList()));
+    ScheduleRow row = rows.get(directoryOf(snapshot));
+    if (row != null) {
+      put(directoryOf(snapshot), row.without(snapshot.id));
+    }
   }
 
-  public boolean hasExpired(Inode snapshot, long wallMillis) {
-    Row row = rows.get(directoryOf(snapshot));
-    return row != null
-        && row.isTooOld(snapshot, wallMillis)
-        && expirable(row).anyMatch(one -> one.id == snapshot.id);
+  private ScheduleRow row(Inode directory) {
+    return Objects.requireNonNull(rows.get(directory.id));
   }
 
-  /** The newest never expires, so that one is left while no other can be taken. */
-  private Stream<Inode> expirable(Row row) {
-    return row.snapshots().stream()
-        .limit(Math.max(0, row.snapshots().size() - 1))
-        .map(namespace::known);
+  private void put(long directory, ScheduleRow row) {
+    drop(directory);
+    rows.put(directory, row);
+    row.user().ifPresent(users::add);
+    byNextSnapshot.put(directory, row.nextMillis());
+    byDatedAhead.put(directory, -row.plausibleFromMillis());
+    row.expirable().stream()
+        .mapToLong(one -> one.createdMillis() + one.expiryMillis())
+        .min()
+        .ifPresent(millis -> byNextExpiry.put(directory, millis));
+  }
+
+  private boolean drop(long directory) {
+    ScheduleRow old = rows.remove(directory);
+    if (old == null) {
+      return false;
+    }
+    old.user().ifPresent(users::remove);
+    byNextSnapshot.remove(directory);
+    byDatedAhead.remove(directory);
+    byNextExpiry.remove(directory);
+    return true;
   }
 
   private static long directoryOf(Inode snapshot) {
     return Objects.requireNonNull(Objects.requireNonNull(snapshot.parent).parent).id;
   }
 
+  // ---------------------------------------------------------------- checkpoint
+
   void capture(StateSnapshot snapshot) {
     if (namespace.has(Feature.SNAPSHOT_SCHEDULES)) {
+      boolean tiered = namespace.has(Feature.SCHEDULE_TIERS);
       snapshot.addList(
           new ArrayList<>(new TreeMap<>(rows).entrySet()),
           (sink, entry) -> {
-            Row row = entry.getValue();
             sink.number(entry.getKey());
-            sink.number(row.schedule().intervalMillis());
-            sink.number(row.schedule().expiryMillis());
-            sink.number(row.lastMillis());
-            ChunkEntryCodec.writeList(sink, row.snapshots(), sink::number);
+            write(sink, entry.getValue(), tiered);
           });
+    }
+  }
+
+  private static void write(StateSink sink, ScheduleRow row, boolean tiered) {
+    List<SnapshotSchedule> tiers = row.tiers().tiers();
+    if (tiered) {
+      sink.number(tiers.size());
+    }
+    for (SnapshotSchedule tier : tiers) {
+      sink.number(tier.intervalMillis());
+      sink.number(tier.expiryMillis());
+    }
+    sink.number(row.lastMillis());
+    ChunkEntryCodec.writeList(
+        sink,
+        row.snapshots(),
+        taken -> {
+          sink.number(taken.id());
+          if (tiered) {
+            sink.number(taken.expiryMillis());
+          }
+        });
+    if (tiered) {
+      ChunkEntryCodec.writeOptional(sink, row.user(), sink::text);
+      ChunkEntryCodec.writeOptional(sink, row.lockedPath(), path -> sink.text(path.text()));
     }
   }
 
   void read(StateSource source) {
     for (long left = source.format() >= 11 ? source.number() : 0; left > 0; left--) {
-      rows.put(
-          readDirectory(source),
-          new Row(
-              new SnapshotSchedule(source.number(), source.number()),
-              source.number(),
-              ChunkEntryCodec.readList(source, this::readDirectory)));
+      put(readDirectory(source).id, readRow(source, source.format() >= 13));
     }
   }
 
-  private long readDirectory(StateSource source) {
-    return InodeCodec.directory(namespace.inodes, source.number()).id;
+  private ScheduleRow readRow(StateSource source, boolean tiered) {
+    List<SnapshotSchedule> list = new ArrayList<>();
+    for (long left = tiered ? source.number() : 1; left > 0; left--) {
+      list.add(new SnapshotSchedule(source.number(), source.number()));
+    }
+    SnapshotTiers tiers = new SnapshotTiers(list);
+    long lastMillis = source.number();
+    List<Taken> snapshots =
+        ChunkEntryCodec.readList(
+            source,
+            _ -> {
+              Inode root = readDirectory(source);
+              long expiryMillis = tiered ? source.number() : tiers.longestExpiryMillis();
+              return new Taken(root.id, root.createdMillis, expiryMillis);
+            });
+    Optional<String> user = tiered && source.flag() ? Optional.of(source.text()) : Optional.empty();
+    Optional<FilePath> lockedPath =
+        tiered && source.flag() ? Optional.of(new FilePath(source.text())) : Optional.empty();
+    return new ScheduleRow(tiers, user, lockedPath, lastMillis, snapshots);
+  }
+
+  private Inode readDirectory(StateSource source) {
+    return InodeCodec.directory(namespace.inodes, source.number());
   }
 }

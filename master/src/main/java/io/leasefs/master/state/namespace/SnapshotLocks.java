@@ -10,7 +10,6 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
@@ -20,7 +19,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -80,9 +78,9 @@ public final class SnapshotLocks {
         request == null ? 0 : request.millis, end == null ? 0 : end.millis - clockMillis);
   }
 
-  /** How long this schedule of a directory locks each snapshot that it takes; 0 if not at all. */
-  long perSnapshotMillis(Inode directory, SnapshotSchedule schedule) {
-    return Math.min(lockingSchedules.getOrDefault(directory.id, 0L), schedule.expiryMillis());
+  /** How long a directory's schedule locks a snapshot that it keeps this long; 0 if not at all. */
+  long perSnapshotMillis(Inode directory, long expiryMillis) {
+    return Math.min(lockingSchedules.getOrDefault(directory.id, 0L), expiryMillis);
   }
 
   // ---------------------------------------------------------------- refusing
@@ -100,15 +98,9 @@ public final class SnapshotLocks {
     refuseIfLocked(snapshot, snapshot, ErrorCode.PERMISSION, _ -> "the snapshot");
   }
 
-  /** Throws if the schedule is locked, and would take fewer snapshots or expire them sooner. */
-  public void checkScheduleChange(Inode.Directory directory, Optional<SnapshotSchedule> next) {
-    SnapshotSchedule present = namespace.schedules().of(directory).orElse(null);
-    if (present != null
-        && (next.isEmpty()
-            || next.get().intervalMillis() > present.intervalMillis()
-            || next.get().expiryMillis() < present.expiryMillis())) {
-      refuseIfLocked(directory, directory, ErrorCode.PERMISSION, _ -> "its snapshot schedule");
-    }
+  /** Throws if the directory's schedule is locked. */
+  public void checkScheduleUnlocked(Inode.Directory directory) {
+    refuseIfLocked(directory, directory, ErrorCode.PERMISSION, _ -> "its snapshot schedule");
   }
 
   /** Throws if deleting an entry would delete a locked snapshot or schedule. */
@@ -173,8 +165,9 @@ public final class SnapshotLocks {
   }
 
   /** Locks a snapshot that the directory's schedule has taken, if that schedule asks for it. */
-  public void lockScheduled(Inode.Directory directory, Inode snapshot, long ordinal) {
-    long millis = perSnapshotMillis(directory, namespace.schedules().of(directory).orElseThrow());
+  public void lockScheduled(
+      Inode.Directory directory, Inode snapshot, long expiryMillis, long ordinal) {
+    long millis = perSnapshotMillis(directory, expiryMillis);
     if (millis > 0) {
       lock(snapshot, millis, ordinal);
     }
@@ -254,8 +247,9 @@ public final class SnapshotLocks {
     }
   }
 
-  /** Throws if anything that is locked has been deleted, or if the index of ends is wrong. */
+  /** Throws if anything that is locked has been deleted, or if an index is wrong. */
   void invariant() {
+    namespace.snapshots().invariant();
     checkState(ends.equals(new HashSet<>(running.values())), "%s, but %s", running, ends);
     for (long id : Sets.union(requested.keySet(), running.keySet())) {
       Inode inode = namespace.known(id);

@@ -1,5 +1,7 @@
 package io.leasefs.master.state.namespace;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -27,6 +29,9 @@ public final class SnapshotTable {
   public static final byte[] NAME = Namespace.bytes(SnapshotApi.DIRECTORY_NAME);
 
   private final NavigableMap<Long, Inode.Directory> holders = new TreeMap<>();
+
+  /** The owner of each snapshot's root, which is who owned the directory at that time. */
+  private final Multiset<String> owners = HashMultiset.create();
 
   /** The copy that is being made in slices. Its source must not change. */
   public @Nullable TreeCopy staged;
@@ -107,7 +112,26 @@ public final class SnapshotTable {
   }
 
   public long count() {
-    return holders.values().stream().mapToLong(holder -> holder.children.size()).sum();
+    return owners.size();
+  }
+
+  public long countOf(String owner) {
+    return owners.count(owner);
+  }
+
+  /** Counts a snapshot that has been taken (1) or is being deleted (-1). */
+  public void count(Inode snapshot, int change) {
+    String owner = snapshot.attributes.owner();
+    owners.setCount(owner, owners.count(owner) + change);
+  }
+
+  /** Throws if the counts are wrong. */
+  void invariant() {
+    Multiset<String> found = HashMultiset.create();
+    holders().forEach(holder -> holder.children.forEach(one -> found.add(one.attributes.owner())));
+    if (!found.equals(owners)) {
+      throw new IllegalStateException("snapshots of " + found + ", but counted " + owners);
+    }
   }
 
   /** The inodes that the totals of the root leave out. */
@@ -136,7 +160,9 @@ public final class SnapshotTable {
 
   void read(StateSource source, InodeTable inodes) {
     for (long left = source.number(); left > 0; left--) {
-      add(InodeCodec.directory(inodes, source.number()));
+      Inode.Directory holder = InodeCodec.directory(inodes, source.number());
+      add(holder);
+      holder.children.forEach(snapshot -> count(snapshot, 1));
     }
     staged = source.flag() ? TreeCopy.read(source, inodes) : null;
   }

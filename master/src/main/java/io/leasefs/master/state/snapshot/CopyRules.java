@@ -23,6 +23,7 @@ import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.OperationPermissions;
 import io.leasefs.master.state.namespace.ScheduleTable;
 import io.leasefs.master.state.namespace.SnapshotTable;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Decides whether one snapshot, restore or clone is allowed. It changes nothing. */
@@ -94,13 +95,37 @@ final class CopyRules {
 
   /** Stands for {@link #checkEntry} in a snapshot that does not visit all entries. */
   void checkSharedEntries(Inode.Directory top) {
-    if (!InodeTree.pathsFit(top, targetBytes, Inode::isListed)) {
-      throw InodeTree.tooLong(target);
+    Inode tooLong = InodeTree.firstTooLong(top, targetBytes, Inode::isListed);
+    if (tooLong != null) {
+      throw namespace.has(Feature.SNAPSHOT_SHARES)
+          ? tooLong(top, tooLong)
+          : InodeTree.tooLong(target);
     }
     if (!namespace.shared.hasIdsLeft()) {
       throw LeaseFsException.at(
           target.text(), ErrorCode.NO_SPACE, "the cluster has used all file ids for snapshots");
     }
+  }
+
+  /** Names the entry, or else the first directory above it that the caller may not list. */
+  private LeaseFsException tooLong(Inode.Directory top, Inode entry) {
+    Inode shown = entry;
+    for (Inode.Directory at = entry.parent; at != null && at != top.parent; at = at.parent) {
+      if (!access.permits(at, FileAccess.LIST)) {
+        shown = at;
+      }
+    }
+    return LeaseFsException.at(
+        target.text(),
+        ErrorCode.INVALID_PATH,
+        "a path below it would exceed 4096 bytes; shorten or delete "
+            + (shown == entry ? "" : "the longest paths in ")
+            + (shown == entry ? pathOfName(entry) : namespace.pathOf(shown)));
+  }
+
+  /** A file with hard links has several paths, and this is the one of the entry. */
+  private FilePath pathOfName(Inode entry) {
+    return namespace.pathOf(Objects.requireNonNull(entry.parent)).child(entry.nameText());
   }
 
   static boolean isClone(CopyTree copy) {
@@ -146,7 +171,9 @@ final class CopyRules {
     if (holder != null && holder.children.size() >= SnapshotApi.MAX_PER_DIRECTORY) {
       throw limit("a directory has at most " + SnapshotApi.MAX_PER_DIRECTORY + " snapshots");
     }
-    if (namespace.snapshots().count() >= SnapshotApi.MAX_SNAPSHOTS) {
+    // With shares, the limit follows the leader's heap, so the leader checks it before it logs.
+    if (!namespace.has(Feature.SNAPSHOT_SHARES)
+        && namespace.snapshots().count() >= SnapshotApi.MAX_SNAPSHOTS) {
       throw limit("a cluster has at most " + SnapshotApi.MAX_SNAPSHOTS + " snapshots");
     }
     namespace.quotas().checkSnapshot(directory);

@@ -2,10 +2,8 @@ package io.leasefs.master.state.snapshot;
 
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ExactTimes;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
@@ -105,24 +103,6 @@ public final class SnapshotApplier {
     return Done.DONE;
   }
 
-  public Inode schedule(Operation.SetSnapshotSchedule operation, FileAccess access) {
-    FilePath path = operation.directory();
-    namespace.featureLevel().require(Feature.SNAPSHOT_SCHEDULES);
-    access.check(path, 0);
-    Inode.Directory directory = namespace.requireDirectory(path);
-    CopyRules.requireOwner(access, path, directory);
-    if (snapshots.isReadOnly(directory)) {
-      throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
-    }
-    namespace.snapshotLocks().checkScheduleChange(directory, operation.schedule());
-    operation
-        .schedule()
-        .ifPresentOrElse(
-            schedule -> namespace.schedules().set(directory, schedule),
-            () -> namespace.schedules().remove(directory));
-    return directory;
-  }
-
   public Value expire(Operation.ExpireSnapshot operation, FileAccess access) {
     Inode.Directory snapshot = CopyRules.requireSnapshot(namespace, access, operation.snapshot());
     if (!namespace.schedules().hasExpired(snapshot, operation.wallMillis())) {
@@ -140,6 +120,7 @@ public final class SnapshotApplier {
     namespace.snapshotLocks().checkDeletable(snapshot);
     Inode.Directory holder = Objects.requireNonNull(snapshot.parent);
     namespace.schedules().release(snapshot);
+    snapshots.count(snapshot, -1);
     namespace.shared.release(snapshot);
     namespace.removals().deletePermanently(snapshot, wallMillis);
     if (holder.children.size() == 0) {
@@ -293,9 +274,10 @@ public final class SnapshotApplier {
         .removals()
         .charge(attach(holder, root, operation.target(), operation.wallMillis()), holder);
     if (operation.kind() == CopyTree.Kind.SCHEDULED_SNAPSHOT) {
-      namespace.schedules().add(directory, root, operation.wallMillis());
-      namespace.snapshotLocks().lockScheduled(directory, root, ordinal);
+      long expiryMillis = namespace.schedules().add(directory, root, operation.wallMillis());
+      namespace.snapshotLocks().lockScheduled(directory, root, expiryMillis, ordinal);
     }
+    snapshots.count(root, 1);
     return root;
   }
 

@@ -7,18 +7,15 @@ import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.SnapshotLocks;
-import java.util.Optional;
 
 /** Applies the operations on the locks of snapshots. A rejection has changed nothing. */
 public final class SnapshotLockApplier {
   private final Namespace namespace;
   private final SnapshotLocks locks;
-  private final SnapshotApplier snapshots;
 
-  public SnapshotLockApplier(Namespace namespace, SnapshotApplier snapshots) {
+  public SnapshotLockApplier(Namespace namespace) {
     this.namespace = namespace;
     this.locks = namespace.snapshotLocks();
-    this.snapshots = snapshots;
   }
 
   public Inode lock(Operation.LockSnapshot operation, FileAccess access, long ordinal) {
@@ -26,16 +23,6 @@ public final class SnapshotLockApplier {
     Inode.Directory snapshot = CopyRules.requireSnapshot(namespace, access, operation.snapshot());
     locks.lock(snapshot, operation.millis(), ordinal);
     return snapshot;
-  }
-
-  public Inode lock(Operation.LockSchedule operation, FileAccess access, long ordinal) {
-    locks.checkDuration(operation.millis());
-    var change =
-        new Operation.SetSnapshotSchedule(
-            operation.call(), operation.directory(), Optional.of(operation.schedule()));
-    var directory = (Inode.Directory) snapshots.schedule(change, access);
-    locks.lockSchedule(directory, operation.millis(), ordinal);
-    return directory;
   }
 
   public OperationResult.Value advance(Operation.AdvanceLockClock operation) {

@@ -21,6 +21,7 @@ import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.ScheduleReads;
 import io.leasefs.master.state.namespace.ScheduleTable;
 import io.leasefs.master.state.namespace.SnapshotLocks;
 import io.leasefs.master.state.namespace.SnapshotTable;
@@ -57,8 +58,13 @@ public final class SnapshotReads {
         .forEach(
             holder -> {
               FilePath holderPath = namespace.pathOf(holder);
+              String prefix = holderPath.text() + "/";
+              if ((prefix.compareTo(after) < 0 && !after.startsWith(prefix))
+                  || (page.size() == limit && prefix.compareTo(page.lastKey()) > 0)) {
+                return;
+              }
               for (Inode snapshot : holder.children) {
-                String key = holderPath.text() + "/" + snapshot.nameText();
+                String key = prefix + snapshot.nameText();
                 if (key.compareTo(after) > 0) {
                   page.put(key, status(holderPath.parent(), snapshot));
                 }
@@ -214,6 +220,27 @@ public final class SnapshotReads {
 
   public SnapshotLocks locks() {
     return namespace.snapshotLocks();
+  }
+
+  /** The number of snapshots in the cluster. */
+  public long count() {
+    return namespace.snapshots().count();
+  }
+
+  public long countOf(String owner) {
+    return namespace.snapshots().countOf(owner);
+  }
+
+  /** The owner whose share limits a directory's scheduled snapshots, if a user has set them up. */
+  public Optional<String> scheduleOwner(FilePath path) {
+    Inode.Directory directory = namespace.requireDirectory(path);
+    return namespace.schedules().isSetByAdministrator(directory)
+        ? Optional.empty()
+        : Optional.of(directory.attributes.owner());
+  }
+
+  public ScheduleReads scheduleReads() {
+    return new ScheduleReads(namespace);
   }
 
   public ScheduleTable schedules() {

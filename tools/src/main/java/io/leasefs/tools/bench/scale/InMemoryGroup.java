@@ -21,6 +21,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.state.snapshot.SnapshotShares;
 import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
@@ -131,7 +132,8 @@ final class InMemoryGroup {
             Duration.ofHours(24).toNanos(),
             ControlSettings.MAX_SNAPSHOT_LOCK),
         RepairDelays.defaults(TERMS),
-        new ControlSettings.Limits(MAX_PENDING, ControlSettings.COPY_SLICE, CacheLimits.DEFAULT),
+        new ControlSettings.Limits(
+            MAX_PENDING, ControlSettings.COPY_SLICE, CacheLimits.DEFAULT, SnapshotShares.SMALLEST),
         Copies.Rate.DEFAULT,
         FeatureLevel.NEWEST);
   }

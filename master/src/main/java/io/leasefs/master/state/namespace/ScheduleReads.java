@@ -1,0 +1,142 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.SnapshotApi.SchedulePage;
+import io.leasefs.common.api.SnapshotApi.ScheduleQuery;
+import io.leasefs.common.api.SnapshotApi.ScheduleStatus;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Describes snapshot schedules. It must not be kept beyond a read of the state. */
+public final class ScheduleReads {
+  /** This many entries with two longest paths each fit in one message. */
+  private static final int MAX_PAGE = 256;
+
+  private static final int MAX_VISITS_PER_PAGE = 4_096;
+
+  /** A listing without pages has room for 512 longest paths, or for about 20,000 short ones. */
+  private static final int MAX_LISTING_BYTES = 512 * (FilePath.MAX_PATH_BYTES + 100);
+
+  private final Namespace namespace;
+  private final ScheduleTable table;
+  private final SnapshotLocks locks;
+
+  public ScheduleReads(Namespace namespace) {
+    this.namespace = namespace;
+    this.table = namespace.schedules();
+    this.locks = namespace.snapshotLocks();
+  }
+
+  /** See {@link SnapshotApi#listSchedules}. */
+  public SchedulePage page(FileAccess access, ScheduleQuery query) {
+    access.checkList(query.directory());
+    Inode.Directory top = namespace.requireDirectory(query.directory());
+    Map<Long, ScheduleRow> candidates =
+        query.recursive()
+            ? table.rows.tailMap(query.after(), true)
+            : table.rows.subMap(top.id, true, top.id, true);
+    List<ScheduleStatus> found = new ArrayList<>();
+    int visits = 0;
+    for (Map.Entry<Long, ScheduleRow> entry : candidates.entrySet()) {
+      Inode directory = namespace.known(entry.getKey());
+      if (directory.isWithin(top) && mayList(access, directory)) {
+        found.add(status(access, directory, entry.getValue()));
+      }
+      if (found.size() == MAX_PAGE || ++visits == MAX_VISITS_PER_PAGE) {
+        // The cursor is the first id to visit, because that of the root is 0.
+        return new SchedulePage(found, directory.id + 1);
+      }
+    }
+    return new SchedulePage(found, 0);
+  }
+
+  /** See {@link SnapshotApi#listSnapshotSchedules}. */
+  public List<ScheduleStatus> list(FileAccess access, FilePath path) {
+    List<ScheduleStatus> found = new ArrayList<>();
+    long bytes = 0;
+    long next = 0;
+    do {
+      SchedulePage page = page(access, new ScheduleQuery(path, true, next));
+      for (ScheduleStatus one : page.entries()) {
+        found.add(one);
+        bytes +=
+            100 + bytes(one.directory()) + one.formerPath().map(ScheduleReads::bytes).orElse(0);
+      }
+      if (bytes > MAX_LISTING_BYTES) {
+        throw LeaseFsException.at(
+            path.text(),
+            ErrorCode.INVALID_ARGUMENT,
+            "has too many schedules for one answer; list a subdirectory, or upgrade this client");
+      }
+      next = page.next();
+    } while (next != 0);
+    found.sort(Comparator.comparing(one -> one.directory().text()));
+    return found;
+  }
+
+  /** Up to {@code limit} directories with a schedule, in the order of their ids. */
+  public List<FileId> directoriesAfter(long id, int limit) {
+    List<FileId> found = new ArrayList<>();
+    var ids = table.rows.tailMap(id, false).keySet().iterator();
+    while (ids.hasNext() && found.size() < limit) {
+      found.add(new FileId(ids.next()));
+    }
+    return found;
+  }
+
+  /** Whether a rename of this directory's locked schedule has left a path unprotected. */
+  public boolean hasMoved(FileId directory) {
+    ScheduleRow row = table.rows.get(directory.value());
+    return row != null && formerPath(namespace.known(directory.value()), row).isPresent();
+  }
+
+  /** A path is protected if an equally strong locked schedule is at or above it. */
+  private Optional<FilePath> formerPath(Inode directory, ScheduleRow row) {
+    return row.lockedPath()
+        .filter(_ -> locks.leftMillis(directory) > 0)
+        .filter(path -> table.above(path).stream().noneMatch(one -> standsIn(one, directory, row)));
+  }
+
+  private boolean standsIn(Inode.Directory other, Inode directory, ScheduleRow row) {
+    long expiryMillis = row.tiers().longestExpiryMillis();
+    return locks.leftMillis(other) > 0
+        && locks.perSnapshotMillis(other, expiryMillis)
+            >= locks.perSnapshotMillis(directory, expiryMillis)
+        && table.of(other).orElseThrow().covers(row.tiers());
+  }
+
+  private ScheduleStatus status(FileAccess access, Inode directory, ScheduleRow row) {
+    return new ScheduleStatus(
+        namespace.pathOf(directory),
+        row.tiers().tiers().getFirst(),
+        row.snapshots().size(),
+        row.lastMillis(),
+        locks.leftMillis(directory),
+        locks.perSnapshotMillis(directory, row.tiers().longestExpiryMillis()),
+        row.tiers(),
+        formerPath(directory, row).filter(path -> maySee(access, path)));
+  }
+
+  private boolean maySee(FileAccess access, FilePath path) {
+    return access.isUnrestricted()
+        || Tolerated.get(() -> namespace.findOrNull(path.parent()), ErrorCode.NOT_A_DIRECTORY)
+            .filter(parent -> mayList(access, parent))
+            .isPresent();
+  }
+
+  private static boolean mayList(FileAccess access, Inode directory) {
+    return access.isUnrestricted() || access.mayAccess(directory, FileAccess.LIST);
+  }
+
+  private static int bytes(FilePath path) {
+    return Namespace.bytes(path.text()).length;
+  }
+}
