@@ -29,6 +29,7 @@ import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
@@ -47,6 +48,7 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.common.model.SnapshotTiers;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.MasterServiceGrpc;
@@ -58,6 +60,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -80,7 +83,7 @@ class OwnershipTest {
       ListMirrors OfferCalls CountSpace
       Greet Stat List Usage Trash ListTrash ListVersions IsFileClosed CheckAccess GetQuota OpenLockSession
       GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Probe Calls ListSnapshots
-      DiffSnapshots CompareDirectories ListSnapshotSchedules
+      DiffSnapshots CompareDirectories ListSnapshotSchedules ListSchedules
       """;
 
   /** {@link RpcAccessTest} refuses these to users, and to servers that give another's name. */
@@ -169,6 +172,15 @@ class OwnershipTest {
     withRequestId(
         "LockSnapshotSchedule",
         id -> master.lockSnapshotSchedule(id, PATH, new SnapshotSchedule(1_000, 1_000), 1_000));
+    SnapshotTiers tiers = SnapshotTiers.of(new SnapshotSchedule(1_000, 1_000));
+    withRequestId(
+        "ChangeSchedule",
+        id ->
+            master.changeSchedule(
+                new SnapshotApi.ScheduleChange(id, PATH, tiers, OptionalLong.empty(), false)));
+    withRequestId(
+        "AcknowledgeScheduleMove",
+        id -> master.acknowledgeScheduleMove(new SnapshotApi.ScheduleMove(id, PATH)));
     withRequestId("RestoreSnapshot", id -> master.restoreSnapshot(id, PATH, "a"));
     withRequestId("Clone", id -> master.cloneTree(id, path(writable), PATH, CloneMode.CREATE));
     withRequestId("ReserveChunks", id -> master.reserveChunks(id, 1, 1, List.of()));

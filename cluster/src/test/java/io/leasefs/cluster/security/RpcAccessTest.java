@@ -71,6 +71,7 @@ class RpcAccessTest {
       ua-m SnapshotService ListSnapshots DiffSnapshots SetSnapshotSchedule ListSnapshotSchedules
       ua-m SnapshotService CompareDirectories
       ua-m SnapshotService LockSnapshot LockSnapshotSchedule
+      ua-m SnapshotService ChangeSchedule AcknowledgeScheduleMove ListSchedules
       ua-m MirrorService ListMirrors
       -a-m MirrorService ChangeMirror ReportMirror TakeTicket
       ua-m AdminService Status Nodes Space

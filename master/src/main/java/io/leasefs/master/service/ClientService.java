@@ -686,6 +686,21 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
+  public CompletableFuture<FileStatus> changeSchedule(ScheduleChange request) {
+    return snapshots.changeSchedule(request);
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> acknowledgeScheduleMove(ScheduleMove request) {
+    return snapshots.acknowledgeScheduleMove(request);
+  }
+
+  @Override
+  public CompletableFuture<SchedulePage> listSchedules(ScheduleQuery request) {
+    return snapshots.listSchedules(request);
+  }
+
+  @Override
   public CompletableFuture<FileStatus> cloneTree(
       RequestId id, FilePath source, FilePath target, CloneMode mode) {
     return snapshots.cloneTree(id, source, target, mode);

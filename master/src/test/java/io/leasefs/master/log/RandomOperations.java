@@ -39,6 +39,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.common.model.SnapshotTiers;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
@@ -71,6 +72,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeMap;
 
@@ -298,8 +300,19 @@ public final class RandomOperations {
               100,
               wall);
     }
-    return switch (random.nextInt(15)) {
+    return switch (random.nextInt(19)) {
       case 12 -> new Operation.LockSnapshot(call(), someSnapshot(), 1_000L * random.nextInt(4));
+      case 15, 16, 17 ->
+          new Operation.ChangeSchedule(
+              call(),
+              writtenPath().parent(),
+              SnapshotTiers.of(
+                  new SnapshotSchedule(1_000, 2_000),
+                  new SnapshotSchedule(3_000, 3_000L * random.nextInt(1, 4))),
+              random.nextInt(4) == 0 ? OptionalLong.of(1_000) : OptionalLong.empty(),
+              List.of(Operation.ChangeSchedule.Mode.values()).get(random.nextInt(3)),
+              1_024);
+      case 18 -> new Operation.AcknowledgeScheduleMove(call(), writtenPath().parent());
       case 13 ->
           new Operation.LockSchedule(
               call(), writtenPath().parent(), new SnapshotSchedule(1_000, 2_000), 1_000);
