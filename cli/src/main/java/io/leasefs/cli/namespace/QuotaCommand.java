@@ -172,6 +172,12 @@ final class QuotaCommand extends CommandGroup {
     private void set(FilePath path) {
       QuotaUsage before = client().quota(path.text());
       Quota quota = update(before.quota());
+      long evicted = mostEvicted(before, quota);
+      if (evicted > mostEvicted(before, before.quota())) {
+        confirm(
+            "lower the quota of %s, which permanently deletes up to %s of its old versions in the trash"
+                .formatted(path, Quantities.size(evicted, true)));
+      }
       client().setQuota(path.text(), quota);
       out()
           .answer(
@@ -185,6 +191,20 @@ final class QuotaCommand extends CommandGroup {
           || exceeds(retainedBytes, quota.maxRetainedBytes())) {
         note("leasefs: warning: " + path + " already exceeds this quota");
       }
+    }
+
+    /** An upper bound, because only some of the entries in the trash may leave it early. */
+    private static long mostEvicted(QuotaUsage usage, Quota quota) {
+      RetainedBytes retained = usage.retained().orElse(new RetainedBytes(0, 0, 0));
+      long excess =
+          Math.max(
+              excess(retained.trashBytes(), quota.maxBytes()),
+              excess(retained.totalBytes(), quota.maxRetainedBytes()));
+      return Math.min(retained.trashBytes(), excess);
+    }
+
+    private static long excess(long used, long limit) {
+      return exceeds(used, limit) ? used - limit : 0;
     }
 
     private Quota update(Quota current) {

@@ -109,6 +109,18 @@ class QuotaCommandsTest {
   }
 
   @Test
+  void aQuotaThatMayEvictVersionsNeedsConfirmation() {
+    pipe(10, "put -p - /versions/f").mustBe(0);
+    run("rm /versions/f").mustBe(0);
+    run("quota set --retained 10 /versions").mustBe(0);
+    assertThat(run("quota set --retained 4 /versions").mustBe(2).err())
+        .contains("up to 6", "--yes");
+    run("quota set --bytes 4 /versions").mustBe(2);
+    run("quota set --retained 4 /versions --yes").mustBe(0);
+    run("quota set --files 9 /versions").mustBe(0);
+  }
+
+  @Test
   void aRefusedAppendIsKnownNotToBeInTheFile() {
     run("mkdir /logs").mustBe(0);
     run("put - /logs/f").mustBe(0);
