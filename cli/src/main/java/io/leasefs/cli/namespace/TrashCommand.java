@@ -216,20 +216,22 @@ final class TrashCommand extends CommandGroup {
     @Override
     protected int run() {
       long millis = Quantities.parseDuration(older) / 1_000_000;
+      long before = System.currentTimeMillis() - millis;
+      LongSummaryStatistics lengths =
+          client()
+              .trashEntries()
+              .filter(entry -> entry.deletedMillis() <= before)
+              .collect(Collectors.summarizingLong(MasterApi.Trashed::lengthBytes));
       if (dryRun) {
-        long before = System.currentTimeMillis() - millis;
-        LongSummaryStatistics lengths =
-            client()
-                .trashEntries()
-                .filter(entry -> entry.deletedMillis() <= before)
-                .collect(Collectors.summarizingLong(MasterApi.Trashed::lengthBytes));
         out()
             .answer(
                 Json.object("wouldRemove", lengths.getCount(), "lengthBytes", lengths.getSum()),
                 "would remove " + total(lengths.getCount(), lengths.getSum()));
         return ExitCode.DONE;
       }
-      confirm("empty the trash permanently");
+      confirm(
+          "empty the trash permanently, which deletes "
+              + total(lengths.getCount(), lengths.getSum()));
       int removed = client().emptyTrash(millis);
       out()
           .answer(
