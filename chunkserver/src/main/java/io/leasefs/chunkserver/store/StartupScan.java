@@ -130,9 +130,9 @@ final class StartupScan {
         }
       } else if (name.endsWith(ChunkNames.ORPHAN)) {
         orphans.incrementAndGet();
-      } else if (name.endsWith(ChunkNames.FAILED) && !hasJournal) {
-        // Remove the leftover failure marker, so that it does not apply to the next replica of this
-        // chunk.
+      } else if ((name.endsWith(ChunkNames.FAILED) || name.endsWith(ChunkNames.PARTIAL))
+          && !hasJournal) {
+        // A leftover marker must not apply to the next replica of this chunk.
         remove(directory, name);
         var _ = force(directory);
       } else if (name.equals(stem + ChunkNames.JOURNAL)

@@ -592,6 +592,17 @@ class ChunkStoreTest {
   }
 
   @Test
+  void startDeletesThePartialMarkerOfAReplicaThatIsGone() throws IOException {
+    var _ = fixture.open();
+    fixture.disk.open("chunks/1c/51c.partial", true).close();
+    fixture.disk.killProcess();
+
+    var _ = fixture.open();
+
+    assertThat(fixture.disk.names()).containsExactly("disk");
+  }
+
+  @Test
   @Tag("F54")
   void aHalfCopyIsNothingAfterARestart() throws IOException {
     ChunkStore store = fixture.open();

@@ -21,6 +21,9 @@ public record ChunkNames(ChunkHandle handle) {
   /** Suffix of the marker that a failed write or fsync leaves. The replica must not be trusted. */
   public static final String FAILED = ".failed";
 
+  /** Suffix of the marker of a copy that lacks blocks, so that it is not taken for intact. */
+  public static final String PARTIAL = ".partial";
+
   /** Suffix of a quarantined data file: one that no journal or pack record describes. */
   public static final String ORPHAN = ".orphan";
 
@@ -58,9 +61,8 @@ public record ChunkNames(ChunkHandle handle) {
     return base() + COPYING;
   }
 
-  /** The marker of a copy that lacks blocks, so that a restart does not take it for intact. */
   public String partial() {
-    return base() + ".partial";
+    return base() + PARTIAL;
   }
 
   public String failed() {
