@@ -116,6 +116,12 @@ public final class ClusterView {
     return mostApplied;
   }
 
+  /** Whether a running server does without one of its disks, whose replicas it may not know. */
+  boolean lacksDisk(ServerId server) {
+    VolumeSet opened = requireNonNull(volumes.get(server));
+    return opened.working().size() < opened.known().paths().size();
+  }
+
   /** Whether a running server has taken this disk out of service. */
   boolean hasFailed(ServerId server, DiskId disk) {
     return requireNonNull(volumes.get(server)).working().stream()

@@ -68,7 +68,9 @@ final class LocalDeletionRules {
   }
 
   void sent(Heartbeat.Request request) {
-    for (Heartbeat.ReplicaReport report : request.replicas()) {
+    List<Heartbeat.ReplicaReport> reports = new ArrayList<>(request.replicas());
+    request.page().ifPresent(page -> reports.addAll(page.replicas()));
+    for (Heartbeat.ReplicaReport report : reports) {
       ReplicaName name =
           new ReplicaName(request.server(), report.spec().handle(), report.replica());
       var _ = report.seal().isEmpty() ? unsealed.add(name) : unsealed.remove(name);

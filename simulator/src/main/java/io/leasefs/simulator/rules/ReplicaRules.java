@@ -215,7 +215,8 @@ public final class ReplicaRules {
     if (running == null || running.copy(chunk).isPresent()) {
       return; // the server has received a new replica since
     }
-    if (!cluster.keepsInPack(server, chunk, new ReplicaId(chunk.value()))) {
+    if (!cluster.keepsInPack(server, chunk, new ReplicaId(chunk.value()))
+        && !cluster.lacksDisk(server)) {
       gone.computeIfAbsent(server, s -> new HashSet<>()).add(chunk);
     }
     ReplicaCore deleted = lastReplicas.getOrDefault(server, Map.of()).get(chunk);
