@@ -41,7 +41,7 @@ class SealedIndexTest {
             number(),
             new ChunkSeal(number(), lengthBytes, random.nextInt()),
             random.nextBoolean(),
-            random.nextBoolean());
+            /* packed= */ random.nextBoolean() && lengthBytes <= ChunkSpec.MAX_CAPACITY);
     return new PackEntry(summary, random.nextInt(), random.nextInt(), offset, stateBytes);
   }
 
