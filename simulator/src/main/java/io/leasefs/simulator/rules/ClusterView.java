@@ -17,6 +17,7 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.Host;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -58,6 +59,13 @@ public final class ClusterView {
 
   /** The highest ordinal that any master was seen to have applied. */
   private long mostApplied;
+
+  /** The changed replicas in a heartbeat, followed by those in its page of a full report. */
+  static List<Heartbeat.ReplicaReport> reportsIn(Heartbeat.Request request) {
+    List<Heartbeat.ReplicaReport> reports = new ArrayList<>(request.replicas());
+    request.page().ifPresent(page -> reports.addAll(page.replicas()));
+    return reports;
+  }
 
   /** Sets the source of the newest replicated state. */
   public void newestLogIs(Supplier<ReplicatedState> newest) {

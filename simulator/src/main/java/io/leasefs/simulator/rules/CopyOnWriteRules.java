@@ -49,7 +49,7 @@ final class CopyOnWriteRules {
   }
 
   void sent(Heartbeat.Request request) {
-    for (Heartbeat.ReplicaReport report : request.replicas()) {
+    for (Heartbeat.ReplicaReport report : ClusterView.reportsIn(request)) {
       ChunkHandle chunk = report.spec().handle();
       holders.put(chunk, request.server());
       if (report.state() == Heartbeat.ReplicaState.SEALED && ordered.contains(chunk)) {

@@ -68,9 +68,7 @@ final class LocalDeletionRules {
   }
 
   void sent(Heartbeat.Request request) {
-    List<Heartbeat.ReplicaReport> reports = new ArrayList<>(request.replicas());
-    request.page().ifPresent(page -> reports.addAll(page.replicas()));
-    for (Heartbeat.ReplicaReport report : reports) {
+    for (Heartbeat.ReplicaReport report : ClusterView.reportsIn(request)) {
       ReplicaName name =
           new ReplicaName(request.server(), report.spec().handle(), report.replica());
       var _ = report.seal().isEmpty() ? unsealed.add(name) : unsealed.remove(name);

@@ -176,10 +176,7 @@ public final class ReplicaRules {
           answer.accepted());
     }
     request.replicasGone().forEach(chunk -> isGone(request.server(), chunk));
-    request.replicas().forEach(report -> reported(request.server(), report));
-    request
-        .page()
-        .ifPresent(page -> page.replicas().forEach(one -> reported(request.server(), one)));
+    ClusterView.reportsIn(request).forEach(report -> reported(request.server(), report));
     for (Heartbeat.VersionStarted start : request.versionStarts()) {
       forces.tells(request.server(), start, cluster.core(request.server(), start.chunk()));
       Heartbeat.LeaseName version = new Heartbeat.LeaseName(start.chunk(), start.version());
