@@ -35,6 +35,7 @@ import io.leasefs.master.state.snapshot.SnapshotShares;
 import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.TrashExpiry;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.ConsoleAccess;
 import io.leasefs.server.admin.Health;
@@ -151,9 +152,16 @@ public final class MasterMain {
     group.reportClock(clock::wallMillis);
     EventLog events = eventLog(mine, clock, lines, group);
     SerialThread control = new SerialThread("control");
+    TrashExpiry trash = TrashExpiryFile.update(data, mine.trashExpiryMillis(), clock.wallMillis());
     Master master =
         master(
-            process, settings(config, mine, proposedCluster), clock, control, log, state, events);
+            process,
+            settings(config, mine, proposedCluster, trash),
+            clock,
+            control,
+            log,
+            state,
+            events);
 
     mine.backups()
         .map(settings -> new BackupSchedule(settings, group))
@@ -273,7 +281,7 @@ public final class MasterMain {
   }
 
   private static ControlSettings settings(
-      Config config, MasterConfig mine, String proposedCluster) {
+      Config config, MasterConfig mine, String proposedCluster, TrashExpiry trash) {
     CacheLimits caches =
         CacheLimits.of(Runtime.getRuntime().maxMemory(), config.get(ServerKeys.MAX_CALLS));
     int writingMounts = caches.sessions() / 2;
@@ -286,9 +294,7 @@ public final class MasterMain {
         mine.chunkBytes(),
         mine.replication(),
         new ControlSettings.Retention(
-            mine.trashExpiryMillis(),
-            mine.quarantineNanos(),
-            config.get(MasterConfig.SNAPSHOT_MAX_LOCK)),
+            trash, mine.quarantineNanos(), config.get(MasterConfig.SNAPSHOT_MAX_LOCK)),
         mine.repairDelays(),
         new ControlSettings.Limits(
             Math.clamp(writingMounts, MIN_PENDING, MAX_PENDING),

@@ -24,6 +24,7 @@ import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
+import io.leasefs.master.term.TrashExpiry;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -88,10 +89,9 @@ public final class TrashCollector {
   public void tick() {
     sealDeletedChunks();
     evictor.tick();
-    long before =
-        expiry.millis(settings.retention().trashExpiryMillis())
-            - settings.retention().trashExpiryMillis();
-    expireBatch(before);
+    TrashExpiry trash = settings.retention().trash();
+    long keptMillis = trash.at(expiry.millis(trash.formerMillis()));
+    expireBatch(expiry.millis(keptMillis) - keptMillis);
     purgeBatch();
   }
 

@@ -40,7 +40,7 @@ public record ControlSettings(
    * @param quarantineNanos for replicas of chunks that are not in the log
    * @param maxSnapshotLock the longest lock that a request may put on a snapshot or schedule
    */
-  public record Retention(long trashExpiryMillis, long quarantineNanos, Duration maxSnapshotLock) {}
+  public record Retention(TrashExpiry trash, long quarantineNanos, Duration maxSnapshotLock) {}
 
   /**
    * Bounds on the work of the control loop.

@@ -75,6 +75,7 @@ import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.MasterClock;
 import io.leasefs.master.term.RepairDelays;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TrashExpiry;
 import io.leasefs.server.events.EventLog;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -156,7 +157,7 @@ final class World {
             64 << 20,
             3,
             new ControlSettings.Retention(
-                6 * 3_600_000L, QUARANTINE, ControlSettings.MAX_SNAPSHOT_LOCK),
+                TrashExpiry.of(6 * 3_600_000L), QUARANTINE, ControlSettings.MAX_SNAPSHOT_LOCK),
             RepairDelays.defaults(terms),
             new ControlSettings.Limits(1000, COPY_SLICE, CacheLimits.DEFAULT, shares),
             Copies.Rate.DEFAULT,

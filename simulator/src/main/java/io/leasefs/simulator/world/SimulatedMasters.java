@@ -21,6 +21,7 @@ import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.RepairDelays;
+import io.leasefs.master.term.TrashExpiry;
 import io.leasefs.simulator.log.MasterBackup;
 import io.leasefs.simulator.log.SimulatedGroup;
 import io.leasefs.simulator.log.SimulatedLog;
@@ -288,7 +289,7 @@ public final class SimulatedMasters {
             1 << 20,
             swarm.replication(),
             new ControlSettings.Retention(
-                6 * 3_600_000L, 10_000_000_000L, ControlSettings.MAX_SNAPSHOT_LOCK),
+                TrashExpiry.of(6 * 3_600_000L), 10_000_000_000L, ControlSettings.MAX_SNAPSHOT_LOCK),
             repairDelays,
             new ControlSettings.Limits(
                 10_000,

@@ -26,6 +26,7 @@ import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.RepairDelays;
+import io.leasefs.master.term.TrashExpiry;
 import io.leasefs.server.events.EventLog;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -128,7 +129,7 @@ final class InMemoryGroup {
         ChunkRange.CHUNK_BYTES,
         ChunkRange.REPLICATION,
         new ControlSettings.Retention(
-            Duration.ofHours(6).toMillis(),
+            TrashExpiry.of(Duration.ofHours(6).toMillis()),
             Duration.ofHours(24).toNanos(),
             ControlSettings.MAX_SNAPSHOT_LOCK),
         RepairDelays.defaults(TERMS),
