@@ -182,6 +182,9 @@ public final class FailureReports {
           blamesAll,
           false,
           Set.of());
+    } else if (metadata.isDeleted(entry)) {
+      // No new replica will come, and the seal that precedes a purge does not need one.
+      requests.want(entry.handle(), ReconfigurationReason.DELETE, true, true, Set.copyOf(failed));
     }
   }
 
