@@ -48,6 +48,7 @@ import io.leasefs.simulator.workload.SnapshotTierRules;
 import io.leasefs.simulator.workload.SnapshotWorkload;
 import io.leasefs.simulator.workload.StreamWorkload;
 import io.leasefs.simulator.workload.UpgradeWorkload;
+import io.leasefs.simulator.workload.VersionWorkload;
 import io.leasefs.simulator.workload.Workload;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
@@ -98,6 +99,7 @@ final class Scenario {
   private static final long RACKS = 0x7261636b73000000L;
   private static final long RANGE_LOCKS = 0x72616e6765730000L;
   private static final long LEVELS = 0x6c6576656c730000L;
+  private static final long VERSIONS = 0x76657273696f6e73L;
 
   private static final long MIRROR = 0x6d6972726f720000L;
 
@@ -376,6 +378,9 @@ final class Scenario {
     }
     if (runs(Workload.STREAMS) && position == 0) {
       client.run(new StreamWorkload(world, client.stack(), streamOf(STREAMS)));
+    }
+    if (runs(Workload.VERSIONS) && position == 0) {
+      client.run(new VersionWorkload(client.stack(), streamOf(VERSIONS), runs(Workload.UPGRADE)));
     }
     if (codesChunks() && position == 0) {
       client.run(new ErasureWorkload(client.stack(), streamOf(ERASURE)));

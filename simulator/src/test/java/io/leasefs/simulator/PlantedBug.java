@@ -76,6 +76,7 @@ record PlantedBug(
           Workload.RACKS,
           Workload.MIRROR,
           Workload.LOST_ANSWERS,
+          Workload.VERSIONS,
           Workload.OVERLOAD);
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();

@@ -59,7 +59,9 @@ public enum Workload {
   /** A directory is mirrored to or from a second cluster, and an operator changes the roles. */
   MIRROR(4),
   /** Clients miss the answers to their writes, while chunks are sealed and sessions expire. */
-  LOST_ANSWERS(5);
+  LOST_ANSWERS(5),
+  /** Versions in the trash are restored, copied and purged. */
+  VERSIONS(3);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 
