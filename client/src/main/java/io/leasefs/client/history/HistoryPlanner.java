@@ -51,10 +51,10 @@ public final class HistoryPlanner {
             .map(value -> ORDINALS.matcher(new String(value, UTF_8)))
             .filter(Matcher::matches);
     if (unfinished.isPresent() && existing.get().isDirectory()) {
-      return resume(
-          existing.get(),
-          Long.parseUnsignedLong(unfinished.get().group(1), 16),
-          Long.parseUnsignedLong(unfinished.get().group(2), 16));
+      long first = Long.parseUnsignedLong(unfinished.get().group(1), 16);
+      if (hasOwnerOfRemoved(existing.get(), first)) {
+        return resume(existing.get(), first, Long.parseUnsignedLong(unfinished.get().group(2), 16));
+      }
     }
     Version top =
         source.versions(Listing.TRASH, path).stream()
@@ -81,6 +81,16 @@ public final class HistoryPlanner {
             ? source.versions(Listing.TRASH_BELOW, path).size() - series.size()
             : 0;
     return new Plan(target, planner.steps, planner.doubts, left);
+  }
+
+  /**
+   * Any user can mark a directory. A restore that continued in it would give that user the entries
+   * of another user's directory, which may have been private.
+   */
+  private boolean hasOwnerOfRemoved(Version marked, long first) {
+    return source.versions(Listing.TRASH, path).stream()
+        .filter(removed -> removed.isDirectory() && removed.entry() >= first)
+        .allMatch(removed -> removed.status().owner().equals(marked.status().owner()));
   }
 
   private Plan resume(Version existing, long first, long last) {
