@@ -17,13 +17,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Sends signed requests to an S3 gateway, and requires them to succeed. */
-record SigningClient(URI endpoint, AccessKey key) {
-  HttpResponse<String> get(String path, Map<String, String> query)
+public record SigningClient(URI endpoint, AccessKey key) {
+  public HttpResponse<String> get(String path, Map<String, String> query)
       throws IOException, InterruptedException {
     return send("GET", path, query, "");
   }
 
-  HttpResponse<String> send(String method, String path, Map<String, String> query, String body)
+  public HttpResponse<String> send(
+      String method, String path, Map<String, String> query, String body)
       throws IOException, InterruptedException {
     Instant now = Instant.now();
     SortedMap<String, String> headers = new TreeMap<>();
@@ -47,7 +48,9 @@ record SigningClient(URI endpoint, AccessKey key) {
             signer.signRequest(method, path, query, headers, SignatureV4.UNSIGNED_PAYLOAD)));
     try (HttpClient http = HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build()) {
       var response = http.send(request.build(), HttpResponse.BodyHandlers.ofString(UTF_8));
-      assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+      assertThat(response.statusCode())
+          .as(response.body())
+          .isEqualTo(method.equals("DELETE") ? 204 : 200);
       return response;
     }
   }

@@ -7,6 +7,7 @@ import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.delegation.DelegationClient;
+import io.leasefs.common.security.Identity;
 import io.leasefs.fuse.fs.ClusterFileSystem;
 import io.leasefs.fuse.fs.LocalOwner;
 import io.leasefs.fuse.kernel.Errno;
@@ -53,17 +54,28 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
   }
 
   KernelStandIn(InProcessCluster cluster, boolean writeBack, String root, LocalOwner owner) {
-    client =
-        LeaseFs.connect(
-            LeaseFsConfig.of(List.of(cluster.masterAddress()))
-                .withCache(CacheOptions.named("mount")));
+    this(
+        LeaseFsConfig.of(List.of(cluster.masterAddress())),
+        Optional.empty(),
+        writeBack,
+        root,
+        owner);
+  }
+
+  KernelStandIn(
+      LeaseFsConfig config,
+      Optional<Identity> identity,
+      boolean writeBack,
+      String root,
+      LocalOwner owner) {
+    client = LeaseFs.connect(config.withCache(CacheOptions.named("mount")));
     delegations = InternalAccess.delegate(client, "mount", writeBack);
     fs =
         new ClusterFileSystem(
             client,
             delegations,
             client.stat(root),
-            Optional.empty(),
+            identity,
             owner,
             Runtime.getRuntime()::maxMemory,
             this);

@@ -10,11 +10,14 @@ import io.leasefs.client.FileWriter;
 import io.leasefs.client.History;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.RestorePlan;
+import io.leasefs.cluster.loopback.Interfaces;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.Xattrs;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.testkit.MiniCluster;
@@ -40,7 +43,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compares restores with a model of what was kept, in secure mode and beside a second user. */
+/**
+ * Changes files through all {@link Interfaces}, and compares restores with a model of what was
+ * kept, in secure mode and beside a second user.
+ */
 @Tag("slow")
 @Timeout(180)
 class RestoreModelTest {
@@ -63,6 +69,7 @@ class RestoreModelTest {
   private record Moment(Instant time, Map<String, Stay> files) {}
 
   private static MiniCluster cluster;
+  private static Interfaces interfaces;
 
   @AutoClose private final LeaseFs admin = cluster.connect();
   @AutoClose private final LeaseFs alice = cluster.connect(new Identity("alice", Role.USER));
@@ -81,16 +88,21 @@ class RestoreModelTest {
             MiniConfig.in(directory, 1, List.of("--replication", "1"), List.of())
                 .withSecure(true)
                 .withJvmFlags("-XX:TieredStopAtLevel=1"));
+    interfaces = new Interfaces(cluster, new Identity("alice", Role.USER), directory);
   }
 
   @AfterAll
-  static void stop() {
-    cluster.close();
+  static void stop() throws IOException {
+    try (MiniCluster _ = cluster) {
+      if (interfaces != null) {
+        interfaces.close();
+      }
+    }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 4})
-  void everyKeptFileComesBackAndEveryOtherIsReported(int seed) throws IOException {
+  void everyKeptFileComesBackAndEveryOtherIsReported(int seed) throws Exception {
     Random random = new Random(seed);
     share("/random" + seed);
     tree = alice.mkdir(root + "/tree", false, 0755).path().text();
@@ -114,7 +126,8 @@ class RestoreModelTest {
     assertThat(bob.history().versions(root + "/bob/secret0")).isNotEmpty();
   }
 
-  private void change(Random random, int step) throws IOException {
+  private void change(Random random, int step) throws Exception {
+    Interfaces.Editor editor = interfaces.all().get(step % interfaces.all().size());
     String directory = DIRECTORIES.get(random.nextInt(DIRECTORIES.size()));
     String name = directory + "/f" + random.nextInt(3);
     List<String> existing = List.copyOf(files.keySet());
@@ -122,7 +135,7 @@ class RestoreModelTest {
     String content = "v" + step;
     switch (old.isEmpty() ? -1 : random.nextInt(20)) {
       case 0 -> {
-        alice.delete(tree + old);
+        editor.delete(tree + old);
         files.remove(old);
       }
       case 1 -> {
@@ -134,7 +147,7 @@ class RestoreModelTest {
           if (random.nextBoolean()) {
             alice.delete(tree + directory, true, false);
           } else {
-            removeAsAMount(alice, tree + directory);
+            removeOnTheMount(tree + directory);
           }
           files.keySet().removeIf(path -> path.startsWith(directory + "/"));
         }
@@ -142,7 +155,7 @@ class RestoreModelTest {
       case 4, 5 -> {
         if (!name.equals(old)) {
           alice.mkdirs(tree + directory);
-          alice.rename(tree + old, tree + name, true);
+          editor.rename(tree + old, tree + name);
           files.put(name, new Stay(lose(old).content));
         }
       }
@@ -159,7 +172,7 @@ class RestoreModelTest {
       case 9, 10, 11 -> restore(random.nextInt(step), random.nextBoolean() ? tree : tree + step);
       default -> {
         alice.mkdirs(tree + directory);
-        put(alice, tree + name, content, 0644);
+        editor.put(tree + name, content);
         files.put(name, new Stay(content));
       }
     }
@@ -257,6 +270,43 @@ class RestoreModelTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"/d", "/copy"})
+  void restoreContinuesAfterAQuotaHasStoppedIt(String target) {
+    share("/stopped" + target.length());
+    String path = bob.mkdir(root + "/d", false, 0700).path().text();
+    List.of("/a", "/b", "/c").forEach(name -> put(bob, path + name, name, 0644));
+    removeAsAMount(bob, path);
+    setQuota(new Quota(Quota.UNLIMITED, 2, Quota.UNLIMITED));
+    assertThat(bob.history().planUndelete(path, root + target).apply()).isNotEmpty();
+
+    setQuota(Quota.NONE);
+    assertThat(bob.history().planUndelete(path, root + target).apply()).isEmpty();
+    assertThat(bob.entries(root + target)).hasSize(3);
+  }
+
+  private void setQuota(Quota quota) {
+    admin.apply(List.of(new PathChange.SetQuota(quota).at(new FilePath(root))));
+  }
+
+  @Test
+  void restoreDoesNotContinueInADirectoryThatAnotherUserHasMarked() {
+    share("/marked");
+    String path = bob.mkdir(root + "/private", false, 0700).path().text();
+    put(bob, path + "/f", "secret", 0644);
+    removeAsAMount(bob, path);
+    alice.mkdir(path, false, 0777);
+    Xattrs mark =
+        Xattrs.NONE.with("system.leasefs.restoring", "0 7fffffffffffffff".getBytes(UTF_8));
+    alice.apply(List.of(new PathChange.SetXattr(mark, true, true).at(new FilePath(path))));
+
+    for (LeaseFs user : List.of(bob, admin)) {
+      assertThatThrownBy(() -> user.history().planUndelete(path, path).apply())
+          .hasMessageContaining("exists already");
+    }
+    assertThat(alice.entries(path)).isEmpty();
+  }
+
   private void assertFails(ErrorCode code, PathChange.At change) {
     assertThatThrownBy(() -> alice.apply(List.of(change)))
         .isInstanceOfSatisfying(LeaseFsException.class, e -> assertThat(e.code()).isEqualTo(code));
@@ -277,6 +327,15 @@ class RestoreModelTest {
         }
       }
     }
+  }
+
+  private void removeOnTheMount(String path) throws Exception {
+    if (alice.stat(path).isDirectory()) {
+      for (FileStatus child : alice.entries(path)) {
+        removeOnTheMount(child.path().text());
+      }
+    }
+    interfaces.mount().delete(path);
   }
 
   private static void removeAsAMount(LeaseFs fs, String path) {
