@@ -474,6 +474,10 @@ final class ReplicaTable {
    */
   boolean delete(
       DeletionReason reason, ChunkHandle chunk, ReplicaId replica, DeletionGate.Proof proof) {
+    if (isOnUncheckedDisk(chunk)) {
+      tombstones.add(chunk, replica);
+      return true;
+    }
     if (volumes.holding(chunk) != null && !gate.admits(reason, chunk, report(chunk), proof)) {
       return false;
     }
@@ -487,6 +491,18 @@ final class ReplicaTable {
       deleteFrom(volume, chunk);
     }
     return true;
+  }
+
+  /**
+   * Whether the replica is on a disk that was opened late, and has yet to enter service. The master
+   * has not heard of it, so it stays, as the packed replicas of a disk that is out of service do.
+   */
+  private boolean isOnUncheckedDisk(ChunkHandle chunk) {
+    ChunkStore volume = volumes.holding(chunk);
+    return volume != null
+        && volume.health().failure().isPresent()
+        && volume.chunk(chunk).isPresent()
+        && !loops.containsKey(chunk);
   }
 
   private static void deleteFrom(ChunkStore volume, ChunkHandle chunk) {

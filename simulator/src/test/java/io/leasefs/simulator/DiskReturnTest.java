@@ -9,6 +9,7 @@ import io.leasefs.common.model.Member;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.world.ChunkNode;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -113,6 +114,43 @@ class DiskReturnTest {
       var _ = script.writer(1).appendAndWait(20 * SECOND);
       script.atRest();
     }
+  }
+
+  /** The master orders a copy to this server while it is still checking that disk. */
+  @Test
+  void copySparesTheReplicaOnADiskThatWasOpenedLate() {
+    try (Script script = new Script(1, 3)) {
+      ChunkNode node = script.world.chunkServers().nodes().getFirst();
+      change(script, node, DiskChange.ADD, SecondDisk.PATH);
+      change(script, node, DiskChange.DRAIN, ChunkNode.FIRST_DISK);
+      script.pass(2 * SECOND);
+      Script.Writer writer = script.writer(1);
+      var _ = writer.appendAndWait(5 * SECOND);
+      writer.close();
+      script.until(5 * SECOND, "the seal", () -> script.chunk().isSealed());
+      change(script, node, DiskChange.UNDRAIN, ChunkNode.FIRST_DISK);
+      script.pass(SECOND / 2);
+      Member member = script.chunk().active().memberAt(node.id()).orElseThrow();
+      script.world.kill(node.host());
+      script.world.disks().breakDisk(node, member.disk(), EnumSet.allOf(SimulatedDisk.Operation.class));
+      script.world.chunkServers().restart(node);
+      script.world.disks().repair(node);
+
+      script.until(10 * SECOND, "the disk is opened", () -> node.stores().size() == 2);
+      script.world.disks().breakDisk(node, member.disk(), Set.of(SimulatedDisk.Operation.WRITE));
+
+      script.until(10 * SECOND, "the member is dropped", () -> !isMember(script, member));
+      script.pass(SECOND);
+
+      assertThat(node.stores().getLast().contains(script.chunk().handle())).isTrue();
+      script.world.disks().repair(node);
+      script.until(60 * SECOND, "three members", () -> script.chunk().active().members().size() == 3);
+    }
+  }
+
+  private static void change(Script script, ChunkNode node, DiskChange change, String path) {
+    var changed = script.world.disks().change(node, change, path);
+    script.until(SECOND, "the disk is changed", changed::isDone);
   }
 
   /** The errors end before the server tests the disk, so the disk stays in service. */
