@@ -152,7 +152,8 @@ public final class MasterMain {
     group.reportClock(clock::wallMillis);
     EventLog events = eventLog(mine, clock, lines, group);
     SerialThread control = new SerialThread("control");
-    TrashExpiry trash = TrashExpiryFile.update(data, mine.trashExpiryMillis(), clock.wallMillis());
+    TrashExpiry trash =
+        TrashExpiryFile.update(new LocalDisk(data), mine.trashExpiryMillis(), clock.wallMillis());
     Master master =
         master(
             process,

@@ -2,11 +2,11 @@ package io.leasefs.master;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.leasefs.common.edge.Disk;
+import io.leasefs.common.edge.DiskFile;
 import io.leasefs.master.term.TrashExpiry;
-import io.leasefs.server.start.DurableFile;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -18,20 +18,21 @@ import org.slf4j.LoggerFactory;
 final class TrashExpiryFile {
   private static final Logger logger = LoggerFactory.getLogger(TrashExpiryFile.class);
   private static final String NAME = "trash-expiry";
+  private static final String INCOMPLETE = NAME + ".new";
+  private static final int MAX_BYTES = 64;
   private static final Pattern FORM = Pattern.compile("(\\d{1,18}) (\\d{1,18}) (\\d{1,18})\n");
 
   private TrashExpiryFile() {}
 
   /** Records the setting of this start. A full disk does not keep the master from starting. */
-  static TrashExpiry update(Path data, long settingMillis, long wallMillis) throws IOException {
-    Path file = data.resolve(NAME);
-    Optional<TrashExpiry> stored = read(file);
+  static TrashExpiry update(Disk data, long settingMillis, long wallMillis) throws IOException {
+    Optional<TrashExpiry> stored = read(data);
     TrashExpiry now =
         stored
             .map(last -> last.with(settingMillis, wallMillis))
             .orElse(TrashExpiry.of(settingMillis));
     if (!stored.equals(Optional.of(now))) {
-      write(file, now);
+      write(data, now);
     }
     if (now.at(wallMillis) > settingMillis) {
       logger.warn(
@@ -42,13 +43,17 @@ final class TrashExpiryFile {
     return now;
   }
 
-  private static Optional<TrashExpiry> read(Path file) throws IOException {
-    if (!Files.exists(file)) {
+  private static Optional<TrashExpiry> read(Disk data) throws IOException {
+    if (!data.exists(NAME)) {
       return Optional.empty();
     }
-    Matcher numbers = FORM.matcher(Files.readString(file, ISO_8859_1));
+    ByteBuffer bytes = ByteBuffer.allocate(MAX_BYTES);
+    try (DiskFile file = data.open(NAME, false)) {
+      while (bytes.hasRemaining() && file.read(bytes, bytes.position()) > 0) {}
+    }
+    Matcher numbers = FORM.matcher(ISO_8859_1.decode(bytes.flip()));
     if (!numbers.matches()) {
-      logger.warn("the last trash.expiry is not known, because its file is corrupt file={}", file);
+      logger.warn("the last trash.expiry is not known, because its file is corrupt file={}", NAME);
       return Optional.empty();
     }
     return Optional.of(
@@ -58,12 +63,18 @@ final class TrashExpiryFile {
             Long.parseLong(numbers.group(3))));
   }
 
-  private static void write(Path file, TrashExpiry expiry) {
+  private static void write(Disk data, TrashExpiry expiry) {
     String line = expiry.millis() + " " + expiry.formerMillis() + " " + expiry.untilMillis() + "\n";
     try {
-      DurableFile.replace(file, line.getBytes(ISO_8859_1));
+      data.delete(INCOMPLETE);
+      try (DiskFile file = data.open(INCOMPLETE, true)) {
+        file.write(ISO_8859_1.encode(line), 0);
+        file.force();
+      }
+      data.rename(INCOMPLETE, NAME);
+      data.forceFolder("");
     } catch (IOException e) {
-      logger.warn("trash.expiry cannot be recorded file={} error={}", file, e.toString());
+      logger.warn("trash.expiry cannot be recorded file={} error={}", NAME, e.toString());
     }
   }
 }

@@ -3,6 +3,7 @@ package io.leasefs.master;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.master.term.TrashExpiry;
+import io.leasefs.server.disk.LocalDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +14,7 @@ class TrashExpiryFileTest {
   @TempDir Path data;
 
   private TrashExpiry start(long settingMillis, long wallMillis) throws IOException {
-    return TrashExpiryFile.update(data, settingMillis, wallMillis);
+    return TrashExpiryFile.update(new LocalDisk(data), settingMillis, wallMillis);
   }
 
   @Test
