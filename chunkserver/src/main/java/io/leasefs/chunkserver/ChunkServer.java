@@ -306,7 +306,7 @@ public final class ChunkServer implements ChunkApi {
             edges.clock,
             record::featureLevel,
             this::reportToMaster);
-    retirer = new ReplicaRetirer(table, this::reportToMaster);
+    retirer = new ReplicaRetirer(table, repair, this::reportToMaster);
     monitors =
         new VolumeMonitors(
             volumes,

@@ -203,9 +203,9 @@ final class ReplicaLoop {
     activeAt = context.clock().nanos();
   }
 
-  /** Whether the replica failed in the pack store, and was last read this long ago. Any thread. */
+  /** Whether the replica has failed, and that or its last check was this long ago. Any thread. */
   boolean isDueForReread(long pauseNanos) {
-    return report.condemned() && stored() == null && context.clock().nanos() - readAt >= pauseNanos;
+    return report.condemned() && context.clock().nanos() - readAt >= pauseNanos;
   }
 
   void rereadFailed() {
@@ -330,6 +330,9 @@ final class ReplicaLoop {
     List<ReplicaAction> actions = core.step(event, now);
     ReplicaReport before = report;
     report = core.report();
+    if (report.condemned() && !before.condemned()) {
+      readAt = context.clock().nanos();
+    }
     for (ReplicaAction action : actions) {
       carryOut(action, now, toDisk);
     }

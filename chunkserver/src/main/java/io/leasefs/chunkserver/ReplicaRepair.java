@@ -115,7 +115,8 @@ final class ReplicaRepair {
     }
   }
 
-  private void resumeAfterOutage(ReplicaLoop loop) {
+  /** Restarts one replica that a disk error has stopped, if it is intact. On its executor. */
+  void resumeAfterOutage(ReplicaLoop loop) {
     if (loop.isClosed() || loop.report().state() != Heartbeat.ReplicaState.DAMAGED) {
       return;
     }

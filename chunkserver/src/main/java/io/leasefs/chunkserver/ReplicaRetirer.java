@@ -37,6 +37,7 @@ final class ReplicaRetirer {
   private static final int REREAD_TTLS = 6;
 
   private final ReplicaTable table;
+  private final ReplicaRepair repair;
 
   private final Consumer<HeartbeatUpdate> updates;
 
@@ -44,8 +45,9 @@ final class ReplicaRetirer {
   private final Set<ReplicaLoop> waiting = new LinkedHashSet<>();
   private final Set<ReplicaLoop> running = new HashSet<>();
 
-  ReplicaRetirer(ReplicaTable table, Consumer<HeartbeatUpdate> updates) {
+  ReplicaRetirer(ReplicaTable table, ReplicaRepair repair, Consumer<HeartbeatUpdate> updates) {
     this.table = table;
+    this.repair = repair;
 
     this.updates = updates;
   }
@@ -140,6 +142,11 @@ final class ReplicaRetirer {
    * replica then returns as after a restart, because it may be the last one of its chunk.
    */
   private void reread(ReplicaLoop loop) {
+    if (loop.stored() != null) {
+      loop.rereadFailed(); // If it succeeds, a new loop replaces this one.
+      repair.resumeAfterOutage(loop);
+      return;
+    }
     SealedReplica sealed = loop.volume().sealed(loop.handle());
     if (sealed == null) {
       loop.rereadFailed();

@@ -8,7 +8,9 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.SecondDisk;
+import io.leasefs.simulator.workload.PlainClient;
 import io.leasefs.simulator.world.ChunkNode;
+import java.nio.ByteBuffer;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -132,7 +134,10 @@ class DiskReturnTest {
       script.pass(SECOND / 2);
       Member member = script.chunk().active().memberAt(node.id()).orElseThrow();
       script.world.kill(node.host());
-      script.world.disks().breakDisk(node, member.disk(), EnumSet.allOf(SimulatedDisk.Operation.class));
+      script
+          .world
+          .disks()
+          .breakDisk(node, member.disk(), EnumSet.allOf(SimulatedDisk.Operation.class));
       script.world.chunkServers().restart(node);
       script.world.disks().repair(node);
 
@@ -144,7 +149,8 @@ class DiskReturnTest {
 
       assertThat(node.stores().getLast().contains(script.chunk().handle())).isTrue();
       script.world.disks().repair(node);
-      script.until(60 * SECOND, "three members", () -> script.chunk().active().members().size() == 3);
+      script.until(
+          60 * SECOND, "three members", () -> script.chunk().active().members().size() == 3);
     }
   }
 
@@ -176,6 +182,33 @@ class DiskReturnTest {
       nodes.subList(1, 3).forEach(script.world.chunkServers()::restart);
       var _ = script.writer(1).appendAndWait(20 * SECOND);
       script.atRest();
+    }
+  }
+
+  /** A write fails while the replica promises a version, and the disk stays in service. */
+  @Test
+  void lastReplicaServesAgainAfterBriefWriteErrors() {
+    try (Script script = new Script(1, 3)) {
+      storePackedChunk(script);
+      ChunkHandle chunk = script.chunk().handle();
+      List<ChunkNode> nodes = script.world.chunkServers().nodes();
+      ChunkNode node = nodes.getFirst();
+      ChunkStore disk = node.stores().getFirst();
+      PlainClient client = new PlainClient(script.world, script.clientHost(2).begin(this));
+      var _ =
+          client.openEditor(Script.FILE).thenCompose(file -> file.write(0, ByteBuffer.allocate(1)));
+      script.until(5 * SECOND, "the replica has files", () -> disk.chunk(chunk).isPresent());
+      nodes.subList(1, 3).forEach(other -> script.world.kill(other.host()));
+      script.world.kill(script.clientHost(2));
+      script.world.disks().breakDisk(node, disk.diskId(), Set.of(SimulatedDisk.Operation.WRITE));
+      script.until(
+          SECOND, "a write fails", () -> disk.chunk(chunk).orElseThrow().queue().isFailed());
+      script.world.disks().repair(node);
+      script.pass(2 * SECOND);
+      assertThat(disk.health().failure()).isEmpty();
+      assertThat(isCondemned(script, node, chunk)).isTrue();
+
+      script.until(20 * SECOND, "it is intact", () -> !isCondemned(script, node, chunk));
     }
   }
 
