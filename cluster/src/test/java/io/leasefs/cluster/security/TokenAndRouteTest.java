@@ -86,6 +86,10 @@ class TokenAndRouteTest {
           "/console/trash",
           "/console/snapshots",
           "/console/diff",
+          "/console/space",
+          "/console/versions",
+          "/console/check-restore",
+          "/console/restore",
           "/console/change",
           "/console/download",
           "/console/check-upload",
@@ -361,6 +365,11 @@ class TokenAndRouteTest {
       assertThat(post(member, delete, "").statusCode()).isEqualTo(200);
       assertThat(console(member, "trash").body()).contains("/team/large");
       assertThat(console(outsider, "trash").body()).doesNotContain("/team");
+      assertThat(console(member, "versions?path=/team/large").body()).contains("TRASH");
+      assertThat(console(outsider, "versions?path=/team/large").body()).doesNotContain("TRASH");
+      assertThat(post(outsider, "/console/restore?path=/team/large", "").statusCode())
+          .isIn(403, 404);
+      assertThat(admin.exists("/team/large")).isFalse();
       assertThat(post(outsider, restore, "").statusCode()).isEqualTo(404);
       assertThat(post(member, restore + "0", "").statusCode()).isEqualTo(400);
       assertThat(post(member, restore, "").statusCode()).isEqualTo(200);
