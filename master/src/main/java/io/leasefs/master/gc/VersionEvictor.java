@@ -138,7 +138,7 @@ final class VersionEvictor {
   }
 
   private boolean evictForHeap() {
-    long allowed = heap.maxExpendable();
+    long allowed = heap.maxExpendable(metadata.read(view -> view.evictions().count()));
     return evict(metadata.read(view -> view.evictions().overCount(allowed, BATCH)), "heap");
   }
 

@@ -23,13 +23,19 @@ public final class HeapLimit implements Heap {
   /** Lower than {@link #FULL}, so that the limit does not come and go with every collection. */
   private static final double FREE = 0.7;
 
-  /** Between these fractions, the room for expendable trash entries shrinks to nothing. */
-  private static final double ROOMY = 0.5;
+  /** Expendable trash entries may fill the heap up to this fraction. */
+  private static final double CROWDED = 0.65;
 
-  private static final double CROWDED = 0.75;
+  /** They never get more than this fraction of it. */
+  private static final double EXPENDABLE_SHARE = 0.25;
 
-  /** An entry takes about 1 KiB with its file, so together they get a quarter of the heap. */
-  private static final int HEAP_BYTES_PER_EXPENDABLE = 4 << 10;
+  /** About what one of them takes, with its file. */
+  private static final int EXPENDABLE_BYTES = 1 << 10;
+
+  /** The last measurement that {@link #maxExpendable} has seen, and the count that it allows. */
+  private double measured = -1;
+
+  private long expendableLimit;
 
   private long limit = Long.MAX_VALUE;
   private final DoubleSupplier liveFraction;
@@ -52,10 +58,20 @@ public final class HeapLimit implements Heap {
         new LiveHeap().recentFraction(), objects, Runtime.getRuntime().maxMemory());
   }
 
+  /** Evictions show only in a later measurement, so each measurement sets the limit once. */
   @Override
-  public long maxExpendable() {
-    double share = Math.clamp((CROWDED - liveFraction.getAsDouble()) / (CROWDED - ROOMY), 0, 1);
-    return isNearlyFull() ? 0 : (long) (share * heapBytes / HEAP_BYTES_PER_EXPENDABLE);
+  public long maxExpendable(long present) {
+    double live = liveFraction.getAsDouble();
+    if (live != measured) {
+      measured = live;
+      long fitting = present + entriesIn(CROWDED - live);
+      expendableLimit = Math.clamp(fitting, 0, entriesIn(EXPENDABLE_SHARE));
+    }
+    return isNearlyFull() ? 0 : expendableLimit;
+  }
+
+  private long entriesIn(double fraction) {
+    return Math.round(fraction * heapBytes / EXPENDABLE_BYTES);
   }
 
   @Override

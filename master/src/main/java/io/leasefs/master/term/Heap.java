@@ -6,8 +6,8 @@ public interface Heap {
   /** True while the namespace must not grow. */
   boolean isNearlyFull();
 
-  /** How many expendable trash entries the heap can spare room for now. */
-  default long maxExpendable() {
+  /** How many expendable trash entries the heap can spare room for, given how many there are. */
+  default long maxExpendable(long present) {
     return isNearlyFull() ? 0 : Long.MAX_VALUE;
   }
 }

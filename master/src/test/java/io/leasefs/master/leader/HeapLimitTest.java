@@ -12,12 +12,21 @@ class HeapLimitTest {
   @Test
   void expendableEntriesGiveWayBeforeNewFilesAreRefused() {
     live = 0.3;
-    assertThat(limit.maxExpendable()).isEqualTo(262_144);
+    assertThat(limit.maxExpendable(0)).isEqualTo(262_144);
     live = 0.625;
-    assertThat(limit.maxExpendable()).isEqualTo(131_072);
+    assertThat(limit.maxExpendable(1_000)).isEqualTo(27_214);
     live = 0.75;
-    assertThat(limit.maxExpendable()).isZero();
+    assertThat(limit.maxExpendable(27_214)).isZero();
     assertThat(limit.isNearlyFull()).isFalse();
+  }
+
+  @Test
+  void oneHighMeasurementEvictsOnlyTheExcess() {
+    live = 0.75;
+    long allowed = limit.maxExpendable(250_000);
+
+    assertThat(allowed).isEqualTo(145_142);
+    assertThat(limit.maxExpendable(allowed)).as("before the next collection").isEqualTo(allowed);
   }
 
   @Test

@@ -39,6 +39,11 @@ public final class Evictions {
     return deletedMillis - createdMillis < SHORT_LIFE_MILLIS;
   }
 
+  /** The number of expendable versions. */
+  public long count() {
+    return retained.expendableCount();
+  }
+
   /** The total length of the expendable versions. */
   public long expendableBytes() {
     return RetainedTable.bytes(namespace.root(), Kind.EXPENDABLE);
