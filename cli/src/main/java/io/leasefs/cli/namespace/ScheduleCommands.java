@@ -156,7 +156,7 @@ final class ScheduleCommands {
       boolean shorter = tiers.longestExpiryMillis() < old.tiers().longestExpiryMillis();
       String fate =
           shorten || (shorter && !clusterHasTiers())
-              ? "deletes up to %d of its %s now, and the others when the new one says"
+              ? "deletes up to %d of its %s now, and shortens the life of the others"
                   .formatted(countExpired(old.directory(), tiers), snapshots(old))
               : "keeps less from now on, but does not shorten the life of its " + snapshots(old);
       String question =

@@ -150,7 +150,7 @@ final class TrashCommand extends CommandGroup {
       }
       if (chosen.isEmpty()) {
         throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "no such entry in the trash")
-            .hinting("'leasefs trash ls' lists the entries; a removed directory goes as a whole");
+            .hinting("'leasefs history PATH' lists the ids; a removed directory goes as a whole");
       }
       return chosen.stream();
     }
