@@ -16,7 +16,7 @@ public final class Step {
     ADJUST,
     /** Is needed for another step, and is reported only if it fails. */
     SUPPORT,
-    /** May fail without harm. */
+    /** Its failure is not reported. */
     OPTIONAL
   }
 

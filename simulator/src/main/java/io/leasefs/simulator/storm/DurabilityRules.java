@@ -19,9 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/**
- * I25: when the log begins to rely on a single replica or a new copy, a power cut cannot harm it.
- */
+/** I25: when the log begins to rely on a single replica or a new copy, it survives a power cut. */
 final class DurabilityRules implements Checks.LogObserver {
   private static final String NAME = "I25.durable";
 
