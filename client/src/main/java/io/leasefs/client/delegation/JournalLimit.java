@@ -5,6 +5,9 @@ import io.leasefs.client.edge.MemoryShare;
 /**
  * How much content may wait in the journal: what the cluster takes in two seconds, at the rate of
  * the latest batches. No I/O and no clock.
+ *
+ * <p>The limit bounds how long other clients wait after a recall. It is 1 MiB until the first batch
+ * has been measured, and stays between 256 KiB and 16 MiB.
  */
 final class JournalLimit {
   static final long MIN_BYTES = 256 << 10;

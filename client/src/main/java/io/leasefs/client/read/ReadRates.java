@@ -11,6 +11,10 @@ import org.jspecify.annotations.Nullable;
  * Finds the replicas that have recently served reads much more slowly than another would. Rates are
  * compared only with each other, so a client whose own link is slow blames no server for long.
  * Single-threaded, with no clock and no I/O.
+ *
+ * <p>A server is slow if another would be more than four times as fast. One that has not been
+ * measured is expected to match the latest other server, or else to deliver 10 MB/s. The replica
+ * selector keeps one instance for short reads and one for long reads.
  */
 final class ReadRates {
   private static final int SLOW_FACTOR = 4;

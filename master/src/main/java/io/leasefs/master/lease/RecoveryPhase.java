@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  * Neither side has failed then, so the seed is kept, and the target is left out until repair has
  * copied it. A seed that reaches no target, although the master can, is skipped in the next
  * version.
+ *
+ * <p>The first seed of a reconfiguration is replaced as soon as it reports that no target responds.
+ * Each later seed gets at least 2 s to reach one, so that a uniformly slow cluster still makes
+ * progress. The member that has failed least often as the seed is tried next.
  */
 final class RecoveryPhase {
   private static final long STALLED_NANOS = 5_000_000_000L;

@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the reconfigurations that a server works on at once. If all open chunks of a failed server
  * changed together, their steps would time out and restart before any of them finished.
+ *
+ * <p>A reconfiguration also gives up its slots while it waits for the end of a lease or for a
+ * missing replica. The cluster as a whole has no limit of slots, but no reconfiguration begins
+ * while 1,024 proposals wait for the log.
  */
 final class ReconfigurationSlots {
   /**

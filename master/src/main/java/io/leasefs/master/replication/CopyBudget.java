@@ -19,6 +19,10 @@ import java.util.function.IntSupplier;
  * The cluster may use the budget of two thirds of its servers, but at least that of 64, so that
  * placement in a large cluster always has a choice. A server that is the only source of its chunks
  * sends as much as 64 servers can receive.
+ *
+ * <p>This limits the copies that the master assigns; a chunkserver runs only two large ones at
+ * once. The scheduler keeps a second budget with the same limits that counts only urgent copies,
+ * and decides by that one whether an urgent copy may start.
  */
 final class CopyBudget {
   private static final int UNIT_BYTES = 32 << 10;

@@ -15,6 +15,10 @@ import org.slf4j.LoggerFactory;
  * them. They must not add up for ever, or a master that keeps pausing would notice a failure later
  * and later. So they are collected in groups. A new group begins once the master has run for as
  * long as a grace period, and only the last two groups count.
+ *
+ * <p>Until the grace period ends, the length of the pauses and of one grace period is subtracted
+ * from the silence of each holder. A closed heartbeat stream is then no sign of a crash, because a
+ * working server closes a stream on which it gets no answer, and opens another.
  */
 public final class PauseDetector {
   private static final Logger logger = LoggerFactory.getLogger(PauseDetector.class);

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * what the server has answered in about the last two seconds in which it had work. The senders
  * share that limit equally and take turns. Each may always have one frame in flight, so a file that
  * waits for a failover stops no other. Single-threaded, with no clock and no I/O.
+ *
+ * <p>The limit is 8 MiB before the first measurement, and never less than 4 MiB.
  */
 final class FrameWindow {
   /** Keeps every link of a chain of three replicas busy. */

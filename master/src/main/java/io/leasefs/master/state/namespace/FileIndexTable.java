@@ -11,6 +11,8 @@ import java.util.TreeMap;
 /**
  * Keeps a {@link FileIndex} for each file with many chunks, and builds one on demand for the
  * others. The indexes follow from the files and the chunk table, so they are not in checkpoints.
+ *
+ * <p>An index takes about four bytes per chunk. Loading a checkpoint rebuilds the indexes.
  */
 final class FileIndexTable {
   private static final int MIN_CHUNKS = 6;
