@@ -32,6 +32,9 @@ import java.util.function.Consumer;
 /**
  * Keeps the parts of this package in step with the log. It is level-triggered: {@link #sync} brings
  * them up to date with one chunk's log record, whatever changed it. Control loop only.
+ *
+ * <p>A new leader adopts the logged leases in slices. It adopts all leases of a server before it
+ * handles the first heartbeat of that server.
  */
 public final class Reconfigurator {
   /** The parts that other components use directly. */

@@ -22,6 +22,10 @@ import java.util.Objects;
 /**
  * Tells members with corrupt blocks where to fetch or compute good ones. This works even if every
  * replica is damaged, as long as the damage is in different blocks.
+ *
+ * <p>A write does not wait for every repair. If two of three replicas are corrupt, it goes on as
+ * soon as one of them is repaired. The other may then be left out of the next version, and be
+ * replaced by a whole new copy.
  */
 public final class BlockRepair {
   /** The replica is replaced if block repair makes no progress for this many lease TTLs. */

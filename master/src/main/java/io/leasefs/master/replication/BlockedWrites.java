@@ -23,6 +23,10 @@ import java.util.Set;
 /**
  * Frees a server for a new replica when writes are blocked and every server already has an old one.
  * It chooses the replica, and the {@link RemovalGate} decides whether that may go.
+ *
+ * <p>A lost replica can be refilled on its own server when no other has room. The source must be a
+ * certain member that has promised. If the lost replica has no data at all, an uncertain source is
+ * enough once all members have answered.
  */
 public final class BlockedWrites {
   private final Backoff exclusions = new Backoff();
