@@ -30,6 +30,39 @@ import java.util.function.Function;
 /**
  * Checks what would remain after a removal. It uses only the log and the servers' reports, and none
  * of the conclusions of the component that asks.
+ *
+ * <p>A member is intact if its server is responsive and has confirmed the logged version and seal.
+ * A stripe is complete if none of its chunks is missing. Where two replicas are required below, one
+ * is enough at a replication factor of 1.
+ *
+ * <ul>
+ *   <li>A member that is replaced, moved or in excess must leave as many intact members as the
+ *       replication factor, or as the cluster has servers for. If an excess member's chunk is in a
+ *       stripe, the stripe must also be complete.
+ *   <li>A member without the seal must leave two intact members.
+ *   <li>A damaged member must leave one intact member. If that is the only one left of several, and
+ *       the damaged replica has the logged seal or may be on a failed disk, the intact member must
+ *       first verify every block. If no member is intact, an intact former replica on the damaged
+ *       member's server is enough.
+ *   <li>An orphan that has blocks of the logged seal must leave two intact members, or a complete
+ *       stripe.
+ *   <li>An outdated or irreparable orphan must leave a member with the logged seal, verified as for
+ *       a damaged member. An open chunk needs two intact members, or one if the orphan is
+ *       irreparable.
+ *   <li>A replica that occupies the only server for a repair must leave one member that has
+ *       verified every block within the last 5 s, or one intact member and another intact orphan.
+ *   <li>A replica that blocks the writes to a chunk may go if the primary or the seed has
+ *       everything that the replica could contribute.
+ *   <li>A member of a stripe that is rebuilt on its own server must leave enough other members to
+ *       rebuild it.
+ *   <li>If no replica is whole, a member on a dead server that an operator has given up must leave
+ *       two replicas with the blocks that are left.
+ *   <li>The replicas that a new stripe replaces may go once every member of the stripe is stored on
+ *       a responsive server.
+ *   <li>A stripe may go once each of its chunks that a file still has is fully replicated.
+ *   <li>A replica of a chunk that is not in the log may go if the chunk was purged, or if its
+ *       reservation or quarantine has ended.
+ * </ul>
  */
 public final class RemovalProofs {
   private final StateReads metadata;

@@ -36,6 +36,10 @@ import org.jspecify.annotations.Nullable;
  * <p>It does not wait for members that have failed. It does wait for those that are only slow,
  * because dropping one would add a copy to the load. If too few replicas can join the seed, the
  * phase lasts, with no seed logged, until repair has created one.
+ *
+ * <p>The wait begins when one member qualifies as the seed. It lasts up to 15 s for a slow member,
+ * but only 100 ms for one that has a stalled disk or that a peer has reported as failed. A member
+ * whose server is unresponsive is not waited for at all.
  */
 final class SealPhase {
   private final Replies replies;

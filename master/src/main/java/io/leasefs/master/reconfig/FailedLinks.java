@@ -9,6 +9,10 @@ import java.util.SequencedMap;
 /**
  * The connections between replicas that have failed recently. They are kept per chunk, so that one
  * slow write does not rearrange the chains of all other chunks on those servers.
+ *
+ * <p>A failure is remembered for 60 s, or until the connection works in a recovery. The next chain
+ * avoids these connections. The lease moves if another primary allows a longer chain, and a member
+ * that fits nowhere in the chain is left out.
  */
 final class FailedLinks {
   static final long RETENTION_NANOS = 60_000_000_000L;

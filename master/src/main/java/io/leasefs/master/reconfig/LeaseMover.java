@@ -15,7 +15,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Validates an operator's request to move a lease, and starts the hand-over. */
+/**
+ * Validates an operator's request to move a lease, and starts the hand-over.
+ *
+ * <p>The successor that the operator names is not logged, so a new leader chooses freely.
+ */
 public final class LeaseMover {
   private LeaseMover() {}
 

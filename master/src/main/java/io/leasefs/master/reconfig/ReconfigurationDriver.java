@@ -442,6 +442,10 @@ public final class ReconfigurationDriver {
    * Abandons the chunk's reopening if it is stuck, for the sake of a repair that needs the chunk at
    * rest. Replicas may have started earlier attempts, but none was activated, so they still hold
    * the seal.
+   *
+   * <p>A reopening is stuck if it has found no seed within a second. Repair needs it abandoned if a
+   * member's replica is missing or damaged, or if no copy is under way and an orphan has the logged
+   * seal.
    */
   public void abandonReopening(ChunkEntry entry) {
     Waiting on = waiting.get(entry.handle());

@@ -29,6 +29,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Recovers the files of a restored chunk whose replicas are gone, from a stripe or from the chunks
  * that replaced it after the backup (protocol, section 3). Control loop only.
+ *
+ * <p>Those chunks are found by the origins in their replicas, which repair passes on to new
+ * replicas. The chunk is rebuilt from parity whose origin names it, and is then adopted like any
+ * other. Without such parity, AdoptReplacement replaces it, in each of its files, by a chunk whose
+ * origin is that place in the file. If there are several, the highest handle is preferred.
  */
 final class LostChunks {
   private static final Logger logger = LoggerFactory.getLogger(LostChunks.class);

@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when the chunkservers have had time to register and report after a restore. The wait has
  * a minimum, because the log does not know the servers that were added after the backup.
+ *
+ * <p>The wait counts from the first registration. If all logged servers have returned, it lasts two
+ * heartbeat intervals, and at least 1 s. Otherwise it lasts T_G.
  */
 final class ReportWait {
   private final ControlSettings settings;

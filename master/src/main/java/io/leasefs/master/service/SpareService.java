@@ -29,7 +29,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
-/** Serves the requests for spare chunks (protocol, section 5). Thread-safe and non-blocking. */
+/**
+ * Serves the requests for spare chunks (protocol, section 5). Thread-safe and non-blocking.
+ *
+ * <p>A spare is refused for good if the file's last chunk or fencing token has changed, the
+ * writer's opening has ended, a member is unavailable, or a quota has no room. It is also refused
+ * if a member is draining or slow and a new chunk could avoid such servers. This class checks the
+ * members, and SpareApplier checks the rest.
+ */
 record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) {
   CompletableFuture<AddedChunk> allocate(
       RequestId id, FileId file, ChunkHandle predecessor, Locality writer) {

@@ -12,6 +12,11 @@ import java.util.random.RandomGenerator;
  * <p>The timer counts ticks instead of time, so a pause of this process is not taken for silence of
  * the leader. An election that starts too early does not depose a working leader, because the other
  * followers refuse its pre-vote. Thread-safe.
+ *
+ * <p>A leader sends a heartbeat at least every 200 ms. A follower starts an election after 300 to
+ * 600 ms of silence if it knows no leader, or if its connection to the leader was closed or
+ * refused. Otherwise it waits for the election timeout in addition, as it does after it has
+ * supported a candidate or has been the leader itself.
  */
 final class ElectionTimer {
   static final Duration TICK = Duration.ofMillis(50);
