@@ -81,6 +81,10 @@ final class ReplicaSelector {
   /**
    * Orders the replicas for a read of this many bytes (protocol, section 7). Equal ones are spread
    * by chunk and client.
+   *
+   * <p>Servers that are avoided or slow come last. Among the others, a replica on this host comes
+   * first, then one in this rack, and then the server from which this client awaits the fewest
+   * bytes. If the read needs the primary, that comes before them all, unless it is avoided.
    */
   List<Location> candidates(ChunkLayout chunk, ReadMode mode, long bytes) {
     List<Location> ordered = new ArrayList<>();

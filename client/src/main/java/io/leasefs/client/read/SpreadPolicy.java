@@ -4,6 +4,9 @@ package io.leasefs.client.read;
  * Decides from how many servers one sequential reader reads (protocol, section 7). A short trial of
  * all replicas shows what rate is possible, and the reader then uses the narrowest scope that comes
  * close to it. Single-threaded, with no clock and no I/O.
+ *
+ * <p>A trial uses three servers. It is repeated after a number of bytes that grows from 32 MiB to 2
+ * GiB. Over a distant link, the first trial waits 4 s, so that TCP has reached its full rate.
  */
 final class SpreadPolicy {
   enum Scope {

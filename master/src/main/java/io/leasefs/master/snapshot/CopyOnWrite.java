@@ -114,6 +114,10 @@ public final class CopyOnWrite {
     /**
      * Whether to wait for the unfinished members. Those that are not needed delay the writer only
      * so long.
+     *
+     * <p>Once enough members have finished, the others get 10 s if they are making progress, and
+     * otherwise 1 s, or 3 s for a hole. If the finished members took longer than that, the others
+     * get as long again.
      */
     boolean waits(boolean enough, boolean progresses, long now) {
       if (progresses) {

@@ -206,6 +206,13 @@ final class FileApplier {
     return touched(file);
   }
 
+  /**
+   * Adds a chunk after the one that the client names, or returns the successor that it has.
+   *
+   * <p>After a truncate, a new chunk can have the same index as a removed one, so the index and
+   * seal from the client are ignored. The result is then the file's last chunk, or a new chunk if
+   * the last one's length is already logged.
+   */
   Value addChunk(AddChunk operation, SessionId session, long ordinal) {
     Inode.File file = requireOpen(operation.file(), session);
     int count = file.chunks.size();

@@ -241,7 +241,12 @@ final class SnapshotHistory {
     unswept.merge(first, last, Math::max);
   }
 
-  /** Removes unused versions, and returns the work done. It visits one used version per end. */
+  /**
+   * Removes unused versions, and returns the work done. It visits one used version per end.
+   *
+   * <p>Removing an open version marks its live inode as changed, so that the next snapshot copies
+   * that inode again.
+   */
   int sweep(int limit) {
     int work = 0;
     while (work < limit && !unswept.isEmpty()) {
