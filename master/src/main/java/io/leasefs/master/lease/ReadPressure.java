@@ -3,6 +3,11 @@ package io.leasefs.master.lease;
 /**
  * Decides when the readers of a delegation lose more by it than its holder gains. They wait for a
  * flush at each lookup, and can cache nothing there. Reads no clock.
+ *
+ * <p>Either of two counts causes a recall. One is of the flushes since the holder's last change. It
+ * must exceed 100 and span at least 1 s, and it restarts every 10 s. The other is of the shared
+ * leases that the delegation has prevented. The holder's changes do not reset that count, but a
+ * minute without a prevented lease does.
  */
 final class ReadPressure {
   private static final int MAX_FLUSHES = 100;

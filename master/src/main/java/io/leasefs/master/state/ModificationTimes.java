@@ -20,6 +20,10 @@ import io.leasefs.master.state.namespace.WriterTable;
  * <p>A user may also set the time after that write, and before the writer closes. The leader then
  * seals the file's chunks first, so that any later write must reopen or add one. If none does, the
  * close keeps the user's time. No clock is needed to order the two.
+ *
+ * <p>Writers can still close their files in a mirror's frozen source, but such a close does not set
+ * the time of the last write. The leader also reopens no chunk for them, even for a request from
+ * before the freeze, because sealing the chunk again would change the file's time.
  */
 final class ModificationTimes {
   /**

@@ -49,6 +49,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Writes that do not overlap may run concurrently, and take effect in any order. Every other
  * call needs the editor to itself. Any thread may call; nothing blocks.
+ *
+ * <p>An unanswered write whose chunk has been removed normally counts as applied just before the
+ * removal. If that chunk was the last of a sparse file, the outcome is unknown instead, because the
+ * write may have extended the chunk beyond the end of the hole that replaced it.
  */
 public final class AsyncEditor {
   private static final RetryPolicy PAUSES = new RetryPolicy(2_000_000, 250_000_000, 0);

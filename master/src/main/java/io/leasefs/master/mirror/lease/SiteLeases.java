@@ -33,6 +33,17 @@ import java.util.function.Function;
 /**
  * Says what the site leases allow this leader to do now. Each answer comes from the clock, so it is
  * right after a pause, before the expiry has been logged. Control loop only.
+ *
+ * <p>A new leader without a valid ticket accepts no changes while it waits for one. A holder of an
+ * earlier leader's delegation then cannot send its delayed changes and close its session, and all
+ * clients of the cluster wait for that holder. So the leader may stop waiting when delayed changes
+ * arrive, which has the expiry logged. If its ticket has run out, it stops at once, because usually
+ * only a new round can renew the lease, and that round would wait for the holder too. If it has no
+ * ticket, it stops once it has led for a TTL and 2 s, so that invariant I19 holds with a short TTL.
+ *
+ * <p>A sync names only a chunk, so its permit depends on the file that owns the chunk. If a file in
+ * a mirrored directory owns a chunk that it shares with a clone outside, a sync of the clone can
+ * therefore be refused too.
  */
 public final class SiteLeases implements ProposalGate {
   /** How long writers wait for the mirror to bring a new leader a ticket. */
