@@ -135,6 +135,9 @@ public final class EventLoop {
   /** The task thread that is running, or null if the loop's own thread is. */
   private @Nullable TaskThread current;
 
+  /** The host whose process has died during the running task. */
+  private @Nullable Host died;
+
   /** Strands without a task. */
   private final ArrayDeque<TaskThread> idle = new ArrayDeque<>();
 
@@ -418,10 +421,22 @@ public final class EventLoop {
    * Called when a process passes a pause point. Only a task that runs on a task thread can pause.
    */
   public void pass(Host host, PausePoint point, String what, String more) {
+    if (host == died) {
+      throw new ProcessDied(host.name());
+    }
     TaskThread running = current;
     if (running != null && running.host() == host) {
       running.pass(point, what, more);
     }
+  }
+
+  /**
+   * Aborts the running task, and ends its process. The process also ends if a future catches the
+   * error.
+   */
+  public void die(Host host) {
+    died = host;
+    throw new ProcessDied(host.name());
   }
 
   /** Returns whether the running task was paused, so that it may act on an old decision. */
@@ -433,7 +448,7 @@ public final class EventLoop {
   /** Returns whether the running task's process has died, so that its actions have no effect. */
   public boolean isEnding() {
     TaskThread running = current;
-    return running != null && running.isDying();
+    return died != null || (running != null && running.isDying());
   }
 
   /** Records a pause. Called on the task thread, which then blocks. */
@@ -541,15 +556,15 @@ public final class EventLoop {
   }
 
   private void conclude(Event event, @Nullable Host host, @Nullable Throwable thrown) {
-    if (thrown == null) {
+    Host dead = died;
+    died = null;
+    if (dead != null) {
+      deathListeners.forEach(listener -> listener.accept(dead));
+    } else if (thrown == null) {
       if (host != null) {
         for (BiConsumer<Host, String> listener : stepListeners) {
           listener.accept(host, event.what);
         }
-      }
-    } else if (thrown instanceof ProcessDied) {
-      if (host != null) {
-        deathListeners.forEach(listener -> listener.accept(host));
       }
     } else if (thrown instanceof Error error) {
       throw error;

@@ -123,6 +123,8 @@ public enum Exemption {
   RESTORE_UNFINALIZED("RESTORE.unfinalized", 0.02),
   /** A restored file is unreadable, and has a chunk that was never written. */
   RESTORE_UNWRITTEN("RESTORE.unwritten", 0.01),
+  /** A server is refused, because it lacks the only disk that has its last registration. */
+  START_WITHOUT_DISK("START.without-disk", 0.01),
   /** A client fails while the status is healthy, less than 40 s after a fault. */
   TRUTH_RECENT_FAULT("TRUTH.recent-fault", 0.05),
   /** A stop is allowed with a warning, because the cluster has at most two chunkservers. */

@@ -69,6 +69,7 @@ final class RestRules {
     return world
         .state()
         .read(RestRules::unfinished)
+        .or(() -> first(servers, RestRules::failedDisk))
         .or(() -> first(chunks, this::ofRecord))
         .or(() -> first(stripes, this::ofStripe))
         .or(this::unencoded)
@@ -95,6 +96,14 @@ final class RestRules {
     return Optional.of(left)
         .filter(found -> !found.isEmpty())
         .map(found -> "a reserved copy, a lease or a spare chunk is left: " + found);
+  }
+
+  private static @Nullable String failedDisk(ChunkNode node) {
+    return node.stores().stream()
+        .flatMap(disk -> disk.health().failure().stream())
+        .map(reason -> "a disk of " + node.id() + " is still out of service: " + reason)
+        .findFirst()
+        .orElse(null);
   }
 
   private @Nullable String ofRecord(ChunkEntry chunk) {
@@ -173,8 +182,7 @@ final class RestRules {
    * until its server restarts.
    */
   private @Nullable String strayFile(ChunkNode node) {
-    if (node.hasMetErrors()
-        || node.stores().stream().anyMatch(disk -> disk.health().failure().isPresent())) {
+    if (node.hasMetErrors()) {
       return null;
     }
     Set<String> expected = new HashSet<>();

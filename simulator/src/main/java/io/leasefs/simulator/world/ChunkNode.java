@@ -102,6 +102,11 @@ public final class ChunkNode {
     return canStart() || (disk.exists(SecondDisk.PATH) && !broken.containsKey(SecondDisk.PATH));
   }
 
+  /** Whether the server has started without one of its disks. */
+  boolean lacksDisk() {
+    return stores().size() < requireNonNull(volumes).known().paths().size();
+  }
+
   /** Only the first directory is in the server's settings, so it cannot start without that. */
   public boolean canStart() {
     return !broken.containsKey(FIRST_DISK);

@@ -22,9 +22,9 @@ import io.leasefs.simulator.rules.CrashCheck;
 import io.leasefs.simulator.rules.ReplicaProbe;
 import io.leasefs.simulator.runtime.DiskQueue;
 import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.PausePoint;
-import io.leasefs.simulator.runtime.ProcessDied;
 import io.leasefs.simulator.runtime.SimulatedNetwork;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
@@ -276,7 +276,10 @@ public final class SimulatedChunkServers {
    * legitimate, because the previous process's heartbeats can be delayed for longer than a lease.
    */
   private void refused(ChunkNode node, SimulatedProcess process, LeaseFsException why) {
-    if (why.code() != ErrorCode.NAME_IN_USE && !node.putBack) {
+    if (why.code() != ErrorCode.NAME_IN_USE
+        && !node.putBack
+        && !loop.exempts(
+            Exemption.START_WITHOUT_DISK, why.code() == ErrorCode.OLD_IMAGE && node.lacksDisk())) {
       loop.violated("START", node.id + " is refused: " + why.getMessage());
     }
     if (process.isAlive()) {
@@ -338,7 +341,7 @@ public final class SimulatedChunkServers {
       node.failIfBroken(operation, name);
       loop.pass(node.host, PausePoint.BEFORE_DISK, operation.name(), name);
       if (node.dieIn >= 0 && node.dieIn-- == 0) {
-        throw new ProcessDied(node.id.name());
+        loop.die(node.host);
       }
       if (operation == SimulatedDisk.Operation.FORCE) {
         checks.forces.forces(node.id, name);

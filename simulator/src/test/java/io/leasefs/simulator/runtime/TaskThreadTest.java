@@ -52,6 +52,14 @@ class TaskThreadTest {
   }
 
   @Test
+  void processDiesAlthoughAFutureCatchesTheError() {
+    loop.onDeath(dead -> told.add(dead + " has died"));
+    var _ = CompletableFuture.runAsync(() -> loop.die(host), pool);
+    pass(MILLI);
+    assertThat(told).containsExactly("cs1 has died");
+  }
+
+  @Test
   void itsExecutorWaitsAndOthersDoNot() {
     host.setAim(new PauseTarget(PausePoint.CLOCK_READ, SimulatedProcess.SESSION, 0, 500 * MILLI));
     session.execute(() -> readAndAct("first"));
