@@ -385,6 +385,8 @@ final class ReplicaTable {
     if (volume.health().isNearlyFull()) {
       loop.step(new ReplicaEvent.SpaceChanged(true));
     }
+    // A copy may end after the other replicas of its disk were told of the failure.
+    volume.health().failure().ifPresent(reason -> loop.step(new ReplicaEvent.DiskFailed(reason)));
     return loop;
   }
 

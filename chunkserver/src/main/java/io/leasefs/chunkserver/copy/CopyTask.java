@@ -310,7 +310,7 @@ final class CopyTask {
     if (target != null) {
       try {
         target.abandon();
-      } catch (IOException e) {
+      } catch (IOException | RuntimeException e) {
         logger.warn(
             "partial replica cannot be removed chunk={} reason=\"{}\"",
             command.chunk(),

@@ -287,8 +287,9 @@ public final class SessionCore {
       giveUp(
           ErrorCode.OLD_IMAGE,
           why,
-          "start it with the newest data directory; if there is none, with an empty one, or with"
-              + " --accept-old-image, which keeps its sealed replicas and discards the open ones");
+          "mount any disk of this server that is missing, or start it with the newest data"
+              + " directory; if there is none, with an empty one, or with --accept-old-image,"
+              + " which keeps its sealed replicas and discards the open ones");
     }
   }
 

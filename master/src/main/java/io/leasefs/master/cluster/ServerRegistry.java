@@ -323,6 +323,7 @@ public final class ServerRegistry {
 
   private Consumer<ServerId> reportListener = server -> {};
   private Consumer<ServerId> changeListener = server -> {};
+  private Consumer<ServerId> restartListener = server -> {};
   private long version;
 
   /**
@@ -341,6 +342,11 @@ public final class ServerRegistry {
   /** Adds a listener that is called whenever a server completes a full report. */
   public void onReported(Consumer<ServerId> listener) {
     reportListener = reportListener.andThen(listener);
+  }
+
+  /** Adds a listener that is called when a known server registers with a new incarnation. */
+  public void onRestarted(Consumer<ServerId> listener) {
+    restartListener = restartListener.andThen(listener);
   }
 
   /** Updates all servers from the log and removes those that are not in it. */
@@ -385,6 +391,7 @@ public final class ServerRegistry {
         server.reached(now);
       }
       server.lastContactNanos = now;
+      restartListener.accept(entry.server());
     }
     server.logged = entry;
     server.diskTurns = null;

@@ -118,6 +118,7 @@ public final class ReplicaFacts {
             .find(entry.handle(), member.server())
             .filter(report -> report.replica().equals(member.replica()))
             .filter(report -> isWhole(entry, report))
+            .filter(report -> !hasFailedDisk(member.server(), report.disk()))
             .isPresent();
   }
 
@@ -156,6 +157,7 @@ public final class ReplicaFacts {
 
   private boolean isIntactOrphan(ChunkEntry entry, ServerId server, ReplicaReport report) {
     return servers.status(server).isResponsive()
+        && !hasFailedDisk(server, report.disk())
         && isOutside(entry, server, report)
         && (entry.pending().isEmpty() || accepted(server, report) <= entry.active().version())
         && isWhole(entry, report);

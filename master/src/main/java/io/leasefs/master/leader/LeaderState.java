@@ -409,6 +409,7 @@ public final class LeaderState {
             blockedWrites,
             parts.driver(),
             parts.requests());
+    registry.onRestarted(learners::serverRestarted);
     RepairFacts repairFacts =
         new RepairFacts(
             context,

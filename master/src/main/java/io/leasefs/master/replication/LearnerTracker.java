@@ -109,6 +109,14 @@ public final class LearnerTracker {
     outbox.replace(chunk, Outbox.Slot.COPY, commands);
   }
 
+  /**
+   * Withdraws the commands for the learners of a server's earlier incarnation, without waiting for
+   * the next check. If it had lost such a replica, it would create it again without its promises.
+   */
+  public void serverRestarted(ServerId server) {
+    progress.keySet().forEach(chunk -> outbox.drop(server, chunk, Outbox.Slot.COPY));
+  }
+
   /** Whether the learner can still become a member. */
   boolean isViable(ChunkEntry entry, Learner learner, long now) {
     Server server = servers.find(learner.member().server());
