@@ -3,6 +3,7 @@ package io.leasefs.cli.admin;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.namespace.FileCount;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
@@ -10,10 +11,14 @@ import io.leasefs.common.api.Erasure;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -26,12 +31,60 @@ import picocli.CommandLine.Parameters;
         """
         Files are written replicated and converted in the background. 'leasefs status' shows the
         progress, and 'leasefs du' the stored bytes.
+        At a terminal, set and clear ask first if any file would survive fewer failures.
 
         Examples:
           leasefs ec ls
           leasefs ec clear /
         """)
 final class EcCommand extends CommandGroup {
+  /** A subcommand that changes the policies of directories. */
+  abstract static class PolicyChange extends BaseCommand {
+    final void change(FilePath path, Optional<ErasurePolicy> policy) {
+      if (asksAtTerminal()) {
+        confirmWeakening(path, policy);
+      }
+      await(client().admin().setErasurePolicy(path, policy));
+    }
+
+    private void confirmWeakening(FilePath path, Optional<ErasurePolicy> policy) {
+      FileStatus top = client().stat(path.text());
+      Map<FilePath, ErasurePolicy> before = new HashMap<>();
+      await(client().admin().erasurePolicies())
+          .forEach(one -> before.put(one.directory(), one.policy()));
+      Map<FilePath, ErasurePolicy> after = new HashMap<>(before);
+      after.compute(top.path(), (_, _) -> policy.orElse(null));
+      if (!top.folder() || after.equals(before)) {
+        return;
+      }
+      long files =
+          FileCount.of(
+              client(),
+              top,
+              file -> survivedFailures(file, after) < survivedFailures(file, before));
+      if (files > 0) {
+        confirm(
+            "%s: %s, so that %s fewer failures of chunkservers"
+                .formatted(
+                    path,
+                    policy.map(one -> "use " + one.scheme()).orElse("remove the policy"),
+                    Quantities.count(files, "file survives", "files survive")));
+      }
+    }
+
+    /** The nearest policy above a file applies, unless the file's chunks are too short for it. */
+    private static int survivedFailures(FileStatus file, Map<FilePath, ErasurePolicy> policies) {
+      return Stream.iterate(file.path(), below -> !below.isRoot(), FilePath::parent)
+          .map(below -> policies.get(below.parent()))
+          .filter(Objects::nonNull)
+          .findFirst()
+          .filter(
+              policy -> Math.min(file.lengthBytes(), file.chunkBytes()) >= policy.minChunkBytes())
+          .map(policy -> policy.scheme().parity())
+          .orElse(file.replication() - 1);
+    }
+  }
+
   @Command(
       name = "set",
       description = "Erasure code the files below directories.",
@@ -45,7 +98,7 @@ final class EcCommand extends CommandGroup {
             leasefs ec set rs-2-2 /archive
             leasefs ec set rs-2-2 /archive --after 7d
           """)
-  static final class Set extends BaseCommand {
+  static final class Set extends PolicyChange {
     @Option(
         names = "--after",
         paramLabel = "DURATION",
@@ -69,7 +122,7 @@ final class EcCommand extends CommandGroup {
       return each(
           paths,
           path -> {
-            await(client().admin().setErasurePolicy(path, Optional.of(policy)));
+            change(path, Optional.of(policy));
             out().answer(json(path, policy), "");
           });
     }
@@ -86,7 +139,7 @@ final class EcCommand extends CommandGroup {
             leasefs ec clear /
             leasefs ec clear --json /
           """)
-  static final class Clear extends BaseCommand {
+  static final class Clear extends PolicyChange {
     @Parameters(paramLabel = "PATH", arity = "1..*", description = "Directories.")
     private List<String> paths = new ArrayList<>();
 
@@ -95,7 +148,7 @@ final class EcCommand extends CommandGroup {
       return each(
           paths,
           path -> {
-            await(client().admin().setErasurePolicy(path, Optional.empty()));
+            change(path, Optional.empty());
             out().answer(Json.object("path", path.text()), "");
             await(client().admin().erasurePolicies()).reversed().stream()
                 .map(Erasure.DirectoryPolicy::directory)

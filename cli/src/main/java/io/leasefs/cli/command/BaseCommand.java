@@ -350,6 +350,14 @@ public abstract class BaseCommand implements Callable<Integer> {
     throw new LeaseFsException(ErrorCode.INTERNAL, what + ": not done");
   }
 
+  /**
+   * Whether to {@link #confirm} a change that a script may make without --yes. That holds only at a
+   * terminal.
+   */
+  protected boolean asksAtTerminal() {
+    return streams().inIsTerminal() && !options().yes;
+  }
+
   /** Prints the error for one of several paths. */
   protected void report(LeaseFsException error) {
     new ErrorReport(error, commandName()).print(streams().err(), out().isJson());

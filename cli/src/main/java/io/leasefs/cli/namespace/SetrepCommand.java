@@ -3,6 +3,7 @@ package io.leasefs.cli.namespace;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.cli.output.FileRows;
+import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -20,6 +21,8 @@ import picocli.CommandLine.Parameters;
     description = "Set the number of replicas of files.",
     footer =
         """
+
+        At a terminal, it asks before it lowers the number for any file.
 
         Examples:
           echo hello | leasefs put -f -p - /logs/old.log
@@ -59,6 +62,9 @@ final class SetrepCommand extends WalkingCommand {
                     path + ": is a directory",
                     "change the files in it with -R");
               }
+              if (asksAtTerminal()) {
+                confirmLowering(top);
+              }
               eachFile(top, file -> doOrSkip(() -> set(file)));
               changed.add(top);
             });
@@ -77,6 +83,15 @@ final class SetrepCommand extends WalkingCommand {
                   }));
     }
     return exit;
+  }
+
+  private void confirmLowering(FileStatus top) {
+    long files = FileCount.of(client(), top, file -> file.replication() > replicas);
+    if (files > 0 && replicas > 0) {
+      confirm(
+          "%s: lower the number of replicas of %s to %d"
+              .formatted(top.path(), Quantities.count(files, "file", "files"), replicas));
+    }
   }
 
   private void eachFile(FileStatus top, Consumer<FileStatus> action) {

@@ -54,6 +54,35 @@ class EcCommandsTest {
     assertThat(run("cat /archive/a").outBytes()).isEqualTo(content);
   }
 
+  @Test
+  void aTerminalIsAskedBeforeFilesSurviveFewerFailures() {
+    pipe(FILE_BYTES, "put -p - /asked/three").mustBe(0);
+    pipe(FILE_BYTES, "put -p - /asked/sub/four").mustBe(0);
+    pipe(10, "put - /asked/sub/small").mustBe(0);
+    answer("n", "setrep -R 4 /asked/sub").mustBe(0);
+
+    assertThat(answer("n", "ec set rs-2-2 /asked").mustBe(1).err())
+        .contains("/asked", "1 file survives fewer failures", "[y/N]");
+    assertThat(run("ec ls").out()).doesNotContain("/asked");
+    answer("y", "ec set rs-2-2 /asked").mustBe(0);
+    answer("n", "ec set rs-2-2 /asked --after 2h").mustBe(0);
+    answer("n", "ec clear /asked").mustBe(0);
+    run("ec set rs-2-2 /asked").mustBe(0);
+
+    assertThat(answer("n", "setrep -R 2 /asked").mustBe(1).err())
+        .contains("lower the number of replicas of 3 files", "[y/N]");
+    answer("n", "setrep -R 2 /asked --yes").mustBe(0);
+    assertThat(answer("n", "ec clear /asked").mustBe(1).err())
+        .contains("2 files survive fewer failures");
+    run("ec set rs-2-2 /asked/sub").mustBe(0);
+    answer("n", "ec clear /asked/sub").mustBe(0);
+    run("ec clear /asked").mustBe(0);
+  }
+
+  private static CommandLineRun answer(String answer, String line) {
+    return cluster.shell().answer(answer, line.split(" ", -1));
+  }
+
   private static void awaitStoredBytes(int expected) throws InterruptedException {
     try (LeaseFs client = cluster.client()) {
       while (client.usage("/archive").storedBytes() != expected

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** Runs command lines as the program does, with captured streams; nothing is a terminal. */
+/** Runs command lines as the program does, with captured streams. */
 final class Shell {
   private final Map<String, String> environment;
   private final Path directory;
@@ -44,19 +44,32 @@ final class Shell {
   }
 
   CommandLineRun pipe(InputStream in, String... arguments) {
+    return run(in, false, arguments);
+  }
+
+  /** Runs with a terminal as its standard input, at which the user types this line. */
+  CommandLineRun answer(String line, String... arguments) {
+    return run(new ByteArrayInputStream((line + "\n").getBytes(UTF_8)), true, arguments);
+  }
+
+  private CommandLineRun run(InputStream in, boolean terminal, String... arguments) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
-    int exit = cli(in, out, err).run(arguments);
+    int exit = cli(in, terminal, out, err).run(arguments);
     return new CommandLineRun(List.of(arguments), exit, out.toByteArray(), err.toString(UTF_8));
   }
 
   Cli cli(InputStream in, OutputStream out, OutputStream err) {
+    return cli(in, false, out, err);
+  }
+
+  private Cli cli(InputStream in, boolean terminal, OutputStream out, OutputStream err) {
     return LeaseFsMain.cli(
         new Streams(
             in,
             out,
             new PrintStream(err, true, UTF_8),
-            false,
+            terminal,
             false,
             false,
             environment,
