@@ -245,6 +245,16 @@ class SnapshotCommandsTest {
   }
 
   @Test
+  void scheduleNamesTheUnitOfABareNumber() {
+    ok("mkdir /bare");
+    assertThat(run("snapshot schedule /bare --every 1d --keep 30").mustBe(2).err())
+        .contains("--every 1d --keep 30s", "1 to 200 intervals", "without a unit is in seconds");
+    assertThat(run("snapshot schedule /bare --every 10 --keep 30").mustBe(0).out())
+        .contains("every 10s, kept for 30s");
+    ok("snapshot unschedule /bare");
+  }
+
+  @Test
   void reflinkSharesChunksUntilACopyIsOverwritten() {
     put("/from/d/file", "shared");
     ok("cp --reflink /from/d/file /file");
