@@ -269,6 +269,18 @@ export function fileTests() {
     assert.equal(await page.getByRole("region", { name: "Disks" }).count(), 0);
   });
 
+  it("continues a report on space that takes several requests", async () => {
+    let requests = 0;
+    await page.route("**/console/space?*", (route) => {
+      requests++;
+      return route.continue({ url: `${route.request().url()}&seconds=0` });
+    });
+    await page.goto(`${origin}/#space=/`);
+    await page.getByRole("row", { name: /^Overhead: journals/ }).waitFor();
+    await page.unroute("**/console/space?*");
+    assert.ok(requests > 2);
+  });
+
   it("names a failing schedule by its path", async () => {
     await fetch(`${origin}/console/change?action=copy&path=/data/logs&target=/tight`, {
       method: "POST",

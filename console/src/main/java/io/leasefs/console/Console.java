@@ -29,6 +29,7 @@ public final class Console implements MasterPlugin {
     FailoverActions actions = new FailoverActions(host, leader);
     Overview overview = new Overview(host, leader, recorder, actions, history);
     UserClients clients = new UserClients(leader::connect, System::nanoTime);
+    PausedSurveys surveys = new PausedSurveys(System::nanoTime);
     TimerThread timer = new TimerThread("console-clients");
 
     server.enableLogin();
@@ -41,10 +42,12 @@ public final class Console implements MasterPlugin {
     server.add("/console/problems", ADMIN, get(clients, Overview::problems));
     server.add("/console/action", ADMIN, new JsonPage("POST", actions::run));
     server.add(
-        "/console/space", CLIENT, get(clients, new SpacePage(leader, host.wallMillis())::get));
+        "/console/space",
+        CLIENT,
+        get(clients, new SpacePage(leader, surveys, System::nanoTime)::get));
     addFilePages(server, host.access(), leader, clients);
     recorder.start();
-    closeIdleClients(timer, clients);
+    freeIdle(timer, clients, surveys);
     return () -> {
       try (leader;
           recorder;
@@ -100,12 +103,13 @@ public final class Console implements MasterPlugin {
         host.access());
   }
 
-  private static void closeIdleClients(TimerThread timer, UserClients clients) {
+  private static void freeIdle(TimerThread timer, UserClients clients, PausedSurveys surveys) {
     var _ =
         timer.after(
             UserClients.IDLE_NANOS,
             () -> {
-              closeIdleClients(timer, clients);
+              freeIdle(timer, clients, surveys);
+              surveys.dropIdle();
               clients.closeIdle();
             });
   }

@@ -67,10 +67,9 @@ final class DfCommand extends BaseCommand {
     try (var servers = DiagnosticsClient.open(settings().clientConfig().credentials())) {
       SpaceReport result =
           new SpaceSurvey(
-                  client(),
-                  node -> servers.diagnostics(Target.chunkserver(node.server(), node.address())),
-                  () -> {})
-              .run(directory);
+                  directory,
+                  node -> servers.diagnostics(Target.chunkserver(node.server(), node.address())))
+              .run(client());
       new SpaceTables(out(), human).print(result);
       out().flush();
       result.warnings().forEach(this::warn);

@@ -34,7 +34,8 @@ import java.util.stream.Stream;
 
 /**
  * Collects the pages of one {@link SpaceReport}. For an administrator it first has the chunkservers
- * measure their disks, and passes on to the master what they know about open chunks and holes.
+ * measure their disks, and passes on to the master what they know about open chunks and holes. Not
+ * thread-safe.
  */
 public final class SpaceSurvey {
   private static final int PARALLEL_SERVERS = 32;
@@ -53,48 +54,58 @@ public final class SpaceSurvey {
   private Share total = Share.NONE;
   private long measuredBytes;
 
-  private final LeaseFs client;
-  private final AdminApi admin;
+  private final Deque<NodeStatus> waiting = new ArrayDeque<>();
+  private final Deque<Pending> running = new ArrayDeque<>();
+  private final List<String> missing = new ArrayList<>();
+  private boolean started;
+  private boolean superuser;
+  private ChunkHandle after = new ChunkHandle(0);
+  private long unmeasuredChunks;
+
+  private final FilePath directory;
   private final Function<NodeStatus, DiagnosticsApi> servers;
-  private final Runnable betweenPages;
 
   /**
    * Prepares one report.
    *
+   * @param directory may be a deleted one
    * @param servers is used only if the caller is an administrator
-   * @param betweenPages may throw to give up
    */
-  public SpaceSurvey(
-      LeaseFs client, Function<NodeStatus, DiagnosticsApi> servers, Runnable betweenPages) {
-    this.client = client;
-    this.admin = client.admin();
+  public SpaceSurvey(FilePath directory, Function<NodeStatus, DiagnosticsApi> servers) {
+    this.directory = directory;
     this.servers = servers;
-    this.betweenPages = betweenPages;
   }
 
-  /** Blocks until all chunks are counted. The directory may be a deleted one. Call it once. */
-  public SpaceReport run(FilePath directory) {
-    boolean superuser =
-        LeaseFs.join(admin.identities().whoAmI()).map(Identity::isSuperuser).orElse(true);
-    if (superuser) {
-      measureServers();
+  /** Blocks until all chunks are counted. */
+  public SpaceReport run(LeaseFs client) {
+    Optional<SpaceReport> report = step(client);
+    while (report.isEmpty()) {
+      report = step(client);
     }
-    countChunks(directory);
-    if (directories.isEmpty()) {
-      client.checkAccess(directory.text(), 0); // Fails if the path does not exist either.
-    }
-    return new SpaceReport(
-        directory,
-        total,
-        rows(directories, name -> (name.isEmpty() ? directory : directory.child(name)).text()),
-        rows(owners, FileStatus::displayName),
-        superuser && directory.isRoot() ? Optional.of(disks()) : Optional.empty(),
-        List.copyOf(warnings));
+    return report.get();
   }
 
-  private void measureServers() {
-    Deque<NodeStatus> waiting = new ArrayDeque<>();
-    List<String> missing = new ArrayList<>();
+  /**
+   * Waits for at most one page, and returns the report after the last one. Each call may use
+   * another client of the same user.
+   */
+  public Optional<SpaceReport> step(LeaseFs client) {
+    if (!started) {
+      start(client.admin());
+    } else if (!waiting.isEmpty() || !running.isEmpty()) {
+      measurePage();
+    } else if (!countPage(client.admin())) {
+      return Optional.of(report(client));
+    }
+    return Optional.empty();
+  }
+
+  private void start(AdminApi admin) {
+    started = true;
+    superuser = LeaseFs.join(admin.identities().whoAmI()).map(Identity::isSuperuser).orElse(true);
+    if (!superuser) {
+      return;
+    }
     for (NodeStatus node : LeaseFs.join(admin.nodes())) {
       if (node.state() == AdminApi.NodeState.DEAD) {
         missing.add(node.server().name());
@@ -102,30 +113,21 @@ public final class SpaceSurvey {
         waiting.add(node);
       }
     }
-    Deque<Pending> running = new ArrayDeque<>();
-    while (!waiting.isEmpty() || !running.isEmpty()) {
-      while (!waiting.isEmpty() && running.size() < PARALLEL_SERVERS) {
-        running.add(ask(waiting.remove(), DiskCursor.START));
-      }
-      Pending oldest = running.remove();
-      DiskPage page =
-          LeaseFs.join(
-                  oldest.page.thenApply(Optional::of).exceptionally(failure -> Optional.empty()))
-              .orElse(null);
-      if (page == null) {
-        missing.add(oldest.node.server().name());
-      } else {
-        add(page);
-        page.next().ifPresent(next -> running.add(ask(oldest.node, next)));
-      }
-      betweenPages.run();
+  }
+
+  private void measurePage() {
+    while (!waiting.isEmpty() && running.size() < PARALLEL_SERVERS) {
+      running.add(ask(waiting.remove(), DiskCursor.START));
     }
-    if (!missing.isEmpty()) {
-      warnings.add(
-          "could not measure the disks of "
-              + String.join(", ", Iterables.limit(missing, MAX_NAMED_SERVERS))
-              + (missing.size() > MAX_NAMED_SERVERS ? " and others" : "")
-              + "; their replicas count at their full length, and their overhead is missing");
+    Pending oldest = running.remove();
+    DiskPage page =
+        LeaseFs.join(oldest.page.thenApply(Optional::of).exceptionally(failure -> Optional.empty()))
+            .orElse(null);
+    if (page == null) {
+      missing.add(oldest.node.server().name());
+    } else {
+      add(page);
+      page.next().ifPresent(next -> running.add(ask(oldest.node, next)));
     }
   }
 
@@ -149,29 +151,47 @@ public final class SpaceSurvey {
             });
   }
 
-  private void countChunks(FilePath directory) {
-    long unmeasured = 0;
-    for (Optional<ChunkHandle> after = Optional.of(new ChunkHandle(0)); after.isPresent(); ) {
-      betweenPages.run();
-      Map<ChunkHandle, Measured> next = new HashMap<>();
-      Iterables.limit(measured.tailMap(after.get(), false).entrySet(), SpaceUsage.PAGE_CHUNKS)
-          .forEach(one -> next.put(one.getKey(), one.getValue()));
-      SpaceUsage.Page page =
-          LeaseFs.join(admin.countSpace(new SpaceUsage.Request(directory, after.get(), next)));
-      total = total.plus(page.total());
-      page.directories().forEach((name, share) -> directories.merge(name, share, Share::plus));
-      page.owners().forEach((name, share) -> owners.merge(name, share, Share::plus));
-      page.overhead().forEach((part, bytes) -> overhead.merge(part, bytes, Long::sum));
-      unmeasured += page.unmeasuredChunks();
-      after = page.next();
+  /** Returns whether chunks are left. */
+  private boolean countPage(AdminApi admin) {
+    Map<ChunkHandle, Measured> next = new HashMap<>();
+    Iterables.limit(measured.tailMap(after, false).entrySet(), SpaceUsage.PAGE_CHUNKS)
+        .forEach(one -> next.put(one.getKey(), one.getValue()));
+    SpaceUsage.Page page =
+        LeaseFs.join(admin.countSpace(new SpaceUsage.Request(directory, after, next)));
+    total = total.plus(page.total());
+    page.directories().forEach((name, share) -> directories.merge(name, share, Share::plus));
+    page.owners().forEach((name, share) -> owners.merge(name, share, Share::plus));
+    page.overhead().forEach((part, bytes) -> overhead.merge(part, bytes, Long::sum));
+    unmeasuredChunks += page.unmeasuredChunks();
+    after = page.next().orElse(after);
+    return page.next().isPresent();
+  }
+
+  private SpaceReport report(LeaseFs client) {
+    if (directories.isEmpty()) {
+      client.checkAccess(directory.text(), 0); // Fails if the path does not exist either.
     }
-    if (unmeasured > 0) {
+    if (!missing.isEmpty()) {
+      warnings.add(
+          "could not measure the disks of "
+              + String.join(", ", Iterables.limit(missing, MAX_NAMED_SERVERS))
+              + (missing.size() > MAX_NAMED_SERVERS ? " and others" : "")
+              + "; their replicas count at their full length, and their overhead is missing");
+    }
+    if (unmeasuredChunks > 0) {
       warnings.add(
           "the newest bytes of "
-              + unmeasured
-              + (unmeasured == 1 ? " open chunk" : " open chunks")
+              + unmeasuredChunks
+              + (unmeasuredChunks == 1 ? " open chunk" : " open chunks")
               + " are not counted");
     }
+    return new SpaceReport(
+        directory,
+        total,
+        rows(directories, name -> (name.isEmpty() ? directory : directory.child(name)).text()),
+        rows(owners, FileStatus::displayName),
+        superuser && directory.isRoot() ? Optional.of(disks()) : Optional.empty(),
+        List.copyOf(warnings));
   }
 
   private static List<SpaceReport.Row> rows(

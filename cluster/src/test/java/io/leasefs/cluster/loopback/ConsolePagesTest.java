@@ -2,6 +2,8 @@ package io.leasefs.cluster.loopback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.master.MasterMain;
@@ -56,6 +58,7 @@ class ConsolePagesTest {
     "GET, /console/trash, 200, entries",
     "GET, /console/space?path=/, 200, overheadBytes",
     "GET, /console/space?path=/missing, 404, /missing",
+    "GET, /console/space?path=/&cursor=gone, 404, refresh the page",
     "GET, /console/versions?path=/, 200, CURRENT",
     "GET, /console/restore?path=/a, 405, needs POST",
     "POST, /console/restore?path=/a, 403, --console-access write",
@@ -99,6 +102,32 @@ class ConsolePagesTest {
     }
     assertThat(send("GET", "/console/download?path=/link", "Sec-Fetch-Site", "none").body())
         .contains("symbolic link");
+  }
+
+  @Test
+  void theReportOnSpaceContinuesWithACursorAndAbandonedOnesAreDropped() throws Exception {
+    String first = space("").get("next").getAsString();
+    for (int i = 0; i < 4; i++) {
+      space("");
+    }
+    assertThat(
+            send("GET", "/console/space?path=/&cursor=" + first, "Sec-Fetch-Site", "none")
+                .statusCode())
+        .isEqualTo(404);
+
+    JsonObject page = space("");
+    assertThat(page.has("report")).isFalse();
+    while (page.has("next")) {
+      page = space("&cursor=" + page.get("next").getAsString());
+    }
+    assertThat(page.get("report").toString()).contains("overheadBytes");
+  }
+
+  /** Each such request does the least amount of work. */
+  private static JsonObject space(String more) throws Exception {
+    String path = "/console/space?path=/&seconds=0" + more;
+    return JsonParser.parseString(send("GET", path, "Sec-Fetch-Site", "none").body())
+        .getAsJsonObject();
   }
 
   @Test

@@ -84,7 +84,7 @@ class SpaceAccessTest {
   }
 
   private static SpaceReport report(LeaseFs user, String path) {
-    return new SpaceSurvey(user, _ -> fail("a user must not ask a chunkserver"), () -> {})
-        .run(FilePath.parse(path));
+    return new SpaceSurvey(FilePath.parse(path), _ -> fail("a user must not ask a chunkserver"))
+        .run(user);
   }
 }

@@ -143,7 +143,17 @@ export async function loadPage() {
   const id = ++latestLoad;
   const name = view();
   if (name === "overview") return;
-  const values = await get(name, REQUESTS[name](route())).then(
+  const parameters = REQUESTS[name](route());
+  const load = async () => {
+    let page = await get(name, parameters);
+    // On a large cluster, the report on space takes several requests.
+    while (name === "space" && page.next) {
+      if (id !== latestLoad || view() !== name) return undefined;
+      page = await get(name, { ...parameters, cursor: page.next });
+    }
+    return page;
+  };
+  const values = await load().then(
     (page) => ({ page: { [name]: page }, pageError: "" }),
     (error) => ({ page: {}, pageError: messageOf(error) }),
   );
