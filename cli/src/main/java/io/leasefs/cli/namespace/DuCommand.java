@@ -9,7 +9,9 @@ import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
+import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -57,6 +59,9 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
   }
 
   private final Map<FilePath, Held> held = new HashMap<>();
+
+  /** The last row that stores less than its length, and whose shared data may not be counted. */
+  private @Nullable FilePath unsearched;
 
   @Option(
       names = {"-s", "--summarize"},
@@ -122,7 +127,17 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
     out().flush();
     shown.stream().distinct().forEach(this::noteSnapshots);
     directories.forEach(this::noteTrash);
+    if (unsearched != null) {
+      note(
+          "%s: at this size, STORED leaves out any data that it shares with the trash; see 'leasefs df --report %s'"
+              .formatted(unsearched, Printable.shellWord(reportable(unsearched).text())));
+    }
     return exit;
+  }
+
+  /** The report takes only directories. */
+  private FilePath reportable(FilePath path) {
+    return client().stat(path.text()).folder() ? path : path.parent();
   }
 
   private void findSnapshots(FileStatus top) {
@@ -225,6 +240,11 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
     MasterApi.Usage usage = client().usage(path.text());
     if (usage.lengthIncomplete()) {
       warnOfIncompleteLength(path);
+    }
+    if (usage.storedBytes() < usage.lengthBytes()
+        && !SpaceUsage.isSearched(usage)
+        && !path.names().contains(SnapshotApi.DIRECTORY_NAME)) {
+      unsearched = path;
     }
     Map<String, Object> object =
         Json.object(

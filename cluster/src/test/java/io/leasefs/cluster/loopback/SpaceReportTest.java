@@ -11,6 +11,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.space.SpaceReport;
 import io.leasefs.client.space.SpaceSurvey;
 import io.leasefs.common.api.DiagnosticsApi.Target;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SpaceUsage.Freed;
 import io.leasefs.common.api.SpaceUsage.Share;
 import io.leasefs.common.api.SpaceUsage.Stored;
@@ -147,6 +148,46 @@ class SpaceReportTest {
         .contains("could not measure the disks of cs4");
   }
 
+  @Test
+  void duCountsDataOnceForTheCopiesOfAFileInTheTrash() {
+    put("/original/file", MIB);
+    fs.mkdirs("/copies");
+    fs.clone("/original", "/copies/a");
+    fs.clone("/original", "/copies/b");
+    put("/linked/first", 2 * MIB);
+    fs.createLink("/copies/link", "/linked/first");
+    assertThat(fs.usage("/copies").storedBytes()).isZero();
+
+    fs.delete("/original", true, false);
+    fs.delete("/linked/first");
+    assertThat(cluster.shell().run("du", "-s", "--json", "/copies").mustBe(0).out())
+        .contains("\"storedBytes\": " + 9 * MIB);
+    assertThat(fs.usage("/copies/link").storedBytes()).isEqualTo(6 * MIB);
+    assertThat(List.of(fs.usage("/copies/a/file"), fs.usage("/copies/b")))
+        .extracting(MasterApi.Usage::storedBytes)
+        .containsExactlyInAnyOrder(0L, 3L * MIB);
+    assertThat(fs.usage("/").storedBytes()).isEqualTo(report("/").total().stored().files());
+
+    fs.restore("/original");
+    assertThat(fs.usage("/copies").storedBytes()).isEqualTo(6 * MIB);
+  }
+
+  @Test
+  void duSaysThatALargeTreeMayLackTheDataOfOriginals() {
+    fs.mkdirs("/original");
+    try (BulkWriter writer = fs.bulkWriter()) {
+      for (int i = 0; i < 1_001; i++) {
+        var _ = writer.put("/original/" + i, ByteBuffer.wrap(random(10)), CreateOptions.DEFAULT);
+      }
+    }
+    fs.clone("/original", "/copy");
+    assertThat(cluster.shell().run("du", "-s", "/original").mustBe(0).err()).isEmpty();
+    fs.delete("/original", true, false);
+    assertThat(cluster.shell().run("du", "-s", "/copy").mustBe(0).err())
+        .contains("shares with the trash", "leasefs df --report /copy");
+    assertThat(report("/copy").total().stored().files()).isEqualTo(3 * 10 * 1_001);
+  }
+
   /** Waits until the replicas that erasure coding has replaced are deleted. */
   private SpaceReport settledReport() throws InterruptedException {
     while (report("/").disks().orElseThrow().overhead().stream()
@@ -158,10 +199,9 @@ class SpaceReportTest {
 
   private SpaceReport report(String path) {
     return new SpaceSurvey(
-            fs,
-            node -> servers.diagnostics(Target.chunkserver(node.server(), node.address())),
-            () -> {})
-        .run(FilePath.parse(path));
+            FilePath.parse(path),
+            node -> servers.diagnostics(Target.chunkserver(node.server(), node.address())))
+        .run(fs);
   }
 
   /** Asks du(1), which shares no code with the report. */

@@ -12,7 +12,18 @@ public final class SpaceUsage {
   /** The most chunks that a page of the master covers, and that a request may have measured. */
   public static final int PAGE_CHUNKS = 10_000;
 
+  /**
+   * The most files, directories and chunks together for which the usage of a tree includes the data
+   * that it shares with the trash.
+   */
+  private static final int MAX_SEARCHED = 2_000;
+
   private SpaceUsage() {}
+
+  /** Whether the master searches a tree of this size for data that it shares with the trash. */
+  public static boolean isSearched(MasterApi.Usage tree) {
+    return tree.files() + tree.folders() + tree.chunks() <= MAX_SEARCHED;
+  }
 
   /**
    * Bytes on the disks, with replicas and parity. A chunk that is kept for several reasons counts

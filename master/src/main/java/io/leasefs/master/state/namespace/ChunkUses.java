@@ -64,7 +64,7 @@ public final class ChunkUses {
     }
     Set<Use> uses = new LinkedHashSet<>();
     for (Inode name : names) {
-      Kind kind = kindOf(name);
+      Kind kind = kindOf(namespace, name);
       if (kind != null) {
         uses.add(use(kind, name));
       }
@@ -77,7 +77,7 @@ public final class ChunkUses {
   }
 
   /** Null if the name is permanently deleted. */
-  private @Nullable Kind kindOf(Inode name) {
+  static @Nullable Kind kindOf(Namespace namespace, Inode name) {
     Inode top = name;
     for (; top.parent != null; top = top.parent) {
       if (top.holdsSnapshots()) {

@@ -299,7 +299,7 @@ public final class FileReads {
         totals.files(),
         totals.folders(),
         totals.lengthBytes(),
-        totals.storedBytes(),
+        totals.storedBytes() + new TrashedOriginals(namespace, chunks).storedBytes(top),
         totals.chunks(),
         open,
         bytes > OPEN_CHUNKS_BYTES);
