@@ -14,7 +14,9 @@ import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Versions.Listing;
 import io.leasefs.common.api.Versions.Store;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -163,8 +165,24 @@ public final class History {
   }
 
   private RestorePlan plan(Plan plan) {
+    if (!plan.steps().isEmpty()) {
+      refuseReadOnlyMirror(plan.target());
+    }
     return new RestorePlan(
         plan, () -> new StepRunner(plan, batch -> send("restore " + plan.target(), batch)).run());
+  }
+
+  /** Otherwise every entry of an existing directory would fail with a message of its own. */
+  private void refuseReadOnlyMirror(FilePath target) {
+    try {
+      masters.ask(
+          "check access to " + target, master -> master.checkAccess(target, FileMode.WRITE));
+    } catch (LeaseFsException e) {
+      // The target may be missing or lack write permission; the steps deal with both.
+      if (e.reason() == ErrorReason.READ_ONLY_MIRROR) {
+        throw e;
+      }
+    }
   }
 
   private List<SmallFiles.Outcome> send(String what, List<SmallFiles.Change> changes) {

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -77,6 +78,70 @@ class MirrorCommandsTest {
     String kept = replaced.json().getFirst().getAsJsonObject().get("snapshot").getAsString();
     assertThat(run("cat /old/file /old/.snapshot/" + kept + "/file").out()).isEqualTo("/new/old");
     run("mirror run /new /third").mustFail(4, "/new: is mirrored with /old");
+  }
+
+  @Test
+  void restoreWorksAtTheSourceAndIsRefusedAtTheStandby() {
+    createWithFile("/live");
+    shell.pipe("old".getBytes(UTF_8), "put", "-", "/live/gone").mustBe(0);
+    run("snapshot create /live early").mustBe(0);
+    shell.pipe("outside".getBytes(UTF_8), "put", "-", "/outside").mustBe(0);
+    run("rm /outside").mustBe(0);
+    run("mirror run /live /standby --once").mustBe(0);
+    String then = Instant.now().toString();
+    run("rm /live/gone").mustBe(0);
+    shell.pipe("new".getBytes(UTF_8), "put", "-f", "-", "/live/file").mustBe(0);
+    run("mirror run /live /standby --once").mustBe(0);
+
+    String trash = run("trash ls --json").mustBe(0).out();
+    for (String arguments :
+        List.of(
+            "/outside --to /standby/outside",
+            "/live/gone --to /standby/gone",
+            "/live/file --id early --to /standby/file",
+            "/live --id early --to /standby/tree",
+            "/live --id early --to /standby",
+            "/live --at " + then + " --to /standby")) {
+      CommandLineRun refused = run("restore --yes " + arguments);
+      refused.mustFail(5, "/standby", "read-only");
+      assertThat(refused.err().lines().filter(line -> !line.contains("hint:")))
+          .as(arguments)
+          .hasSize(1);
+    }
+    assertThat(run("trash ls --json").out()).isEqualTo(trash);
+    run("mirror verify /live /standby --read").mustBe(0);
+
+    run("restore /live/gone").mustBe(0);
+    run("restore /live --at " + then).mustBe(0);
+    run("restore /outside --to /live/outside").mustBe(0);
+    run("mirror run /live /standby --once").mustBe(0);
+    run("mirror verify /live /standby --read").mustBe(0);
+    assertThat(run("cat /standby/gone /standby/file /standby/outside").out())
+        .isEqualTo("old/liveoutside");
+  }
+
+  @Test
+  void restoreInPlaceIsRefusedAtAFormerSource() {
+    createWithFile("/former");
+    run("touch /former/gone").mustBe(0);
+    run("snapshot create /former early").mustBe(0);
+    run("rm /former/gone").mustBe(0);
+    shell.pipe("new".getBytes(UTF_8), "put", "-f", "-", "/former/file").mustBe(0);
+    run("mirror run /former /next --once").mustBe(0);
+    run("mirror switch /former /next").mustBe(0);
+
+    for (String arguments :
+        List.of("/former/gone", "/former/file --id early", "/former --id early")) {
+      CommandLineRun refused = run("restore " + arguments);
+      refused.mustFail(5, "/former", "read-only");
+      assertThat(refused.err().lines().filter(line -> !line.contains("hint:")))
+          .as(arguments)
+          .hasSize(1);
+    }
+    assertThat(run("cat /former/file").out()).isEqualTo("new");
+    run("restore /former/gone --to /rescued").mustBe(0);
+    run("restore /former/file --id early --to /next/early").mustBe(0);
+    assertThat(run("cat /next/early").out()).isEqualTo("/former");
   }
 
   @Test
