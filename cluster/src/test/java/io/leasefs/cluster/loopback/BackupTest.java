@@ -34,7 +34,17 @@ class BackupTest {
       Shell shell = new Shell(Map.of("HOME", directory.toString(), "LEASEFS_MASTER", address));
       byte[] content = {1, 2, 3};
       shell.pipe(content, "put", "-", "/before").mustBe(0);
+      shell.run("mkdir", "/tiered").mustBe(0);
+      shell.pipe(content, "put", "-", "/tiered/file").mustBe(0);
+      shell
+          .run("snapshot schedule /tiered --every 1s --keep 2s --every 366d --keep 732d".split(" "))
+          .mustBe(0);
+      while (snapshots(shell).size() < 2) {
+        Thread.sleep(100);
+      }
+      List<String> early = snapshots(shell);
       shell.run("masters", "backup", backup.toString()).mustBe(0);
+      shell.run("snapshot", "unschedule", "/tiered").mustBe(0);
       shell.run("masters", "backup", backup.toString()).mustFail(4, "already exists");
       for (int i = 0; i < 20; i++) {
         shell.run("mkdir", "/after" + i).mustBe(0);
@@ -72,6 +82,9 @@ class BackupTest {
         assertThat(shell.run("cat", "/before").mustBe(0).outBytes()).isEqualTo(content);
         shell.run("stat", "/after").mustBe(3);
         shell.pipe(content, "put", "-", "/new").mustBe(0);
+        assertTiersContinue(shell, early);
+        assertThat(shell.run("cat", "/tiered/.snapshot/" + early.getFirst() + "/file").outBytes())
+            .isEqualTo(content);
       }
       try (var _ = MasterMain.within(restore)) {
         shell.run("stat", "/new").mustBe(0);
@@ -79,5 +92,31 @@ class BackupTest {
       }
       assertThatThrownBy(() -> MasterMain.within(restore)).hasMessageContaining("already exists");
     }
+  }
+
+  /** Only the first snapshot belongs to the long tier, so only it outlives the later ones. */
+  private static void assertTiersContinue(Shell shell, List<String> early) throws Exception {
+    assertThat(shell.run("snapshot", "schedules").out()).containsPattern("1s,366d +2s,732d");
+    List<String> before = snapshots(shell);
+    while (snapshots(shell).contains(before.getLast())
+        || snapshots(shell).contains(early.getLast())) {
+      Thread.sleep(100);
+    }
+    assertThat(snapshots(shell)).contains(early.getFirst()).hasSizeGreaterThan(1);
+  }
+
+  /** The oldest first. */
+  private static List<String> snapshots(Shell shell) {
+    return shell
+        .run("snapshot", "ls", "/tiered", "--json")
+        .mustBe(0)
+        .json()
+        .getFirst()
+        .getAsJsonArray()
+        .asList()
+        .stream()
+        .map(snapshot -> snapshot.getAsJsonObject().get("name").getAsString())
+        .sorted()
+        .toList();
   }
 }
