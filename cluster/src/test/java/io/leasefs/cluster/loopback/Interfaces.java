@@ -2,6 +2,7 @@ package io.leasefs.cluster.loopback;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.Closer;
 import io.leasefs.client.AtomicPut;
@@ -11,6 +12,7 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cluster.SigningClient;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.Identity;
 import io.leasefs.fuse.fs.LocalOwner;
 import io.leasefs.fuse.kernel.Operations;
@@ -20,6 +22,9 @@ import io.leasefs.s3.S3Gateway;
 import io.leasefs.testkit.MiniCluster;
 import java.io.IOException;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -44,6 +49,7 @@ public final class Interfaces implements AutoCloseable {
   private final List<Editor> all;
   private final Mount mount;
 
+  /** The master needs {@code --console-access write}. */
   public Interfaces(MiniCluster cluster, Identity user, Path home) throws IOException {
     Credentials credentials = cluster.authority().issue(user);
     LeaseFsConfig config = cluster.clientConfig().withCredentials(credentials);
@@ -59,6 +65,9 @@ public final class Interfaces implements AutoCloseable {
     URI uri = URI.create("leasefs://" + master + "/");
     List<String> flags = new ArrayList<>(credentials.flags());
     flags.addAll(List.of("-m", master));
+    HttpClient https =
+        HttpClient.newBuilder().sslContext(Tls.load(credentials).jdkContext()).build();
+    closer.register(https::close);
     mount = new Mount(kernel);
     all =
         List.of(
@@ -66,6 +75,7 @@ public final class Interfaces implements AutoCloseable {
             new CommandLine(new Shell(Map.of("HOME", home.toString())), flags),
             new Nio(closer.register(FileSystems.newFileSystem(uri, Map.of("config", config)))),
             new S3(new SigningClient(gateway.endpoint(), key)),
+            new Console(https, cluster.master().fact("admin")),
             mount);
   }
 
@@ -159,6 +169,36 @@ public final class Interfaces implements AutoCloseable {
     @Override
     public void delete(String path) throws Exception {
       s3.send("DELETE", path, Map.of(), "");
+    }
+  }
+
+  /** The console has no rename, so a user downloads the file and uploads it again. */
+  private record Console(HttpClient https, String address) implements Editor {
+    @Override
+    public void put(String path, String content) throws Exception {
+      int size = content.getBytes(UTF_8).length;
+      send("POST", "upload?replace=1&size=" + size + "&path=" + path, content);
+    }
+
+    @Override
+    public void rename(String from, String to) throws Exception {
+      put(to, send("GET", "download?path=" + from, ""));
+      delete(from);
+    }
+
+    @Override
+    public void delete(String path) throws Exception {
+      send("POST", "change?action=delete&path=" + path, "");
+    }
+
+    private String send(String method, String page, String body) throws Exception {
+      HttpRequest request =
+          HttpRequest.newBuilder(URI.create("https://" + address + "/console/" + page))
+              .method(method, HttpRequest.BodyPublishers.ofString(body))
+              .build();
+      HttpResponse<String> response = https.send(request, HttpResponse.BodyHandlers.ofString());
+      assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+      return response.body();
     }
   }
 

@@ -85,7 +85,11 @@ class RestoreModelTest {
   static void start(@TempDir Path directory) throws Exception {
     cluster =
         MiniCluster.start(
-            MiniConfig.in(directory, 1, List.of("--replication", "1"), List.of())
+            MiniConfig.in(
+                    directory,
+                    1,
+                    List.of("--replication", "1", "--console-access", "write"),
+                    List.of())
                 .withSecure(true)
                 .withJvmFlags("-XX:TieredStopAtLevel=1"));
     interfaces = new Interfaces(cluster, new Identity("alice", Role.USER), directory);
