@@ -178,9 +178,12 @@ public final class StripeDecoder {
     }
 
     private void fail() {
+      // The members on servers that are down are not among the sources.
+      long listed = sources.stream().map(Erasure.Source::index).distinct().count();
+      long absent = member.scheme().width() - 1 - listed;
       result.completeExceptionally(
           new LeaseFsException(
-              failure,
+              inputs.size() + absent < member.scheme().data() ? failure : ErrorCode.UNREACHABLE,
               "too few members of its "
                   + member.scheme()
                   + " stripe can be read at offset "

@@ -744,6 +744,9 @@ public sealed interface Operation {
       List<ServerId> servers,
       boolean anywhere)
       implements SnapshotOperation {
+    /** How the message ends if too few of the servers may keep the copy. */
+    public static final String TOO_FEW_REPLICAS = "its copy has too few replicas";
+
     public ReplaceChunk {
       servers = List.copyOf(servers);
     }

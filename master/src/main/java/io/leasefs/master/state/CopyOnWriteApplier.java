@@ -99,7 +99,7 @@ final class CopyOnWriteApplier {
       }
     }
     if (members.size() < Math.min(MIN_REPLICAS, file.replication())) {
-      throw stale(operation, "its copy has too few replicas");
+      throw stale(operation, ReplaceChunk.TOO_FEW_REPLICAS);
     }
     release(reservation);
     ChunkSpec spec =

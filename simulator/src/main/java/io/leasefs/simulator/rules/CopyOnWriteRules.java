@@ -88,7 +88,8 @@ final class CopyOnWriteRules {
 
   /** A writer that is refused waits for a whole new copy. */
   void rejected(Operation.ReplaceChunk operation, OperationResult.Rejected result, StateView view) {
-    if (result.message().endsWith("too few replicas") && mustCount(operation, view).size() >= 2) {
+    if (result.message().endsWith(Operation.ReplaceChunk.TOO_FEW_REPLICAS)
+        && mustCount(operation, view).size() >= 2) {
       loop.violated(NAME, operation + " is rejected, although enough servers have stored the copy");
     }
   }
