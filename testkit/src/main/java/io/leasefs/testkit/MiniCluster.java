@@ -48,6 +48,7 @@ public final class MiniCluster implements AutoCloseable {
 
   private static final String MASTER = "master";
   private static final String CHUNKSERVER = "chunkserver";
+  private static final String FOR_JVM = "-J";
   private static final String MASTER_MAIN = "io.leasefs.master.MasterMain";
   private static final String CHUNKSERVER_MAIN = "io.leasefs.chunkserver.ChunkServerMain";
   private static final String ADMIN_SUFFIX = "-admin";
@@ -228,13 +229,16 @@ public final class MiniCluster implements AutoCloseable {
     List<String> command = new ArrayList<>(hosts.commandPrefix(name));
     if (launcher.isEmpty()) {
       command.addAll(javaCommand(config));
+      flags.stream()
+          .filter(flag -> flag.startsWith(FOR_JVM))
+          .forEach(flag -> command.add(flag.substring(FOR_JVM.length())));
       command.add(role.equals(MASTER) ? MASTER_MAIN : CHUNKSERVER_MAIN);
     } else {
       command.addAll(launcher);
       command.add(role);
     }
     command.add("--end-with-input"); // The child exits when this JVM does, even on kill -9.
-    command.addAll(flags);
+    flags.stream().filter(flag -> !flag.startsWith(FOR_JVM)).forEach(command::add);
     return new ServerChild(name, command, config.folder().resolve("log").resolve(name + ".log"));
   }
 

@@ -21,7 +21,8 @@ import java.util.stream.IntStream;
  * @param masterFlags additional flags for each master, such as {@code --lease-ttl 3s}
  * @param chunkServerFlags additional flags for each chunkserver
  * @param ownFlags additional flags for individual servers, by name: master, master2, cs1
- * @param jvmFlags additional flags for each JVM
+ * @param jvmFlags additional flags for each JVM. To give one only to some servers, put it among
+ *     their flags with the prefix {@code -J}, as in {@code -J-Xmx1g}.
  * @param masters the number of masters, 1 to 5, named master, master2 and so on
  * @param secure whether it uses mutual TLS, with its own CA in the subdirectory certs
  */

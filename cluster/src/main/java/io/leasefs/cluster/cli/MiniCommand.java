@@ -151,6 +151,8 @@ public final class MiniCommand extends BaseCommand {
     masterFlags.addAll(List.of("--chunk-size", chunkSize));
     masterFlags.addAll(List.of("--replication", Integer.toString(replication), "--allow-faults"));
     masterFlags.addAll(List.of("--console-access", "write"));
+    // The heap limits the number of files that a mount's "rm -r" can leave in the trash.
+    masterFlags.add("-J-Xmx1g");
     List<String> chunkServerFlags = List.of("--allow-faults");
     MiniConfig config =
         data == null

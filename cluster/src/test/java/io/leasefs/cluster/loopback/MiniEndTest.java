@@ -1,5 +1,7 @@
 package io.leasefs.cluster.loopback;
 
+import java.io.UncheckedIOException;
+import com.google.common.base.Splitter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
@@ -107,6 +109,24 @@ class MiniEndTest {
     assertThat(started).noneMatch(ProcessHandle::isAlive);
     assertThat(temporaryFolders()).isEmpty();
     shell.run("mini", "stop").mustFail(2, "not a mini-cluster");
+  }
+
+  @Test
+  void onlyTheMasterHasALargerHeap() throws Exception {
+    assertThat(startMini().children().map(MiniEndTest::lastHeapFlag))
+        .containsExactlyInAnyOrder("-Xmx1g", "-Xmx256m");
+  }
+
+  private static String lastHeapFlag(ProcessHandle server) {
+    try {
+      return Splitter.on('\0')
+          .splitToStream(Files.readString(Path.of("/proc/" + server.pid() + "/cmdline")))
+          .filter(flag -> flag.startsWith("-Xmx"))
+          .toList()
+          .getLast();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   @Test
