@@ -639,6 +639,10 @@ public final class LeaseFs implements AutoCloseable {
   /**
    * Restores the most recent trash entry with this path. A tree that was removed on a mount has an
    * entry for each name, and needs {@link History#planUndelete}.
+   *
+   * <p>From feature level 4, the entry loses the rights of its group and others if its former
+   * directories kept out users whom the present ones admit. The result has its new mode. If it is a
+   * hard link to a file that still has another name, the call fails with PERMISSION instead.
    */
   public FileStatus restore(String path) {
     return change(path, new PathChange.Restore());

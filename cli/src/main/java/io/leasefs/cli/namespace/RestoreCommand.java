@@ -80,17 +80,25 @@ class RestoreCommand extends BaseCommand {
     }
     Optional<Instant> time = Optional.ofNullable(at).map(at -> PastTime.parse(at, Instant.now()));
     int exit =
-        each(
+        eachArgument(
             paths,
-            path -> {
-              FilePath target = to == null ? path : FilePath.parse(to);
+            typed -> {
               try {
-                restore(path, time, target);
+                restore(FilePath.parse(typed), time);
               } catch (LeaseFsException e) {
-                throw e.hint() == null ? withHint(e, target) : e;
+                throw MountHint.addTo(e, typed);
               }
             });
     return inexact ? ExitCode.FAILED : exit;
+  }
+
+  private void restore(FilePath path, Optional<Instant> time) {
+    FilePath target = to == null ? path : FilePath.parse(to);
+    try {
+      restore(path, time, target);
+    } catch (LeaseFsException e) {
+      throw e.hint() == null ? withHint(e, target) : e;
+    }
   }
 
   private void restore(FilePath path, Optional<Instant> time, FilePath target) {
@@ -106,6 +114,7 @@ class RestoreCommand extends BaseCommand {
       }
       // Below feature level 4, a master can restore only the last entry of the path itself.
       out().changed(client().restore(path.text()));
+      note(path + ": restored");
     }
   }
 
@@ -129,15 +138,13 @@ class RestoreCommand extends BaseCommand {
     }
     List<RestorePlan.Problem> problems = plan.apply();
     report(problems);
-    if (at != null || id != null) {
-      long restored = plan.count(Action.CREATE) + plan.count(Action.REPLACE);
-      note(
-          problems.isEmpty()
-              ? "%s: restored %s, and moved %d to the trash"
-                  .formatted(target, entries(restored), trashed)
-              : "%s: restored with %s"
-                  .formatted(target, Quantities.count(problems.size(), "problem", "problems")));
-    }
+    long restored = plan.count(Action.CREATE) + plan.count(Action.REPLACE);
+    String replaced = at == null && id == null ? "" : ", and moved " + trashed + " to the trash";
+    note(
+        problems.isEmpty()
+            ? "%s: restored %s%s".formatted(target, entries(restored), replaced)
+            : "%s: restored with %s"
+                .formatted(target, Quantities.count(problems.size(), "problem", "problems")));
     if (plan.leftInTrash() > 0) {
       note(
           "%s: left %s of other removals in the trash; --at TIME restores an earlier state"

@@ -60,11 +60,12 @@ final class TrashCommand extends CommandGroup {
                 "path", entry.path().text(),
                 "id", entry.id().toString(),
                 "folder", entry.folder(),
+                "symlink", entry.symlink(),
                 "deleted", Quantities.instant(entry.deletedMillis()),
                 "lengthBytes", entry.lengthBytes()),
             Quantities.minute(entry.deletedMillis()),
             Quantities.size(entry.lengthBytes(), human),
-            entry.folder() ? "directory" : "file",
+            entry.folder() ? "directory" : entry.symlink() ? "symlink" : "file",
             entry.path().text());
       }
       listing.finish();

@@ -68,7 +68,7 @@ public final class HistoryPlanner {
     int first = planner.steps.size();
     // Below recreated ancestors, a move would take the entry out of their own removal.
     boolean move = inPlace() && first == 0;
-    planner.plan(target, RemovalPolicy.with(Choice.withEntries(top), path, series), null, move);
+    planner.plan(target, removal(top, series), null, move);
     if (planner.steps.size() > first + 1) {
       long oldest = series.isEmpty() ? top.entry() : series.get(series.size() - 1).entry();
       byte[] range = "%x %x".formatted(oldest, top.entry()).getBytes(UTF_8);
@@ -100,6 +100,10 @@ public final class HistoryPlanner {
             .findFirst();
     Choice choice = copied.map(Choice::withEntries).orElseGet(() -> new Choice(null));
     RemovalPolicy.with(choice, path, RemovalPolicy.between(source, path, first, last));
+    // The entries that are back already no longer tell when the removal began.
+    if (copied.orElse(existing).lacksEvictedSince(0)) {
+      choice.doubting(Choice.EVICTED);
+    }
     StepPlanner planner = new StepPlanner(source, true, inPlace());
     planner.plan(target, choice, existing, inPlace() && copied.isEmpty());
     planner.steps.add(unmark());
@@ -111,13 +115,17 @@ public final class HistoryPlanner {
     if (top.store().isLive() && !inPlace() && target.isWithin(path)) {
       throw LeaseFsException.invalid(target + ": cannot copy " + path + " into itself");
     }
-    List<Version> series = RemovalPolicy.removedWith(source, top);
-    return replacing(RemovalPolicy.with(Choice.withEntries(top), path, series));
+    return replacing(removal(top, RemovalPolicy.removedWith(source, top)));
+  }
+
+  private Choice removal(Version top, List<Version> series) {
+    Choice choice = RemovalPolicy.with(Choice.withEntries(top), path, series);
+    return RemovalPolicy.lacksEvicted(top, series) ? choice.doubting(Choice.EVICTED) : choice;
   }
 
   /** Makes the target equal to the path as it was at a time. */
   public Plan at(long wallMillis) {
-    return replacing(
+    Choice choice =
         new TimePolicy(source, wallMillis, target)
             .choose(path)
             .orElseThrow(
@@ -126,7 +134,12 @@ public final class HistoryPlanner {
                             path.text(),
                             ErrorCode.NOT_FOUND,
                             "no version from " + Instant.ofEpochMilli(wallMillis) + " is kept")
-                        .hinting("'leasefs history' lists the versions")));
+                        .hinting("'leasefs history' lists the versions"));
+    boolean evicted =
+        source.all(path).stream()
+            .anyMatch(
+                one -> one.createdMillis() <= wallMillis && one.lacksEvictedSince(wallMillis));
+    return replacing(evicted ? choice.doubting(Choice.EVICTED) : choice);
   }
 
   private Plan replacing(Choice choice) {

@@ -43,6 +43,14 @@ final class RemovalPolicy {
     return series;
   }
 
+  /** Whether an entry that may have belonged to the series has been evicted from the trash. */
+  static boolean lacksEvicted(Version top, List<Version> series) {
+    Version first = series.isEmpty() ? top : series.get(series.size() - 1);
+    return top.isWholeEntry()
+        && top.store().expendable()
+        && top.lacksEvictedSince(first.untilMillis() - PAUSE_MILLIS);
+  }
+
   /**
    * The last expendable entry of each path below a directory, in a range of ordinals and newest
    * first. Leaves out the entries of an earlier directory with the same path.

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class StepPlanner {
   private static final int OWNER_ALL = 0700;
   private static final int OWNER_CHANGES = 0300;
-  private static final int GROUP_AND_OTHERS = 077;
+  static final int GROUP_AND_OTHERS = 077;
   private static final int NEW_DIRECTORY_MODE = 0755;
   private static final PathChange TO_TRASH = new PathChange.Delete(true, false, false);
 
@@ -29,8 +29,8 @@ final class StepPlanner {
    * How one directory receives its entries.
    *
    * @param move whether whole trash entries are moved instead of copied
-   * @param link whether hard links are made. Like a move, a link skips the master's check that a
-   *     file stays private, so neither is used below a directory whose former mode is unknown.
+   * @param link whether hard links are made. A link skips the master's check that a file stays
+   *     private, so none is made below a directory whose former mode is unknown.
    */
   private record Way(boolean move, boolean link, boolean keepTime) {}
 
@@ -136,8 +136,8 @@ final class StepPlanner {
     int mode = wanted.status().mode();
     Step unlock = null;
     if (!children.isEmpty() && (mode & OWNER_CHANGES) != OWNER_CHANGES) {
-      // The master may make the copy private, so no rights are given to others here.
-      unlock = new Step(Kind.OPTIONAL, path, mode(moved ? mode | OWNER_ALL : OWNER_ALL));
+      // The master may make the directory private, so no rights are given to others here.
+      unlock = new Step(Kind.OPTIONAL, path, mode(OWNER_ALL));
       steps.add(unlock);
     }
     long linksBefore = linkedNames;

@@ -103,11 +103,15 @@ public final class StepRunner {
   private void succeeded(Step step, FileStatus status) {
     step.result = status;
     FileStatus wanted = step.version == null ? status : step.version.status();
-    if (wanted.mode() != status.mode()
-        || !wanted.owner().equals(status.owner())
-        || !wanted.group().equals(status.group())) {
+    boolean sameOwner =
+        wanted.owner().equals(status.owner()) && wanted.group().equals(status.group());
+    if (wanted.mode() != status.mode() || !sameOwner) {
+      boolean madePrivate =
+          sameOwner && status.mode() == (wanted.mode() & ~StepPlanner.GROUP_AND_OTHERS);
+      String why = madePrivate ? " in a directory that kept other users out" : "";
       doubts.add(
-          new Doubt(step.path, "is " + Step.access(status) + ", but was " + Step.access(wanted)));
+          new Doubt(
+              step.path, "is " + Step.access(status) + ", but was " + Step.access(wanted) + why));
     }
   }
 

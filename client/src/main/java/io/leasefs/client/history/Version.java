@@ -38,6 +38,11 @@ public record Version(Store store, Node node) {
     return status().createdMillis();
   }
 
+  /** Whether something that was removed below it after this time has been evicted. */
+  boolean lacksEvictedSince(long wallMillis) {
+    return !store.isSnapshot() && node.evictedMillis() > Math.max(0, wallMillis);
+  }
+
   /** Whether it is a trash entry itself, and not a part of one. */
   public boolean isWholeEntry() {
     return store.isTrash() && store.root().equals(path());

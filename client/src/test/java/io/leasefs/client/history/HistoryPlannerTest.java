@@ -110,7 +110,8 @@ class HistoryPlannerTest {
             1000 * Long.parseLong(created),
             0,
             store.isTrash() ? 0 : 1);
-    Version version = new Version(store, new Node(status, since, since, false, false, false, 0, 1));
+    Version version =
+        new Version(store, new Node(status, since, since, false, false, false, 0, 1, 0));
     versions.add(version);
     return version;
   }

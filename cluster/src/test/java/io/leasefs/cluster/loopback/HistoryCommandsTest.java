@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Splitter;
+import io.leasefs.cli.command.Waiting;
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
@@ -102,6 +103,51 @@ class HistoryCommandsTest {
     assertThat(run("restore /whole/d -o name --dry-run --at " + then).mustBe(0).out()).isEmpty();
     run("restore /whole/d --id s --to /whole/copy").mustBe(0);
     assertThat(describe("/whole/copy", true)).isEqualTo(before);
+  }
+
+  @Test
+  void saysThatEvictedEntriesAreMissing() throws Exception {
+    put("/evicted/d/sub/first", "1234");
+    put("/evicted/d/sub/second", "1234");
+    put("/evicted/other/empty", "");
+    Instant then = tick();
+    removeAsAMount("/evicted/d");
+    removeAsAMount("/evicted/other");
+    run("quota set --retained 4 /evicted --yes").mustBe(0);
+    new Waiting("the eviction", 30_000_000_000L)
+        .until(() -> fs.history().trash("/evicted/d/sub/first").isEmpty());
+
+    run("restore /evicted/other").mustBe(0);
+    assertThat(run("restore /evicted/d --to /evicted.old --at " + then).mustBe(1).err())
+        .contains("/evicted.old: may be incomplete");
+    assertThat(run("restore /evicted/d").mustBe(1).err()).contains("/evicted/d: may be incomplete");
+    assertThat(cat("/evicted/d/sub/second")).isEqualTo("1234");
+    run("restore /evicted/d --at " + tick()).mustBe(0);
+    assertThat(run("status --check").mustBe(0).out()).contains("evicted from the trash", "quota");
+  }
+
+  @Test
+  void anEntryStaysPrivateInADirectoryThatIsNowOpen() {
+    put("/opened/f", "secret");
+    put("/opened/d/f", "secret");
+    run("chmod 555 /opened/d").mustBe(0);
+    run("chmod 700 /opened").mustBe(0);
+    removeAsAMount("/opened");
+    run("mkdir /opened").mustBe(0);
+
+    assertThat(run("restore /opened/f").mustBe(1).err()).contains("is 0600", "kept other users");
+    assertThat(fs.stat("/opened/f").mode()).isEqualTo(0600);
+    run("restore /opened/d").mustBe(1);
+    assertThat(fs.stat("/opened/d").mode()).isEqualTo(0500);
+    assertThat(fs.stat("/opened/d/f").mode()).isEqualTo(0644);
+  }
+
+  @Test
+  void namesASymbolicLinkInTheTrashAndReportsItsRestore() {
+    fs.createSymlink("/symlink", "target");
+    run("rm /symlink").mustBe(0);
+    assertThat(run("trash ls").out()).containsPattern("symlink +/symlink");
+    assertThat(run("restore /symlink").mustBe(0).err()).contains("/symlink: restored 1 entry");
   }
 
   @Test

@@ -1,11 +1,11 @@
 package io.leasefs.cluster.loopback;
 
-import java.io.UncheckedIOException;
-import com.google.common.base.Splitter;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.base.Splitter;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

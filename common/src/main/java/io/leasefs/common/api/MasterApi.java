@@ -388,8 +388,20 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
    * An entry of the trash.
    *
    * @param lengthBytes for a directory, the length of all its files, or 0 from an older master
+   * @param symlink whether it is a symbolic link; false from an older master
    */
-  record Trashed(FilePath path, FileId id, boolean folder, long deletedMillis, long lengthBytes) {
+  record Trashed(
+      FilePath path,
+      FileId id,
+      boolean folder,
+      long deletedMillis,
+      long lengthBytes,
+      boolean symlink) {
+    /** An entry that is not a symbolic link. */
+    public Trashed(FilePath path, FileId id, boolean folder, long deletedMillis, long lengthBytes) {
+      this(path, id, folder, deletedMillis, lengthBytes, false);
+    }
+
     /** The same as {@link #folder}. */
     public boolean isDirectory() {
       return folder;

@@ -45,7 +45,8 @@ public record Problem(Kind kind, String subject, String cause, String command) {
     CLIENT_WRITES_FAILING(ClusterHealth.State.HEALTHY, "clients report failed writes"),
     DATA_MISPLACED(ClusterHealth.State.HEALTHY, "misplaced data"),
     NO_SERVERS(ClusterHealth.State.HEALTHY, "no nodes yet"),
-    SINGLE_SERVER(ClusterHealth.State.HEALTHY, "only one node");
+    SINGLE_SERVER(ClusterHealth.State.HEALTHY, "only one node"),
+    TRASH_EVICTED(ClusterHealth.State.HEALTHY, "trash entries were evicted");
 
     private final ClusterHealth.State state;
     private final String summary;

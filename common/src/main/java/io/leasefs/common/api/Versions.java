@@ -73,6 +73,8 @@ public final class Versions {
    * @param treeBytes the length of all its files, if it is a whole trash entry that is {@link
    *     Store#own}; otherwise 0
    * @param treeEntries likewise, the number of its files and directories, including itself
+   * @param evictedMillis for a directory that the caller may list, the time of the last removal
+   *     below it whose trash entry has been evicted; otherwise 0
    */
   @Internal
   public record Node(
@@ -83,7 +85,8 @@ public final class Versions {
       boolean hasSnapshots,
       boolean hasSettings,
       long treeBytes,
-      long treeEntries) {}
+      long treeEntries,
+      long evictedMillis) {}
 
   /** What a store has at a path. A listing of children leaves the store to the caller. */
   @Internal

@@ -1,5 +1,6 @@
 package io.leasefs.master.gc;
 
+import io.leasefs.common.api.Problem;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.log.Operation.EmptyTrash;
@@ -89,10 +90,19 @@ public final class TrashCollector {
   public void tick() {
     sealDeletedChunks();
     evictor.tick();
-    TrashExpiry trash = settings.retention().trash();
-    long keptMillis = trash.at(expiry.millis(trash.formerMillis()));
+    long keptMillis = keptMillis();
     expireBatch(expiry.millis(keptMillis) - keptMillis);
     purgeBatch();
+  }
+
+  /** A warning about the evicted entries that would not have expired yet. */
+  public Optional<Problem> problem() {
+    return evictor.problem(keptMillis());
+  }
+
+  private long keptMillis() {
+    TrashExpiry trash = settings.retention().trash();
+    return trash.at(expiry.millis(trash.formerMillis()));
   }
 
   private void expireBatch(long beforeMillis) {

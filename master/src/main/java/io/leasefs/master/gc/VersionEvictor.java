@@ -1,6 +1,8 @@
 package io.leasefs.master.gc;
 
+import com.google.common.base.Ascii;
 import com.google.common.math.LongMath;
+import io.leasefs.common.api.Problem;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
@@ -17,7 +19,9 @@ import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,6 +54,21 @@ final class VersionEvictor {
   /** The versions that one search for temporary names visits. */
   private static final int NAME_SEARCH = 4 * BATCH;
 
+  /** Why versions are evicted, in the words of the status, and what keeps more of them. */
+  private enum Reason {
+    QUOTA("to stay within a quota; raise its --bytes or --retained limit to keep more"),
+    SPACE("because disk space was short; add disks or delete files to keep more"),
+    HEAP("because the master's heap was short; raise its -Xmx to keep more"),
+    /** The file has another name, so the status does not count it. */
+    NAME("");
+
+    final String text;
+
+    Reason(String text) {
+      this.text = text;
+    }
+  }
+
   private final ControlSettings settings;
   private final Clock clock;
   private final StateReads metadata;
@@ -67,6 +86,9 @@ final class VersionEvictor {
   private long lastRoundBytes;
   private long evictedNanos;
   private long lastNameSeen;
+
+  /** The log has no reasons, so a new leader can only name the possible ones. */
+  private String lastReason = "for lack of quota, disk space or master heap; add some to keep more";
 
   /** Runs {@code purge} after each eviction. */
   VersionEvictor(
@@ -101,6 +123,24 @@ final class VersionEvictor {
     evictBatch();
   }
 
+  /** A warning, if versions that were removed within this period have been evicted. */
+  Optional<Problem> problem(long keptMillis) {
+    long removedAfterMillis = clock.wallMillis() - keptMillis;
+    Evictions.Total total =
+        metadata.read(view -> view.evictions().evictedOfRemovalsAfter(removedAfterMillis));
+    if (total.count() == 0) {
+      return Optional.empty();
+    }
+    String cause =
+        "%s removed up to %s %s evicted from the trash early, %s"
+            .formatted(
+                total.count() == 1 ? "1 entry" : total.count() + " entries",
+                Instant.ofEpochSecond(Math.ceilDiv(total.lastRemovedMillis(), 1000)),
+                total.count() == 1 ? "was" : "were",
+                lastReason);
+    return Optional.of(new Problem(Problem.Kind.TRASH_EVICTED, "", cause, ""));
+  }
+
   /**
    * Evicted files may free little, because snapshots or other names keep their data, and a writer
    * may fill the room at once. Each round therefore takes more while writers keep waiting.
@@ -124,7 +164,7 @@ final class VersionEvictor {
   }
 
   private boolean evictForQuotas() {
-    return evict(metadata.read(view -> view.evictions().overQuota(BATCH)), "quota");
+    return evict(metadata.read(view -> view.evictions().overQuota(BATCH)), Reason.QUOTA);
   }
 
   private boolean evictForSpace() {
@@ -134,12 +174,12 @@ final class VersionEvictor {
       evictedNanos = clock.nanos();
       demand.expectRoomWithin(SETTLE_NANOS);
     }
-    return evict(oldest.deletions(), "space");
+    return evict(oldest.deletions(), Reason.SPACE);
   }
 
   private boolean evictForHeap() {
     long allowed = heap.maxExpendable(metadata.read(view -> view.evictions().count()));
-    return evict(metadata.read(view -> view.evictions().overCount(allowed, BATCH)), "heap");
+    return evict(metadata.read(view -> view.evictions().overCount(allowed, BATCH)), Reason.HEAP);
   }
 
   private boolean evictNames() {
@@ -147,11 +187,11 @@ final class VersionEvictor {
     Evictions.Page page =
         metadata.read(view -> view.evictions().temporaryNames(lastNameSeen, now, NAME_SEARCH));
     lastNameSeen = page.last();
-    return evict(page.deletions(), "name");
+    return evict(page.deletions(), Reason.NAME);
   }
 
   /** Returns whether there was anything to evict. */
-  private boolean evict(List<Long> deletions, String reason) {
+  private boolean evict(List<Long> deletions, Reason reason) {
     if (deletions.isEmpty()) {
       return false;
     }
@@ -163,7 +203,13 @@ final class VersionEvictor {
           if (committed != null
               && committed.result() instanceof Applied(Counted(long count))
               && count > 0) {
-            logger.info("versions evicted from the trash count={} reason={}", count, reason);
+            logger.info(
+                "versions evicted from the trash count={} reason={}",
+                count,
+                Ascii.toLowerCase(reason.name()));
+            if (reason != Reason.NAME) {
+              lastReason = "most recently " + reason.text;
+            }
             tasks.background(purge);
             tasks.background(this::evictBatch);
           }

@@ -144,7 +144,7 @@ public final class LeaderState {
   public final Decommissioner decommissioner;
   final RemovalGate removals;
   public final OrphanCollector orphans;
-  private final TrashCollector trash;
+  public final TrashCollector trash;
   private final ClientCollector endedClients;
   final SessionMonitor sessions;
   private final EffectsDispatcher dispatcher;

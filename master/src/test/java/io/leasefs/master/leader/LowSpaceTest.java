@@ -2,8 +2,10 @@ package io.leasefs.master.leader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.Problem;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.rpc.codec.MasterCodec;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -60,6 +62,32 @@ class LowSpaceTest {
     world.heapNearlyFull = true;
     world.pass(3 * SECOND);
     assertThat(trash()).isEmpty();
+  }
+
+  @Test
+  void evictionsAreReportedByEveryLeaderUntilTheEntriesWouldHaveExpired() {
+    world.writeSmallFiles(List.of("/a", "/b"));
+    world.get(world.client.deleteExpendable(world.request(), FilePath.parse("/a")));
+    world.get(world.client.deleteExpendable(world.request(), FilePath.parse("/b")));
+    assertThat(problems()).isEmpty();
+    world.heapNearlyFull = true;
+    world.pass(3 * SECOND);
+    assertThat(problems()).singleElement().asString().contains("2 entries", "-Xmx");
+    assertThat(MasterCodec.toProto(world.get(world.operator.status())).getLeaderProblemsList())
+        .as("the problems that release 0.6 reads")
+        .isEmpty();
+
+    world.log.lead();
+    world.pass(15 * SECOND);
+    assertThat(problems()).singleElement().asString().contains("2 entries").doesNotContain("-Xmx");
+    world.pass(7 * 3600 * SECOND);
+    assertThat(problems()).isEmpty();
+  }
+
+  private List<String> problems() {
+    return world.get(world.operator.status()).leaderProblems().stream()
+        .map(Problem::cause)
+        .toList();
   }
 
   private ErrorCode refusalOfAChunk() {

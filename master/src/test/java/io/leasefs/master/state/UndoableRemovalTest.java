@@ -5,16 +5,23 @@ import static io.leasefs.master.state.StateClient.path;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.Versions;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.replicated.Checkpoint;
 import io.leasefs.master.state.namespace.Evictions;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a mount's removals leave in the trash, and how it gives way. */
 class UndoableRemovalTest {
@@ -105,6 +112,50 @@ class UndoableRemovalTest {
     assertThat(evictions().temporaryNames(0, 1, 10).deletions()).isEmpty();
     ok(evict(evictions().temporaryNames(0, HOUR, 10).deletions()));
     assertThat(trash()).containsExactly("/q/b", "/q/a");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 644", "4, 600"})
+  void aRestoredFileStaysPrivateFromLevelFour(int level, String mode) {
+    client = at(level);
+    ok(client.put("/q/f", 0644, 5), client.put("/q/g", 0644, 5), client.chmod("/q", 0700));
+    ok(client.delete("/q/f"), client.delete("/q/g"), client.restore("/q/g"));
+    ok(client.delete("/q"), client.mkdir("/q", 0755), client.restore("/q/f"));
+    assertThat(client.stat("/q/f").mode()).isEqualTo(Integer.parseInt(mode, 8));
+  }
+
+  @Test
+  void aRestoredNameNeitherExposesNorChangesAFileThatHasAnother() {
+    ok(client.put("/q/f", 0644, 5), client.mkdir("/p", 0700), link("/p/g", "/q/f"));
+    ok(client.chmod("/q", 0700), unlink("/q/f", 0), client.chmod("/q", 0755));
+    assertThat(client.restore("/q/f")).isEqualTo("PERMISSION");
+    assertThat(client.stat("/p/g").mode()).isEqualTo(0644);
+    ok(unlink("/p/g", 0), client.restore("/q/f"));
+    assertThat(client.stat("/q/f").mode()).isEqualTo(0600);
+  }
+
+  @Test
+  void evictionsSurviveACheckpointAndShowOnlyToThoseWhoMayListADirectory() throws IOException {
+    ok(client.put("/q/d/f", 0644, 5), client.put("/q/tmp", 0644, 5), link("/q/mail", "/q/tmp"));
+    ok(client.mkdir("/other", 0755), client.chmod("/q", 0711));
+    ok(unlink("/q/d/f", HOUR), unlink("/q/d", HOUR), unlink("/q/tmp", 2 * HOUR));
+    ok(evict(evictions().overCount(0, 10)));
+    ByteArrayOutputStream checkpoint = new ByteArrayOutputStream();
+    Checkpoint.write(client.state, checkpoint);
+    MetadataState loaded = Checkpoint.read(new ByteArrayInputStream(checkpoint.toByteArray()));
+
+    assertThat(loaded.evictions().evictedOfRemovalsAfter(0))
+        .isEqualTo(new Evictions.Total(1, HOUR));
+    assertThat(loaded.evictions().evictedOfRemovalsAfter(HOUR).count()).isZero();
+    assertThat(evictedMillis(loaded, client, "/q")).isEqualTo(HOUR);
+    assertThat(evictedMillis(loaded, client, "/other")).isZero();
+    assertThat(evictedMillis(loaded, client.user("guest"), "/q")).isZero();
+  }
+
+  private static long evictedMillis(MetadataState state, StateClient caller, String directory) {
+    var query = new Versions.Query(Versions.Listing.CURRENT, path(directory), 0, "");
+    Versions.Item item = state.versions(query, caller.identity).items().getFirst();
+    return item.node().orElseThrow().evictedMillis();
   }
 
   private static StateClient at(int level) {

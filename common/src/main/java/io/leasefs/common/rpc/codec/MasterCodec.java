@@ -43,6 +43,7 @@ import io.leasefs.proto.v1.TrashedProto;
 import io.leasefs.proto.v1.UsageProto;
 import io.leasefs.proto.v1.WaitProto;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Converts the messages that clients and operators exchange with the master. */
 public final class MasterCodec {
@@ -198,6 +199,7 @@ public final class MasterCodec {
         .setPath(value.path().text())
         .setId(value.id().value())
         .setFolder(value.folder())
+        .setSymlink(value.symlink())
         .setDeletedMillis(value.deletedMillis())
         .setLengthBytes(value.lengthBytes())
         .build();
@@ -209,7 +211,8 @@ public final class MasterCodec {
         new FileId(value.getId()),
         value.getFolder(),
         value.getDeletedMillis(),
-        value.getLengthBytes());
+        value.getLengthBytes(),
+        value.getSymlink());
   }
 
   public static UsageProto toProto(MasterApi.Usage value) {
@@ -288,7 +291,13 @@ public final class MasterCodec {
             .setLimitedByServers(value.limitedByServers())
             .setDisks(toProto(value.disks()))
             .setErasure(ErasureCodec.toProto(value.erasure()));
-    builder.addAllLeaderProblems(each(value.leaderProblems(), MasterCodec::toProto));
+    for (Problem problem : value.leaderProblems()) {
+      if (problem.kind() == Problem.Kind.TRASH_EVICTED || builder.getNewerProblemsCount() > 0) {
+        builder.addNewerProblems(toProto(problem));
+      } else {
+        builder.addLeaderProblems(toProto(problem));
+      }
+    }
     value.expiryMillis().ifPresent(builder::setExpiryMillis);
     value.featureLevel().ifPresent(level -> builder.setFeatureLevel(level.number()));
     value
@@ -349,7 +358,9 @@ public final class MasterCodec {
             ? Optional.of(new FeatureLevel(value.getFeatureLevel()))
             : Optional.empty(),
         toModel(value.getDisks()),
-        each(value.getLeaderProblemsList(), MasterCodec::toModel),
+        Stream.concat(value.getLeaderProblemsList().stream(), value.getNewerProblemsList().stream())
+            .map(MasterCodec::toModel)
+            .toList(),
         value.hasExpiryMillis() ? Optional.of(value.getExpiryMillis()) : Optional.empty());
   }
 

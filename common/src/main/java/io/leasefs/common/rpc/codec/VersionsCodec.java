@@ -51,7 +51,8 @@ public final class VersionsCodec {
         .setHasSnapshots(value.hasSnapshots())
         .setHasSettings(value.hasSettings())
         .setTreeBytes(value.treeBytes())
-        .setTreeEntries(value.treeEntries());
+        .setTreeEntries(value.treeEntries())
+        .setEvictedMillis(value.evictedMillis());
   }
 
   public static Versions.Query toModel(ListVersionsRequest from) {
@@ -88,6 +89,7 @@ public final class VersionsCodec {
         from.getHasSnapshots(),
         from.getHasSettings(),
         from.getTreeBytes(),
-        from.getTreeEntries());
+        from.getTreeEntries(),
+        from.getEvictedMillis());
   }
 }

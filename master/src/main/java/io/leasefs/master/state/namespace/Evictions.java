@@ -24,6 +24,13 @@ public final class Evictions {
   /** Some versions, and the ordinal after which the search continues. */
   public record Page(List<Long> deletions, long last) {}
 
+  /** A number of evicted versions, and the time at which the last of them had been removed. */
+  public record Total(long count, long lastRemovedMillis) {
+    Total plus(Total other) {
+      return new Total(count + other.count, Math.max(lastRemovedMillis, other.lastRemovedMillis));
+    }
+  }
+
   private static final long SHORT_LIFE_MILLIS = 10 * 60_000;
 
   private final Namespace namespace;
@@ -42,6 +49,11 @@ public final class Evictions {
   /** The number of expendable versions. */
   public long count() {
     return retained.expendableCount();
+  }
+
+  /** The versions that were removed after this time, and have been evicted. */
+  public Total evictedOfRemovalsAfter(long wallMillis) {
+    return namespace.evicted.removedAfter(wallMillis);
   }
 
   /** The total length of the expendable versions. */

@@ -343,7 +343,12 @@ public final class FileReads {
       long length = namespace.usage(inode).lengthBytes();
       found.add(
           new Trashed(
-              entry.path(), new FileId(inode.id), directory, entry.deletedMillis(), length));
+              entry.path(),
+              new FileId(inode.id),
+              directory,
+              entry.deletedMillis(),
+              length,
+              inode.linkTarget().isPresent()));
     }
     return new TrashPage(found, 0);
   }

@@ -5,6 +5,7 @@ import com.google.common.collect.Interners;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.NavigableMap;
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * it until it is restored or purged.
  */
 public final class FormerAncestors {
+  static final int GROUP_AND_OTHERS = 077;
+  private static final int SEARCH_BY_GROUP_AND_OTHERS = 011;
   private static final int SEARCHABLE_BY_ALL = 0111;
 
   /**
@@ -73,6 +76,23 @@ public final class FormerAncestors {
   /** Null if the inode never had a place, or was deleted before checkpoint format 7. */
   @Nullable Entry of(Inode inode) {
     return entries.get(inode.id);
+  }
+
+  /** Whether the way to a directory keeps out everyone whom the former ones kept out. */
+  static boolean keepsOut(
+      Inode.Directory directory, Collection<InodeAttributes> former, String owner) {
+    List<InodeAttributes> open = new ArrayList<>(former);
+    open.removeIf(one -> (one.mode() & SEARCH_BY_GROUP_AND_OTHERS) == SEARCH_BY_GROUP_AND_OTHERS);
+    for (Inode at = directory; at != null && !open.isEmpty(); at = at.parent) {
+      InodeAttributes now = at.attributes;
+      int search = now.mode() & SEARCH_BY_GROUP_AND_OTHERS;
+      open.removeIf(
+          then ->
+              (search & ~then.mode()) == 0
+                  && (search == 0 || now.group().equals(then.group()))
+                  && List.of(then.owner(), owner, "").contains(now.owner()));
+    }
+    return open.isEmpty();
   }
 
   void capture(StateSnapshot snapshot) {

@@ -57,6 +57,7 @@ public final class Namespace {
   final HoldTable holds = new HoldTable();
   private final RecentDeletions recentDeletions = new RecentDeletions();
   public final FormerAncestors formerAncestors = new FormerAncestors();
+  final EvictionTable evicted = new EvictionTable(this);
   private final RestoreTable restores = new RestoreTable();
   private final ErasurePolicies erasurePolicies = new ErasurePolicies(this);
   private final ScheduleTable schedules = new ScheduleTable(this);
@@ -115,6 +116,7 @@ public final class Namespace {
     erasurePolicies.read(source);
     schedules.read(source);
     snapshotLocks.read(source);
+    evicted.read(source);
   }
 
   // ---------------------------------------------------------------- feature level
@@ -800,6 +802,7 @@ public final class Namespace {
     erasurePolicies.capture(snapshot);
     schedules.capture(snapshot);
     snapshotLocks.capture(snapshot);
+    evicted.capture(snapshot);
   }
 
   /** Follows the chunks in a checkpoint, because charges are computed from their lengths. */

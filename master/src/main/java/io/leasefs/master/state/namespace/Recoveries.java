@@ -1,5 +1,7 @@
 package io.leasefs.master.state.namespace;
 
+import static io.leasefs.master.state.namespace.FormerAncestors.GROUP_AND_OTHERS;
+
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -12,7 +14,6 @@ import io.leasefs.common.model.Quota;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.Namespace.IfExists;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -27,8 +28,6 @@ import java.util.stream.Stream;
 public final class Recoveries {
   private static final int SETUID = 04000;
   private static final int SETGID = 02000;
-  private static final int GROUP_AND_OTHERS = 077;
-  private static final int SEARCH_BY_GROUP_AND_OTHERS = 011;
 
   private final Namespace namespace;
   private final ChunkTable chunks;
@@ -45,13 +44,8 @@ public final class Recoveries {
   public Inode restore(FilePath path, PathChange.RestoreEntry restore, long wallMillis) {
     Trash.Entry entry = trash.requireEntry(restore.entry(), path);
     Inode.Directory parent = namespace.slotFor(path, false).existing();
-    Inode inode = namespace.known(entry.inode());
-    namespace.quotas().checkMove(inode, 0, parent, null);
     long modifiedMillis = restore.keepParentTime() ? parent.modifiedMillis : wallMillis;
-    namespace.trash().remove(entry);
-    namespace.formerAncestors.remove(inode);
-    namespace.tree.retained.remove(inode);
-    namespace.attach(parent, inode, wallMillis);
+    Inode inode = namespace.removals().putBack(entry, parent, wallMillis);
     parent.modifiedMillis = modifiedMillis;
     return inode;
   }
@@ -91,7 +85,7 @@ public final class Recoveries {
     }
     namespace.quotas().checkAdd(parent, bytes, 1, existing);
     InodeAttributes attributes = attributesOfCopy(source, user, parent);
-    if (!keepsOut(parent, restrictedAbove(copy, entry), attributes.owner())) {
+    if (!FormerAncestors.keepsOut(parent, above(copy, entry), attributes.owner())) {
       attributes = attributes.withMode(attributes.mode() & ~GROUP_AND_OTHERS);
     }
     long modifiedMillis = copy.keepParentTime() ? parent.modifiedMillis : wallMillis;
@@ -192,8 +186,8 @@ public final class Recoveries {
         .withMode((mode & ~GROUP_AND_OTHERS) | (both << 3) | both);
   }
 
-  /** The directories above a version that not everyone could search. */
-  private Set<InodeAttributes> restrictedAbove(PathChange.CopyVersion copy, Inode entry) {
+  /** The directories above a version, including all that not everyone could search. */
+  private Set<InodeAttributes> above(PathChange.CopyVersion copy, Inode entry) {
     Set<InodeAttributes> above = new LinkedHashSet<>();
     if (copy.entry() == 0) {
       Inode at = namespace.root();
@@ -212,23 +206,6 @@ public final class Recoveries {
         above.addAll(former.restricted());
       }
     }
-    above.removeIf(one -> (one.mode() & SEARCH_BY_GROUP_AND_OTHERS) == SEARCH_BY_GROUP_AND_OTHERS);
     return above;
-  }
-
-  /** Whether the way to a directory keeps out everyone whom the restricted ones kept out. */
-  private static boolean keepsOut(
-      Inode.Directory directory, Set<InodeAttributes> restricted, String owner) {
-    List<InodeAttributes> open = new ArrayList<>(restricted);
-    for (Inode at = directory; at != null && !open.isEmpty(); at = at.parent) {
-      InodeAttributes now = at.attributes;
-      int search = now.mode() & SEARCH_BY_GROUP_AND_OTHERS;
-      open.removeIf(
-          then ->
-              (search & ~then.mode()) == 0
-                  && (search == 0 || now.group().equals(then.group()))
-                  && List.of(then.owner(), owner, "").contains(now.owner()));
-    }
-    return open.isEmpty();
   }
 }

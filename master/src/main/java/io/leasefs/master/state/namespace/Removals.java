@@ -17,7 +17,6 @@ import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.namespace.FileEntry.Place;
 import io.leasefs.master.state.namespace.Namespace.IfExists;
-import io.leasefs.master.state.namespace.Namespace.Slot;
 import io.leasefs.master.state.namespace.RetainedTable.Charge;
 import io.leasefs.master.state.namespace.RetainedTable.Kind;
 import java.util.ArrayList;
@@ -271,14 +270,40 @@ public final class Removals {
     if (entry == null) {
       throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "not in the trash");
     }
-    Slot slot = namespace.slotFor(path, false);
+    return putBack(entry, namespace.slotFor(path, false).existing(), wallMillis);
+  }
+
+  /** Moves an entry out of the trash. It becomes private if more users could reach it there. */
+  Inode putBack(Trash.Entry entry, Inode.Directory parent, long wallMillis) {
     Inode inode = namespace.known(entry.inode());
-    namespace.quotas().checkMove(inode, 0, slot.existing(), null);
+    Inode named = inode.named();
+    namespace.quotas().checkMove(inode, 0, parent, null);
+    boolean exposed = wouldExpose(inode, parent);
+    if (exposed && inode instanceof Inode.Link && namespace.placeOf(named) == Place.VISIBLE) {
+      // A new mode would also apply to the names that are in use.
+      throw LeaseFsException.at(
+          entry.path().text(),
+          ErrorCode.PERMISSION,
+          "is a hard link, and its directory now admits more users; restore a copy with --to");
+    }
     trash.remove(entry);
     namespace.formerAncestors.remove(inode);
     tree.retained.remove(inode);
-    namespace.attach(slot.existing(), inode, wallMillis);
+    namespace.attach(parent, inode, wallMillis);
+    if (exposed) {
+      namespace.setMode(named, named.attributes.mode() & ~FormerAncestors.GROUP_AND_OTHERS);
+      namespace.edit(named).changedMillis = wallMillis;
+    }
     return inode;
+  }
+
+  private boolean wouldExpose(Inode inode, Inode.Directory parent) {
+    FormerAncestors.Entry former = namespace.formerAncestors.of(inode);
+    InodeAttributes attributes = inode.named().attributes;
+    return namespace.has(Feature.RESTORE_BY_VERSION)
+        && former != null
+        && (attributes.mode() & FormerAncestors.GROUP_AND_OTHERS) != 0
+        && !FormerAncestors.keepsOut(parent, former.restricted(), attributes.owner());
   }
 
   /** Permanently deletes the trash entries older than this wall time; returns how many. */
@@ -294,6 +319,9 @@ public final class Removals {
     for (long ordinal : ordinals) {
       Trash.Entry entry = trash.withOrdinal(ordinal);
       if (entry != null && (anyKind || isEvictable(namespace.known(entry.inode())))) {
+        if (!anyKind) {
+          namespace.evicted.add(entry);
+        }
         trash.remove(entry);
         deleteUnlessHeld(namespace.known(entry.inode()));
         evicted++;
@@ -368,6 +396,7 @@ public final class Removals {
     namespace.writers().remove(inode);
     holds.remove(inode.id);
     namespace.formerAncestors.remove(inode);
+    namespace.evicted.forget(inode);
     namespace.restores().forget(inode.id);
     namespace.references().forget(inode.id);
     namespace.erasurePolicies().forget(inode.id);

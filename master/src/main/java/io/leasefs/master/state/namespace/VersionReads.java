@@ -198,7 +198,10 @@ public final class VersionReads {
         entry instanceof Inode.Directory directory && SnapshotTable.of(directory) != null,
         entry instanceof Inode.Directory && namespace.removals().isInUse(entry),
         usage == null ? 0 : usage.lengthBytes(),
-        usage == null ? 0 : usage.files() + usage.folders());
+        usage == null ? 0 : usage.files() + usage.folders(),
+        entry instanceof Inode.Directory && access.permits(entry, FileAccess.LIST)
+            ? namespace.evicted.lastRemovedMillisBelow(entry)
+            : 0);
   }
 
   /** Removing one name sets the change time of a file, but makes no new version of it. */
