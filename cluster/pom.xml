@@ -99,6 +99,25 @@
   </build>
 
   <profiles>
+    <!-- RestoreModelTest uses the Hadoop connector. A build with -Dmaven.test.skip downloads none of this. -->
+    <profile>
+      <id>test-dependencies</id>
+      <activation><property><name>maven.test.skip</name><value>!true</value></property></activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.leasefs</groupId><artifactId>leasefs-hadoop</artifactId><version>${project.version}</version><scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-api</artifactId><version>${hadoop.version}</version><scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-runtime</artifactId><version>${hadoop.version}</version><scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
     <!-- target/leasefs-VERSION-with-runtime.tar.gz and target/leasefs-VERSION.deb: the distribution with a Java runtime
          for this machine's platform. -->
     <profile>

@@ -91,14 +91,16 @@ class ArchitectureTest {
     "..rpc.."
   };
 
-  /** Leaves out what lies where this very test does. */
+  /**
+   * Leaves out what lies where this very test does, and the connector, which only tests use here.
+   */
   static final class ProductionCode implements ImportOption {
     private static final String TESTS =
         ArchitectureTest.class.getProtectionDomain().getCodeSource().getLocation().getPath();
 
     @Override
     public boolean includes(Location location) {
-      return !location.contains(TESTS);
+      return !location.contains(TESTS) && !location.contains("/io/leasefs/hadoop/");
     }
   }
 

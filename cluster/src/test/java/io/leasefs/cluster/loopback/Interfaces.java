@@ -16,11 +16,13 @@ import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.Identity;
 import io.leasefs.fuse.fs.LocalOwner;
 import io.leasefs.fuse.kernel.Operations;
+import io.leasefs.hadoop.LeaseFileSystem;
 import io.leasefs.s3.AccessKey;
 import io.leasefs.s3.GatewayConfig;
 import io.leasefs.s3.S3Gateway;
 import io.leasefs.testkit.MiniCluster;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -33,11 +35,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.Options;
 
 /** The interfaces through which one user of a secure cluster can change files. */
 public final class Interfaces implements AutoCloseable {
-  /** One interface. What it deletes or replaces goes to the trash. The directories must exist. */
+  /** One interface. The directories must exist. */
   public interface Editor {
+    /** Whether what it deletes or replaces goes to the trash. */
+    default boolean usesTrash() {
+      return true;
+    }
+
     void put(String path, String content) throws Exception;
 
     void rename(String from, String to) throws Exception;
@@ -76,6 +85,7 @@ public final class Interfaces implements AutoCloseable {
             new Nio(closer.register(FileSystems.newFileSystem(uri, Map.of("config", config)))),
             new S3(new SigningClient(gateway.endpoint(), key)),
             new Console(https, cluster.master().fact("admin")),
+            new Hadoop(closer.register(Hadoop.connect(uri, credentials))),
             mount);
   }
 
@@ -199,6 +209,44 @@ public final class Interfaces implements AutoCloseable {
       HttpResponse<String> response = https.send(request, HttpResponse.BodyHandlers.ofString());
       assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
       return response.body();
+    }
+  }
+
+  private record Hadoop(LeaseFileSystem files) implements Editor {
+    static LeaseFileSystem connect(URI uri, Credentials credentials) throws IOException {
+      Configuration conf = new Configuration(false);
+      conf.set("fs.leasefs.tls.cert", credentials.cert().toString());
+      conf.set("fs.leasefs.tls.key", credentials.key().toString());
+      conf.set("fs.leasefs.tls.ca", credentials.ca().toString());
+      LeaseFileSystem files = new LeaseFileSystem();
+      files.initialize(uri, conf);
+      return files;
+    }
+
+    @Override
+    public boolean usesTrash() {
+      return false;
+    }
+
+    @Override
+    public void put(String path, String content) throws IOException {
+      try (OutputStream out = files.create(hadoopPath(path), (short) 1)) {
+        out.write(content.getBytes(UTF_8));
+      }
+    }
+
+    @Override
+    public void rename(String from, String to) throws IOException {
+      files.rename(hadoopPath(from), hadoopPath(to), Options.Rename.OVERWRITE);
+    }
+
+    @Override
+    public void delete(String path) throws IOException {
+      assertThat(files.delete(hadoopPath(path), false)).isTrue();
+    }
+
+    private static org.apache.hadoop.fs.Path hadoopPath(String path) {
+      return new org.apache.hadoop.fs.Path(path);
     }
   }
 

@@ -140,7 +140,7 @@ class RestoreModelTest {
     switch (old.isEmpty() ? -1 : random.nextInt(20)) {
       case 0 -> {
         editor.delete(tree + old);
-        files.remove(old);
+        end(old, editor);
       }
       case 1 -> {
         alice.delete(tree + old, false, true);
@@ -160,6 +160,7 @@ class RestoreModelTest {
         if (!name.equals(old)) {
           alice.mkdirs(tree + directory);
           editor.rename(tree + old, tree + name);
+          end(name, editor);
           files.put(name, new Stay(lose(old).content));
         }
       }
@@ -177,8 +178,18 @@ class RestoreModelTest {
       default -> {
         alice.mkdirs(tree + directory);
         editor.put(tree + name, content);
+        end(name, editor);
         files.put(name, new Stay(content));
       }
+    }
+  }
+
+  /** Ends the stay, if there is one, at a path that the editor has deleted or replaced. */
+  private void end(String name, Interfaces.Editor editor) {
+    if (editor.usesTrash()) {
+      files.remove(name);
+    } else if (files.containsKey(name)) {
+      lose(name);
     }
   }
 
