@@ -1,6 +1,8 @@
 package io.leasefs.mirror.tree;
 
 import io.leasefs.common.api.DirectoryComparison.Side;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** What a transfer has done and has left. The job's steps write them, and any thread reads. */
@@ -10,6 +12,7 @@ final class Counters {
   final AtomicLong files = new AtomicLong();
   final AtomicLong renamed = new AtomicLong();
   final AtomicLong deleted = new AtomicLong();
+  final Set<String> skipped = new ConcurrentSkipListSet<>();
 
   /** Estimates what a file needs, before its chunks have been compared. */
   static long expectedBytes(Side file) {

@@ -1,5 +1,6 @@
 package io.leasefs.mirror.tree;
 
+import static com.google.common.base.Preconditions.checkArgument;
 import static io.leasefs.mirror.tree.Steps.done;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -7,6 +8,7 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -18,6 +20,12 @@ import java.util.function.Function;
  * saved {@link Phase} and from the target itself. Nothing else may change the target meanwhile.
  */
 public final class TreeTransfer {
+  /** The most paths in {@link Job#again}. */
+  public static final int MAX_AGAIN = 16_384;
+
+  /** A run fails if more paths than this cannot be read at the source. */
+  public static final int MAX_SKIPPED = 64;
+
   private static final String STAGING_PREFIX = ".leasefs-mirror-";
 
   /**
@@ -27,8 +35,23 @@ public final class TreeTransfer {
    * @param from the snapshot that the target equals before the first run. Without one, the target
    *     may hold anything, and keeps the files that have the right time, length and checksum.
    * @param target an existing directory
+   * @param again files, relative to the root and without a leading slash, whose content in the
+   *     target may be lost, outdated or absent. Each is a path in the old snapshot or in the new
+   *     one. The run makes them equal to the new snapshot, with all their hard links. It ignores a
+   *     path at which neither snapshot has a file.
    */
-  public record Job(FilePath directory, Optional<String> from, String to, FilePath target) {
+  public record Job(
+      FilePath directory, Optional<String> from, String to, FilePath target, List<String> again) {
+    public Job {
+      checkArgument(again.size() <= MAX_AGAIN, "%s files to send again", again.size());
+      again = List.copyOf(again);
+    }
+
+    /** A job whose target has all files of the old snapshot. */
+    public Job(FilePath directory, Optional<String> from, String to, FilePath target) {
+      this(directory, from, to, target, List.of());
+    }
+
     FilePath oldRoot() {
       return SnapshotApi.path(directory, from.orElseThrow());
     }
@@ -107,6 +130,15 @@ public final class TreeTransfer {
         counters.files.get(),
         counters.renamed.get(),
         counters.deleted.get());
+  }
+
+  /**
+   * The files that the run has left out because the source could not read them, as sorted paths
+   * relative to the root of the new snapshot. The target has their previous versions, or lacks
+   * them.
+   */
+  public List<String> skipped() {
+    return List.copyOf(counters.skipped);
   }
 
   private CompletableFuture<Void> copy(
