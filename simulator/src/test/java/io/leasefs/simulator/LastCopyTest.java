@@ -2,9 +2,11 @@ package io.leasefs.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Durability;
 import io.leasefs.simulator.Script.Writer;
+import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.world.ChunkNode;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +35,33 @@ class LastCopyTest {
   void twoOfThreeComeBackWithEmptyDisks() {
     for (long seed = 1; seed <= 4; seed++) {
       loseTwo(seed, 3 * SECOND, (script, node) -> script.world.disks().wipe(node));
+    }
+  }
+
+  /** The disk returns by itself, and then has the only intact copy of the block. */
+  @Test
+  void memberOnAFailedDiskIsNotDeletedForACopyFromACorruptOne() {
+    try (Script script = new Script(1, 3, Durability.SYNCED, false)) {
+      Writer writer = script.writer(1);
+      writer.appendAndWait(5 * SECOND);
+      ChunkHandle chunk = script.chunk().handle();
+      List<ChunkNode> others = script.secondaries(script.chunk());
+      ChunkNode primary =
+          script.world.chunkServers().node(script.chunk().active().primary().orElseThrow());
+      script.world.kill(others.getLast().host());
+      writer.appendAndWait(10 * SECOND);
+      ChunkNode failing = others.getFirst();
+      var _ = script.world.disks().change(failing, DiskChange.ADD, SecondDisk.PATH);
+      script.pass(2 * SECOND);
+      script.world.disks().flipBit(primary);
+      script.world.disks().timeOut(failing, List.of(failing.stores().getFirst()));
+
+      script.pass(8 * SECOND);
+
+      assertThat(failing.stores().getFirst().chunk(chunk)).isPresent();
+      writer.appendAndWait(30 * SECOND);
+      script.heal();
+      script.atRest();
     }
   }
 

@@ -9,6 +9,7 @@ import io.leasefs.master.reconfig.ReconfigurationDriver;
 import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -114,6 +115,13 @@ public final class RecoverySources {
     return driver
         .moving(one.chunk())
         .flatMap(reconfiguration -> reconfiguration.waitingSeed(seed -> isSource(one, seed)));
+  }
+
+  /** The other members that are reachable, and not known to be damaged. */
+  List<Member> of(OfReplica one) {
+    return one.entry().active().members().stream()
+        .filter(member -> isSource(one, member.server()))
+        .toList();
   }
 
   private boolean isSource(OfReplica one, ServerId server) {

@@ -117,7 +117,7 @@ public final class RemovalProofs {
       case SPARE_ORPHAN -> ofOrphan(one, _ -> leavesMemberAndOrphan(one));
       case ORPHAN_BLOCKS_REPAIR -> ofOrphan(one, _ -> leavesVerifiedMember(one));
       case ORPHAN_BLOCKS_WRITES, ORPHAN_BLOCKS_COPY ->
-          ofOrphan(one, report -> waitUnless(sources.canDelete(one, report)));
+          ofOrphan(one, report -> makesRoomForWrites(one, report));
       case OPERATOR -> refuseUnless(!ReplicaFacts.isCounted(entry, one.server(), one.replica()));
       case ENCODED, STRIPE_DISSOLVED, STRIPE_UNUSED -> REFUSED;
       case PURGED, ABANDONED, QUARANTINE_EXPIRED, UNKNOWN_BLOCKS_DRAIN -> REFUSED;
@@ -169,9 +169,7 @@ public final class RemovalProofs {
     }
     Member staying = intact(entry, others(one)).getFirst();
     long bytes = entry.seal().orElseThrow().lengthBytes();
-    return waitUnless(
-        verifier.verify(staying.server(), one.chunk(), staying.replica(), bytes, true)
-            == ReplicaVerifier.Result.INTACT);
+    return waitUnless(isVerified(staying, one.chunk(), bytes));
   }
 
   /**
@@ -255,6 +253,29 @@ public final class RemovalProofs {
     // An irreparable replica may go as soon as a replacement can be copied.
     boolean irreparable = orphan.state() == ReplicaState.DAMAGED && !orphan.mendable();
     return waitUnless(intact >= (irreparable ? 1 : margin) || facts.isHeldWhole(entry));
+  }
+
+  /**
+   * A replica of the active version may have blocks that the recovery source has lost unnoticed, so
+   * that source is verified first.
+   */
+  private Verdict makesRoomForWrites(OfReplica one, ReplicaReport report) {
+    if (!sources.canDelete(one, report)) {
+      return WAIT;
+    }
+    if (report.lengthBytes() == 0
+        || facts.accepted(one.server(), report) < one.entry().active().version()
+        || !serversCanVerify()) {
+      return PROVEN;
+    }
+    return waitUnless(
+        sources.of(one).stream()
+            .anyMatch(source -> isVerified(source, one.chunk(), report.lengthBytes())));
+  }
+
+  private boolean isVerified(Member member, ChunkHandle chunk, long bytes) {
+    return verifier.verify(member.server(), chunk, member.replica(), bytes, /* urgent= */ true)
+        == ReplicaVerifier.Result.INTACT;
   }
 
   /** Only one orphan is deleted at a time, so that two do not justify each other's deletion. */

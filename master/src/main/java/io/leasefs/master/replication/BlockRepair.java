@@ -111,7 +111,10 @@ public final class BlockRepair {
         && (report.seal().isPresent() || report.accepted() < entry.active().version());
   }
 
-  /** All other reachable members, damaged or not. */
+  /**
+   * All other reachable members, damaged or not, and then the former ones. The damaged member's
+   * checksums decide whether a block of theirs is still the right one.
+   */
   private List<Target> sources(ChunkEntry entry, Member damaged) {
     List<Target> sources = new ArrayList<>();
     for (Member member : entry.active().members()) {
@@ -122,6 +125,17 @@ public final class BlockRepair {
         sources.add(new Target(member, servers.address(server)));
       }
     }
+    replicas
+        .of(entry.handle())
+        .forEach(
+            (server, report) -> {
+              boolean former =
+                  entry.active().memberAt(server).filter(one -> isThere(entry, one)).isEmpty();
+              if (former && report.lengthBytes() > 0 && servers.status(server).mayServeAsSource()) {
+                Member replica = new Member(server, report.disk(), report.replica());
+                sources.add(new Target(replica, servers.address(server)));
+              }
+            });
     return sources;
   }
 

@@ -6,6 +6,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.cluster.ReplicaMap;
@@ -91,7 +92,7 @@ public final class ReplicaHealth {
           || !report.replica().equals(member.replica())
           || !ReplicaFacts.isWhole(entry, report)
           || report.lengthBytes() != entry.seal().orElseThrow().lengthBytes()
-          || report.accepted() > entry.active().version()
+          || (report.accepted() > entry.active().version() && !isAbandoned(entry, report))
           || (report.accepted() < entry.active().version()
               && replicas.accepted(entry.handle(), member) < entry.active().version())
           || servers.isLeaving(entry, member)) {
@@ -99,6 +100,12 @@ public final class ReplicaHealth {
       }
     }
     return true;
+  }
+
+  /** Whether this log has begun the replica's version, which a chunk at rest has then given up. */
+  private static boolean isAbandoned(ChunkEntry entry, ReplicaReport report) {
+    return report.accepted() <= entry.lastVersion()
+        && Ordinal.generation(report.accepted()) == Ordinal.generation(entry.lastVersion());
   }
 
   /** Whether the chunk is open, changing or being copied. */

@@ -1450,6 +1450,32 @@ class ControlLoopTest {
     assertThat(world.chunk(chunk).active().memberAt(third.id)).isPresent();
   }
 
+  /** Otherwise the chunk would stay on the list of suspects, and would never be erasure-coded. */
+  @Test
+  void memberThatStartedAnAbandonedReopeningIsHealthy() {
+    World world = World.with("cs1", "cs2", "cs3");
+    ChunkHandle chunk = closedWithoutItsThird(world);
+    outsider(world, chunk).start();
+    world.pass(10 * SECOND);
+    long started = world.chunk(chunk).lastVersion() + 1;
+    var _ =
+        world.log.append(
+            new BeginReconfiguration(
+                chunk, started, ReconfigurationReason.REOPEN, false, false, Optional.empty()));
+    var _ = world.log.append(new Operation.AbandonReconfiguration(chunk, started));
+    FakeServer member = world.server("cs1");
+    member.kill();
+    member.copy(chunk).promised = started;
+    member.copy(chunk).accepted = started;
+    member.start();
+    world.pass(10 * SECOND);
+
+    assertThat(member.copy(chunk).accepted).isEqualTo(started);
+    var suspects = world.loop.ask(leader -> leader.replication.suspects().orElseThrow());
+    world.pass(SECOND);
+    assertThat(suspects.resultNow().contains(chunk)).isFalse();
+  }
+
   /** Two members hold the seal; the third server is down, with a copy of before. */
   private static ChunkHandle closedWithoutItsThird(World world) {
     OpenFile open = world.create("/f", 3);

@@ -127,9 +127,15 @@ final class LocalDeletionRules {
       loop.violated(NAME, name + " is deleted by its server, which keeps no current replica");
     }
     for (Held other : earlier) {
-      if (left.stream().anyMatch(one -> isSame(one, other))
-          && hasContent(other, seal)
-          && other.intactBlocks() < old.intactBlocks()) {
+      // The replica that stays may have been repaired since the earlier count.
+      if (hasContent(other, seal)
+          && other.intactBlocks() < old.intactBlocks()
+          && left.stream()
+              .filter(one -> isSame(one, other))
+              .anyMatch(
+                  one ->
+                      ReplicaProbe.intactBlocks(one.content()).cardinality()
+                          < old.intactBlocks())) {
         loop.violated(NAME, name + " is deleted by its server for one with fewer intact blocks");
       }
     }

@@ -6,6 +6,7 @@ import static io.leasefs.simulator.workload.Driver.SECOND;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.DiskChange;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.disk.SimulatedDisk;
@@ -159,8 +160,21 @@ final class Situations {
       }
     }
     driver.pass(random.nextLong(2 * SECOND));
-    driver.await("a copy on write", writers.overwrite(random.nextBoolean() ? clone : target.file));
+    List<ChunkHandle> before = Inventory.chunks(world).stream().map(ChunkEntry::handle).toList();
+    driver
+        .failureOf("a copy on write", writers.overwrite(random.nextBoolean() ? clone : target.file))
+        .filter(why -> why.code() != ErrorCode.NO_SPACE || !hasCopyOn(unable, before))
+        .ifPresent(
+            why -> driver.fail(Aftermath.NAME, "a copy on write fails: " + why.getMessage()));
     unable.forEach(world.disks()::restoreCapacity);
+  }
+
+  /** A copy may still fit on a disk that is nearly full, which then refuses overwrites. */
+  private boolean hasCopyOn(List<ChunkNode> nodes, List<ChunkHandle> before) {
+    return Inventory.chunks(world).stream()
+        .filter(chunk -> !before.contains(chunk.handle()))
+        .anyMatch(
+            copy -> nodes.stream().anyMatch(node -> copy.active().memberAt(node.id()).isPresent()));
   }
 
   private void forgetChunk() {
