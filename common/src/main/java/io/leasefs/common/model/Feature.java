@@ -33,7 +33,11 @@ public enum Feature {
   UNDOABLE_REMOVAL(4, "keeping what a mount removes in the trash"),
   RESTORE_BY_VERSION(4, "restoring or purging a chosen entry of the trash"),
   SCHEDULE_TIERS(4, "snapshot schedules with several tiers"),
-  SNAPSHOT_SHARES(4, "limits on snapshots by owner");
+  SNAPSHOT_SHARES(4, "limits on snapshots by owner"),
+  RESTORE_KEEPS_SETTINGS(
+      4, "keeping the quotas, policies and schedules of subdirectories in a restore"),
+  PRIVATE_NAMES(4, "refusals that name only paths that the caller can reach"),
+  MIRROR_GAPS(4, "rounds of a mirror that leave out unreadable files");
 
   private final int level;
   private final String description;
