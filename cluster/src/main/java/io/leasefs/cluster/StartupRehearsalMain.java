@@ -94,12 +94,10 @@ public final class StartupRehearsalMain {
     static Commands at(String master) throws IOException {
       Path file = Files.createTempFile("leasefs-rehearsal", ".yaml");
       file.toFile().deleteOnExit();
-      ContextFile.read(file)
-          .with(
-              "rehearsal",
-              new ContextFile.Context(List.of(master), "", Optional.empty(), Optional.empty()),
-              true)
-          .write();
+      ContextFile.lockOf(file).toFile().deleteOnExit();
+      var context =
+          new ContextFile.Context(List.of(master), "", Optional.empty(), Optional.empty());
+      ContextFile.read(file).update(empty -> empty.with("rehearsal", context, true));
       return new Commands(master, file);
     }
 

@@ -94,18 +94,26 @@ final class ContextCommand extends CommandGroup {
     protected final int run() throws IOException {
       ContextFile.checkName(name);
       ContextFile file = settings().contexts();
+      checkFree(file);
+      ContextFile.Context context = context(file, name);
+      String current = file.update(now -> added(now, context)).current().orElseThrow();
+      out().jsonAnswer("added", name, "masters", context.masters(), "current", current);
+      note("added context '" + name + "'; the current context is '" + current + "'");
+      return ExitCode.DONE;
+    }
+
+    private ContextFile added(ContextFile file, ContextFile.Context context) {
+      checkFree(file);
+      return file.with(name, context, false).using(use ? name : file.inUse().orElse(name));
+    }
+
+    private void checkFree(ContextFile file) {
       if (file.contexts().containsKey(name) && !force) {
         throw new LeaseFsException(
             ErrorCode.ALREADY_EXISTS,
             "context '" + name + "' exists already",
             "replace it with -f");
       }
-      ContextFile.Context context = context(file, name);
-      String current = use ? name : file.inUse().orElse(name);
-      file.with(name, context, false).using(current).write();
-      out().jsonAnswer("added", name, "masters", context.masters(), "current", current);
-      note("added context '" + name + "'; the current context is '" + current + "'");
-      return ExitCode.DONE;
     }
   }
 
@@ -229,7 +237,7 @@ final class ContextCommand extends CommandGroup {
 
     @Override
     protected int run() throws Exception {
-      settings().contexts().using(name).write();
+      settings().contexts().update(file -> file.using(name));
       out().jsonAnswer("current", name);
       return ExitCode.DONE;
     }
@@ -258,7 +266,7 @@ final class ContextCommand extends CommandGroup {
             "no context named '" + name + "'",
             "see them with 'leasefs context ls'");
       }
-      file.without(name).write();
+      file.update(now -> now.without(name));
       out().jsonAnswer("removed", name);
       return ExitCode.DONE;
     }

@@ -7,15 +7,18 @@ import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /**
  * The user's file of known clusters: {@code ~/.config/leasefs/config.yaml}, or LEASEFS_CONFIG.
@@ -124,10 +127,35 @@ public record ContextFile(
     return new ContextFile(path, Optional.of(name), before, contexts, settings);
   }
 
-  /** Updates the file atomically. Its comments, its mode and a symbolic link to it are kept. */
-  public void write() throws IOException {
-    ContextParser parser = new ContextParser(path);
-    String text = ContextEditor.edit(parser, parser.readText(), this);
+  /**
+   * Applies a change to the present content of the file, atomically and under a lock that other
+   * processes respect. Its comments, its mode and a symbolic link to it are kept.
+   *
+   * @param change is first tried on this copy, so that a refusal creates no files
+   * @return the new content
+   */
+  public ContextFile update(UnaryOperator<ContextFile> change) throws IOException {
+    var _ = change.apply(this);
+    Path file = target();
+    Files.createDirectories(Objects.requireNonNull(file.getParent()));
+    // The file itself is replaced, so the lock needs another. One process can take it only once.
+    synchronized (ContextFile.class) {
+      try (FileChannel lock =
+          FileChannel.open(lockOf(file), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        var _ = lock.lock();
+        ContextFile changed = change.apply(read(path));
+        changed.replace(file);
+        return changed;
+      }
+    }
+  }
+
+  /** The empty file that {@link #update} leaves beside this one. */
+  public static Path lockOf(Path file) {
+    return file.resolveSibling("." + file.getFileName() + ".lock");
+  }
+
+  private Path target() throws IOException {
     Path file = path.toAbsolutePath();
     while (Files.isSymbolicLink(file)) { // A loop has already failed the read.
       file = file.resolveSibling(Files.readSymbolicLink(file));
@@ -137,9 +165,13 @@ public record ContextFile(
           path + ": is not a regular file, so contexts cannot be saved",
           "set LEASEFS_CONFIG to a file");
     }
-    Path directory = Objects.requireNonNull(file.getParent());
-    Files.createDirectories(directory);
-    Path fresh = directory.resolve(file.getFileName() + "." + ProcessHandle.current().pid());
+    return file;
+  }
+
+  private void replace(Path file) throws IOException {
+    ContextParser parser = new ContextParser(path);
+    String text = ContextEditor.edit(parser, parser.readText(), this);
+    Path fresh = file.resolveSibling(file.getFileName() + "." + ProcessHandle.current().pid());
     try {
       Files.writeString(fresh, text);
       if (Files.exists(file)) {

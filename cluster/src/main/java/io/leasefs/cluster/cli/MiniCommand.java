@@ -281,18 +281,17 @@ public final class MiniCommand extends BaseCommand {
   }
 
   private String writeContext(MiniCluster cluster) throws IOException {
-    ContextFile file = settings().contexts();
-    String chosen = name == null ? freeName(file) : name;
-    file.with(
-            chosen,
-            new ContextFile.Context(
-                cluster.masterAddresses().stream().map(Object::toString).toList(),
-                cluster.folder().toString(),
-                Optional.of(cluster.id()),
-                cluster.clientConfig().credentials()),
-            true)
-        .write();
-    return chosen;
+    var context =
+        new ContextFile.Context(
+            cluster.masterAddresses().stream().map(Object::toString).toList(),
+            cluster.folder().toString(),
+            Optional.of(cluster.id()),
+            cluster.clientConfig().credentials());
+    return settings()
+        .contexts()
+        .update(file -> file.with(name == null ? freeName(file) : name, context, true))
+        .current()
+        .orElseThrow();
   }
 
   private static String freeName(ContextFile file) {
@@ -311,7 +310,7 @@ public final class MiniCommand extends BaseCommand {
       ContextFile file = settings().contexts();
       ContextFile.Context there = file.contexts().get(context);
       if (there != null && there.folder().equals(cluster.folder().toString())) {
-        file.without(context).write();
+        file.update(now -> now.without(context));
       }
     } catch (IOException e) {
       warn("context '" + context + "' could not be removed: " + e.getMessage());

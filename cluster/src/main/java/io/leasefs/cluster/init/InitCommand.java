@@ -168,7 +168,7 @@ public final class InitCommand extends BaseCommand {
       note("context '" + context + "' now uses " + directory);
     }
     if (!updated.equals(saved)) {
-      contexts.with(context, updated, saved == null).write();
+      contexts.update(now -> now.with(context, updated, saved == null));
     }
     files.complete(
         inventory, host -> named.contains(host) ? disks : new DiskOptions(), certificates);

@@ -3,6 +3,7 @@ package io.leasefs.cluster.loopback;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.cli.context.ContextFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -10,6 +11,10 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +57,20 @@ class ContextFileTest {
       assertThat(run("ls / -m " + cluster.masterAddress()).mustBe(0).err())
           .containsOnlyOnce(file() + ":1: unknown key 'listen'");
     }
+  }
+
+  @Test
+  void commandsThatRunAtTheSameTimeLoseNoContext() throws Exception {
+    List<String> names = IntStream.range(0, 16).mapToObj(i -> "site" + i).toList();
+    try (ExecutorService threads = Executors.newFixedThreadPool(names.size())) {
+      for (Future<CommandLineRun> added :
+          names.stream()
+              .map(name -> threads.submit(() -> run("context add " + name + " 127.0.0.1:1")))
+              .toList()) {
+        added.get().mustBe(0);
+      }
+    }
+    assertThat(ContextFile.read(file()).contexts()).containsOnlyKeys(names);
   }
 
   @Test
