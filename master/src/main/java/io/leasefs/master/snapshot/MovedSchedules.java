@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds the locked schedules that a rename has moved away from the path that they protected. The
- * rename of any ancestor can do that, so it checks a few schedules per tick. Control loop only.
+ * Finds the schedules that a mirror has put aside, and the locked ones that a rename has moved away
+ * from the path that they protected. The rename of any ancestor can do that, so it checks a few
+ * schedules per tick. Control loop only.
  */
 final class MovedSchedules {
   private static final int CHECKS_PER_TICK = 64;
@@ -44,8 +45,7 @@ final class MovedSchedules {
             new Problem(
                 Problem.Kind.SNAPSHOTS_FAILING,
                 directory.toString(),
-                "a rename has moved the locked schedule of directory %s, and left its former path unprotected"
-                    .formatted(directory),
+                cause(directory),
                 "leasefs snapshot schedules /"));
       } else {
         all.remove();
@@ -55,6 +55,19 @@ final class MovedSchedules {
   }
 
   private boolean hasMoved(FileId directory) {
-    return metadata.read(view -> view.snapshots().scheduleReads().hasMoved(directory));
+    return isPutAside(directory)
+        || metadata.read(view -> view.snapshots().scheduleReads().hasMoved(directory));
+  }
+
+  private boolean isPutAside(FileId directory) {
+    return metadata.read(view -> view.snapshots().scheduleReads().isPutAside(directory));
+  }
+
+  private String cause(FileId directory) {
+    return isPutAside(directory)
+        ? "a mirror has put aside directory %s, which is gone at the source; its schedule keeps its snapshots, but takes no more"
+            .formatted(directory)
+        : "a rename has moved the locked schedule of directory %s, and left its former path unprotected"
+            .formatted(directory);
   }
 }

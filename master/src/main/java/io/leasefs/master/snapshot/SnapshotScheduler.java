@@ -22,6 +22,7 @@ import io.leasefs.master.state.namespace.ScheduleTable;
 import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.time.Instant;
@@ -71,6 +72,9 @@ public final class SnapshotScheduler {
 
   private final ScheduleTable.Cursor cursor = new ScheduleTable.Cursor();
   private final MovedSchedules moved;
+  private final WaitingSchedules waits;
+  private final Term term;
+  private final long clientTtlNanos;
   private final Clock clock;
   private final ExpiryClock expiry;
   private final StateReads metadata;
@@ -100,6 +104,9 @@ public final class SnapshotScheduler {
     this.copies = copies;
     this.random = random;
     this.moved = new MovedSchedules(metadata);
+    this.waits = new WaitingSchedules(clock, metadata);
+    this.term = context.term();
+    this.clientTtlNanos = context.settings().clientTtlNanos();
   }
 
   /** Called once a second. */
@@ -159,6 +166,7 @@ public final class SnapshotScheduler {
               "further scheduled snapshots have failed, and the leader's log names them",
               "leasefs snapshot schedules /"));
     }
+    problems.addAll(waits.problems(MAX_PROBLEMS));
     problems.addAll(moved.problems(MAX_PROBLEMS));
     return problems;
   }
@@ -194,8 +202,11 @@ public final class SnapshotScheduler {
     return metadata.read(view -> view.mirrors().isMidRound(due.directory()));
   }
 
+  /** A directory that a mirror has put aside is empty, so its schedule pauses. */
   private Optional<ScheduleTable.Due> due(FileId directory, long wallMillis) {
-    return metadata.read(view -> view.snapshots().schedules().due(directory, wallMillis));
+    return metadata
+        .read(view -> view.snapshots().schedules().due(directory, wallMillis))
+        .filter(due -> !due.directory().isWithin(FilePath.PUT_ASIDE));
   }
 
   /** Expiry comes first, because it may make room within a quota. */
@@ -212,13 +223,36 @@ public final class SnapshotScheduler {
             }
             tasks.background(this::advance);
           });
+    } else if (due.snapshot() && awaitsMirror(due)) {
+      waits.waiting(due, wallMillis).ifPresent(lock -> lockRound(due.id(), lock, wallMillis));
     } else if (mayTake(due)) {
+      waits.forget(due.id());
       busy = true;
       var _ =
           take(due.directory(), wallMillis)
               .thenApply(OperationResult::valueOrThrow)
               .whenComplete((_, failure) -> tasks.background(() -> ended(due, failure)));
     }
+  }
+
+  private void lockRound(FileId directory, WaitingSchedules.Lock lock, long wallMillis) {
+    busy = true;
+    var call =
+        new Operation.ClientCall(
+            nextId(),
+            clientTtlNanos,
+            term.number(),
+            Optional.empty(),
+            /* onlyInTerm= */ true,
+            /* upgradesRules= */ false);
+    log.propose(
+        new Operation.LockSnapshot(call, lock.snapshot(), lock.millis()),
+        (committed, _) -> {
+          if (committed != null && committed.result().isApplied()) {
+            waits.locked(directory, wallMillis);
+          }
+          tasks.background(this::advance);
+        });
   }
 
   private CompletableFuture<OperationResult> take(FilePath directory, long wallMillis) {

@@ -1,5 +1,6 @@
 package io.leasefs.master.state.namespace;
 
+import com.google.common.collect.Streams;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.SchedulePage;
 import io.leasefs.common.api.SnapshotApi.ScheduleQuery;
@@ -96,6 +97,40 @@ public final class ScheduleReads {
   public boolean hasMoved(FileId directory) {
     ScheduleRow row = table.rows.get(directory.value());
     return row != null && formerPath(namespace.known(directory.value()), row).isPresent();
+  }
+
+  /** Whether a mirror has put this directory's schedule aside, and nobody has acknowledged that. */
+  public boolean isPutAside(FileId directory) {
+    ScheduleRow row = table.rows.get(directory.value());
+    if (row == null) {
+      return false;
+    }
+    Inode inode = namespace.known(directory.value());
+    FilePath path = namespace.pathOf(inode);
+    return path.isWithin(FilePath.PUT_ASIDE)
+        && namespace.placeOf(inode) == FileEntry.Place.VISIBLE
+        && !row.lockedPath().equals(Optional.of(path));
+  }
+
+  /**
+   * How long a schedule may lock a snapshot of its directory or of an ancestor, in place of one of
+   * its own that it would keep this long. A user's schedule cannot lock the files of other users.
+   */
+  public long lockMillisFor(FileId scheduled, FilePath snapshot, long expiryMillis) {
+    Inode directory = namespace.known(scheduled.value());
+    return directory == namespace.require(snapshot.parent().parent())
+            || table.isSetByAdministrator((Inode.Directory) directory)
+        ? locks.perSnapshotMillis(directory, expiryMillis)
+        : 0;
+  }
+
+  /** How many other snapshots of this one's directory are locked and have this prefix. */
+  public long otherLocked(FilePath snapshot, String prefix) {
+    return Streams.stream(namespace.requireDirectory(snapshot.parent()).children)
+        .filter(one -> locks.leftMillis(one) > 0)
+        .map(Inode::nameText)
+        .filter(name -> name.startsWith(prefix) && !name.equals(snapshot.name()))
+        .count();
   }
 
   /** A path is protected if an equally strong locked schedule is at or above it. */

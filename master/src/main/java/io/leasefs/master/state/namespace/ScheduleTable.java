@@ -29,6 +29,7 @@ public final class ScheduleTable {
       FileId id,
       FilePath directory,
       SnapshotTiers tiers,
+      long lastMillis,
       boolean snapshot,
       Optional<FilePath> expired) {}
 
@@ -82,7 +83,13 @@ public final class ScheduleTable {
     return (row.isDue(wallMillis) || expired.isPresent())
             && namespace.placeOf(directory) == FileEntry.Place.VISIBLE
         ? Optional.of(
-            new Due(id, namespace.pathOf(directory), row.tiers(), row.isDue(wallMillis), expired))
+            new Due(
+                id,
+                namespace.pathOf(directory),
+                row.tiers(),
+                row.lastMillis(),
+                row.isDue(wallMillis),
+                expired))
         : Optional.empty();
   }
 
