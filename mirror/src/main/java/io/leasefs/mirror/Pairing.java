@@ -14,9 +14,12 @@ import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.mirror.Ancestors.Access;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** Checks that two directories belong to one mirror, or makes a new mirror of them. */
 final class Pairing {
@@ -91,8 +94,13 @@ final class Pairing {
       throw one.site.notMirrored();
     }
     return (ifNew == IfNew.REPLACE ? Async.done() : checkEmpty(other.site))
-        .thenCompose(_ -> pairSource(one, other.identity, settings))
-        .thenCompose(source -> pairStandby(one, source, other.site));
+        .thenCompose(_ -> Ancestors.compare(one.site, other.site))
+        .thenCompose(
+            ancestors -> {
+              ancestors.check();
+              return pairSource(one, other.identity, settings)
+                  .thenCompose(source -> pairStandby(one, source, other.site, ancestors));
+            });
   }
 
   private static void checkPartners(Found one, Found other) {
@@ -171,29 +179,53 @@ final class Pairing {
         .thenApply(Status::state);
   }
 
-  private static CompletableFuture<States> pairStandby(Found source, State paired, Site standby) {
+  private static CompletableFuture<States> pairStandby(
+      Found source, State paired, Site standby, Ancestors ancestors) {
     var step = new MirrorStep.Pair(paired.pair(), Role.STANDBY, source.identity, paired.settings());
+    FilePath directory = standby.directory();
+    CompletableFuture<FileStatus> found =
+        ancestors
+            .createMissing()
+            .thenCompose(
+                _ ->
+                    standby.change(
+                        (master, id) -> master.mkdir(id, directory, true, Access.PRIVATE.mode())));
+    // This comes before the pairing, because a mirror that is restarted after it skips this step.
+    // The end of the first copy gives the directory the owner and mode of the source.
+    CompletableFuture<Access> former =
+        found.thenCompose(
+            was -> Access.PRIVATE.giveTo(standby, directory).thenApply(_ -> Access.of(was)));
     CompletableFuture<States> both =
-        standby
-            .change((master, id) -> master.mkdir(id, standby.directory(), true, 0755))
+        former
             .thenCompose(_ -> standby.pair(step))
             .thenApply(status -> new States(paired, status.state()));
+    Supplier<CompletableFuture<Void>> undo =
+        () ->
+            source
+                .site
+                .mirrors()
+                .end(paired)
+                .thenCompose(_ -> former)
+                .thenCompose(access -> access.giveTo(standby, directory));
     return both.exceptionallyCompose(
         failure ->
             Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.TELL
-                ? afterRefusal(source.site, paired, standby, both)
+                ? afterRefusal(paired, standby, both, undo)
                 : both);
   }
 
-  /** Frees the source, unless the cause is that a delayed request has paired the standby. */
+  /** Undoes the first steps, unless the cause is that a delayed request has paired the standby. */
   private static CompletableFuture<States> afterRefusal(
-      Site source, State paired, Site standby, CompletableFuture<States> refused) {
+      State paired,
+      Site standby,
+      CompletableFuture<States> refused,
+      Supplier<CompletableFuture<Void>> undo) {
     return standby
         .status()
         .thenCompose(
             found ->
                 found.isPresent() && found.get().state().pair().equals(paired.pair())
                     ? completedFuture(new States(paired, found.get().state()))
-                    : Async.andFinally(refused, () -> source.mirrors().end(paired)));
+                    : Async.andFinally(refused, undo::get));
   }
 }

@@ -1,0 +1,180 @@
+package io.leasefs.mirror;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Compares the directories above a source with those above its standby. Rounds do not copy them,
+ * but they decide who can reach the files.
+ */
+final class Ancestors {
+  private static final int GROUP_SEARCH = 0010;
+  private static final int OTHER_SEARCH = 0001;
+  private static final int PRIVATE_MODE = 0700;
+  private static final int DEFAULT_MODE = 0755;
+
+  /** Who may use a directory. An empty name stands for the administrators. */
+  record Access(String owner, String group, int mode) {
+    static final Access PRIVATE = new Access("", "", PRIVATE_MODE);
+
+    static Access of(FileStatus directory) {
+      return new Access(directory.owner(), directory.group(), directory.mode());
+    }
+
+    CompletableFuture<Void> giveTo(Site site, FilePath directory) {
+      var owners = new PathChange.SetOwner(Optional.of(owner), Optional.of(group));
+      var bits =
+          new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty());
+      return site.named(site.files().apply(List.of(owners.at(directory), bits.at(directory))))
+          .thenAccept(_ -> {});
+    }
+
+    private boolean keepsUsersOut() {
+      return !has(OTHER_SEARCH) || (!group.isEmpty() && !has(GROUP_SEARCH));
+    }
+
+    /** Whether this admits nobody whom the other keeps out. An owner can always change the mode. */
+    private boolean isAsStrictAs(Access other) {
+      boolean sameGroup = group.equals(other.group);
+      return (owner.isEmpty() || owner.equals(other.owner))
+          && (!has(GROUP_SEARCH) || group.isEmpty() || (sameGroup && other.has(GROUP_SEARCH)))
+          && (!has(OTHER_SEARCH) || (sameGroup && other.has(OTHER_SEARCH)));
+    }
+
+    private boolean has(int bit) {
+      return (mode & bit) != 0;
+    }
+  }
+
+  private final Site source;
+  private final Site standby;
+
+  /** The source's ancestors that keep out users whom the standby's existing ones admit. */
+  private final List<FileStatus> unmatched;
+
+  /** The standby's ancestors that do not exist, from the top. */
+  private final List<FilePath> missing;
+
+  private Ancestors(
+      Site source, List<FileStatus> ofSource, Site standby, List<FileStatus> ofStandby) {
+    this.source = source;
+    this.standby = standby;
+    this.unmatched =
+        ofSource.stream()
+            .filter(one -> Access.of(one).keepsUsersOut())
+            .filter(
+                one ->
+                    ofStandby.stream().noneMatch(it -> Access.of(it).isAsStrictAs(Access.of(one))))
+            .toList();
+    this.missing = above(standby.directory()).stream().skip(ofStandby.size()).toList();
+  }
+
+  static CompletableFuture<Ancestors> compare(Site source, Site standby) {
+    return existing(source)
+        .thenCombine(
+            existing(standby), (ours, theirs) -> new Ancestors(source, ours, standby, theirs));
+  }
+
+  /**
+   * Returns a warning if users reach the standby who cannot reach the source. It names a path, so
+   * it is only for administrators. A cluster that does not answer causes no warning.
+   */
+  static CompletableFuture<Optional<String>> exposure(Site source, Site standby) {
+    return compare(source, standby)
+        .thenApply(
+            found -> found.excess().map(one -> found.problem(one) + "; " + found.advice(one)))
+        .exceptionally(_ -> Optional.empty());
+  }
+
+  /** Fails unless {@link #createMissing} can make the standby as private as the source. */
+  void check() {
+    Optional<FileStatus> excess = excess();
+    if (excess.isPresent()) {
+      throw LeaseFsException.invalid(problem(excess.get()), advice(excess.get()));
+    }
+  }
+
+  /** Creates the standby's parents. One that stands for a private directory starts as private. */
+  CompletableFuture<Void> createMissing() {
+    CompletableFuture<Void> created = Async.done();
+    List<FileStatus> left = new ArrayList<>(unmatched);
+    for (int i = 0; i < missing.size(); i++) {
+      FilePath parent = missing.get(i);
+      int room = missing.size() - i;
+      // A copy stays as far above the standby as its original is above the source, if it can.
+      Optional<Access> access =
+          !left.isEmpty() && (left.size() >= room || height(left.getFirst()) >= room)
+              ? Optional.of(withoutSharedWrites(left.removeFirst()))
+              : Optional.empty();
+      created = created.thenCompose(_ -> create(parent, access));
+    }
+    return created;
+  }
+
+  private CompletableFuture<Void> create(FilePath parent, Optional<Access> access) {
+    int mode = access.isPresent() ? PRIVATE_MODE : DEFAULT_MODE;
+    return standby
+        .change((master, id) -> master.mkdir(id, parent, true, mode))
+        .thenCompose(_ -> access.map(it -> it.giveTo(standby, parent)).orElseGet(Async::done));
+  }
+
+  private static Access withoutSharedWrites(FileStatus original) {
+    return new Access(original.owner(), original.group(), original.mode() & DEFAULT_MODE);
+  }
+
+  private int height(FileStatus ancestor) {
+    return source.directory().names().size() - ancestor.path().names().size();
+  }
+
+  private Optional<FileStatus> excess() {
+    return unmatched.size() > missing.size() ? Optional.of(unmatched.getLast()) : Optional.empty();
+  }
+
+  private String problem(FileStatus ancestor) {
+    return "%s: its parents admit users whom %s keeps out of %s"
+        .formatted(standby, ancestor.path(), source);
+  }
+
+  private String advice(FileStatus ancestor) {
+    return "give a directory above %s the owner %s, the group %s and the mode %o"
+        .formatted(
+            standby,
+            FileStatus.displayName(ancestor.owner()),
+            FileStatus.displayName(ancestor.group()),
+            ancestor.mode());
+  }
+
+  /** The site's ancestors from the root, as far as they exist. */
+  private static CompletableFuture<List<FileStatus>> existing(Site site) {
+    List<FileStatus> found = new ArrayList<>();
+    CompletableFuture<?> asked = Async.done();
+    for (FilePath path : above(site.directory())) {
+      asked = asked.thenCompose(_ -> site.ask(master -> master.stat(path))).thenAccept(found::add);
+    }
+    return asked
+        .thenApply(_ -> found)
+        .exceptionallyCompose(
+            failure ->
+                Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND
+                    ? completedFuture(found)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static List<FilePath> above(FilePath directory) {
+    List<FilePath> all = new ArrayList<>();
+    for (FilePath at = directory; !at.isRoot(); at = at.parent()) {
+      all.add(at.parent());
+    }
+    return all.reversed();
+  }
+}
