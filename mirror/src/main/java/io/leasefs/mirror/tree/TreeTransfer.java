@@ -4,7 +4,9 @@ import static com.google.common.base.Preconditions.checkArgument;
 import static io.leasefs.mirror.tree.Steps.done;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -39,12 +41,28 @@ public final class TreeTransfer {
    *     target may be lost, outdated or absent. Each is a path in the old snapshot or in the new
    *     one. The run makes them equal to the new snapshot, with all their hard links. It ignores a
    *     path at which neither snapshot has a file.
+   * @param earlier a snapshot of the target that an abandoned job has left, and that may not exist.
+   *     Its finished files are not sent again.
+   * @param base the target's snapshot of its copy of {@code from}. Files that share chunks with
+   *     those of {@code from} are cloned from it.
    */
   public record Job(
-      FilePath directory, Optional<String> from, String to, FilePath target, List<String> again) {
+      FilePath directory,
+      Optional<String> from,
+      String to,
+      FilePath target,
+      List<String> again,
+      Optional<String> earlier,
+      Optional<String> base) {
     public Job {
       checkArgument(again.size() <= MAX_AGAIN, "%s files to send again", again.size());
       again = List.copyOf(again);
+    }
+
+    /** A job that uses no snapshot of the target. */
+    public Job(
+        FilePath directory, Optional<String> from, String to, FilePath target, List<String> again) {
+      this(directory, from, to, target, again, Optional.empty(), Optional.empty());
     }
 
     /** A job whose target has all files of the old snapshot. */
@@ -61,12 +79,26 @@ public final class TreeTransfer {
     }
   }
 
-  /** Each phase can be repeated, but the first must not run once the second has begun. */
+  /**
+   * Each phase can be repeated, but the first must not run once the second has begun. A job must
+   * pair the entries of its snapshots in the same way in all its runs, so the phase records how.
+   */
   public enum Phase {
-    /** Deletes entries, and sets aside those that are renamed. */
+    /** Deletes entries, and sets aside those that are renamed. Pairs entries by their origins. */
     DETACH,
     /** Creates, places and updates entries. */
-    BUILD
+    BUILD,
+    /** Like {@link #DETACH}, but pairs entries by their paths first. */
+    DETACH_BY_PATH,
+    BUILD_BY_PATH;
+
+    public boolean isDetach() {
+      return this == DETACH || this == DETACH_BY_PATH;
+    }
+
+    boolean isByPath() {
+      return this == DETACH_BY_PATH || this == BUILD_BY_PATH;
+    }
   }
 
   /**
@@ -107,10 +139,26 @@ public final class TreeTransfer {
     return new TreeTransfer(cluster, cluster, job, 0, /* sameCluster= */ true);
   }
 
+  /** The phase with which a new job between these clusters, or within one, should begin. */
+  public static CompletableFuture<Phase> firstPhase(ClusterFiles source, ClusterFiles target) {
+    return matchesByPath(source)
+        .thenCombine(
+            matchesByPath(target),
+            (one, other) -> one && other ? Phase.DETACH_BY_PATH : Phase.DETACH);
+  }
+
+  /** The router's cached greeting may be from before the level was raised. */
+  private static CompletableFuture<Boolean> matchesByPath(ClusterFiles cluster) {
+    MasterRouter router = cluster.router();
+    return router
+        .ask("the cluster", master -> master.greet(router.client(), cluster.edges().locality()))
+        .thenApply(greeting -> greeting.featureLevel().has(Feature.MIRROR_GAPS));
+  }
+
   /**
    * Starts the run; call it once. It fails with its first error, after its requests have ended.
    *
-   * @param resumeAt the phase that was last saved, or DETACH
+   * @param resumeAt the phase that was last saved, or {@link #firstPhase}
    * @param save stores a phase durably, before that phase begins
    */
   public CompletableFuture<Void> run(Phase resumeAt, Function<Phase, CompletableFuture<?>> save) {
@@ -171,7 +219,7 @@ public final class TreeTransfer {
 
   private CompletableFuture<Void> runPhases(
       Transfer transfer, long entries, Phase resumeAt, Function<Phase, CompletableFuture<?>> save) {
-    return (resumeAt == Phase.DETACH ? detach(transfer, save) : transfer.createStaging())
+    return (resumeAt.isDetach() ? detach(transfer, save) : transfer.createStaging())
         .thenCompose(_ -> replicationRule())
         .thenCompose(
             rule -> {
