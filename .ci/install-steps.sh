@@ -138,11 +138,31 @@ step_mirror() { # Both contexts name the one cluster.
     leasefs context export | tee main.context >dr.context'
   page operating/mirror "With systemd" 's|main:/data|main:/site-a|; s|dr:/data|dr:/site-b|'
   on desk '
-    retry leasefs mirror verify /site-a /site-b
-    [[ $(leasefs cat /site-b/file) == mirrored ]]
-    sudo systemctl disable --now leasefs-mirror@data
-    [[ $(systemctl show --value -p Result leasefs-mirror@data) == success ]]
-    leasefs mirror end /site-a /site-b --yes'
+    unit() { systemctl show --value -p "$1" leasefs-mirror@data; }
+    unit_has() { [[ $(unit "$1") == "$2" ]]; }
+    has_arrived() { [[ $(leasefs cat "$1") == "$2" ]] || { sleep 3; false; }; }
+    retry has_arrived /site-b/file mirrored
+    [[ $(stat -c %U "/proc/$(unit MainPID)") == leasefs ]]
+    sudo journalctl -u leasefs-mirror@data | grep "round 1: sent"
+
+    sudo systemctl stop leasefs-mirror@data
+    unit_has Result success
+    sudo sed -i "s/--every 1m/--every 5s/" /etc/leasefs/mirror-data.env
+    sudo systemctl start leasefs-mirror@data
+    leasefs mirror switch /site-a /site-b
+    echo switched | leasefs put - /site-b/second
+    retry has_arrived /site-a/second switched
+
+    sudo systemctl kill --signal KILL leasefs-mirror@data
+    echo restarted | leasefs put - /site-b/third
+    retry has_arrived /site-a/third restarted
+    unit_has NRestarts 1
+    leasefs mirror verify /site-b /site-a
+
+    leasefs mirror end /site-a /site-b --yes
+    retry unit_has ActiveState failed
+    unit_has NRestarts 1
+    sudo systemctl disable leasefs-mirror@data'
 }
 
 step_expiring_user() {
