@@ -464,12 +464,12 @@ public final class ChunkServer implements ChunkApi {
   @Override
   public CompletableFuture<Void> syncForPeer(
       ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return degraded.sync(chunk, seal, queries.sync(chunk, version, seal));
+    return degraded.sync(chunk, seal, queries.syncWithDirectory(chunk, version, seal));
   }
 
   @Override
   public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return permits.confirm(chunk, syncForPeer(chunk, version, seal));
+    return permits.confirm(chunk, degraded.sync(chunk, seal, queries.sync(chunk, version, seal)));
   }
 
   @Override

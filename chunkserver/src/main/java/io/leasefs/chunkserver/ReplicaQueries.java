@@ -5,9 +5,11 @@ import io.leasefs.chunkserver.read.DiskReaders;
 import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
+import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
+import io.leasefs.chunkserver.store.directory.DiskCall;
 import io.leasefs.common.api.ChunkApi.CopyEnd;
 import io.leasefs.common.api.ChunkApi.CopyPart;
 import io.leasefs.common.api.ChunkApi.CopyRequest;
@@ -64,7 +66,7 @@ final class ReplicaQueries {
             loop.markActive();
             loop.afterDisk(() -> stored.queue().sync(answer));
           } else if (current && sealed != null) {
-            loop.volume().threads().execute(() -> force(sealed, answer));
+            force(loop.volume(), chunk, sealed::force, answer);
           } else {
             answer.completeExceptionally(
                 new LeaseFsException(
@@ -78,16 +80,41 @@ final class ReplicaQueries {
         });
   }
 
-  private static void force(SealedReplica sealed, CompletableFuture<Void> answer) {
-    try {
-      sealed.force();
-      answer.complete(null);
-    } catch (IOException e) {
-      answer.completeExceptionally(
-          new LeaseFsException(
-              ErrorCode.UNREACHABLE,
-              "cannot fsync chunk " + sealed.handle() + ": " + e.getMessage()));
-    }
+  /**
+   * Syncs a replica that is about to become the only one. A deleted journal that returned after a
+   * power cut would take the place of its pack record, and nothing has scrubbed that journal.
+   */
+  CompletableFuture<Void> syncWithDirectory(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    return sync(chunk, version, seal)
+        .thenCompose(
+            _ ->
+                withReplica(
+                    chunk,
+                    (loop, answer) ->
+                        force(
+                            loop.volume(),
+                            chunk,
+                            () -> loop.volume().forceDirectory(chunk),
+                            answer)));
+  }
+
+  private static void force(
+      ChunkStore volume, ChunkHandle chunk, DiskCall fsync, CompletableFuture<Void> answer) {
+    volume
+        .threads()
+        .execute(
+            () -> {
+              try {
+                fsync.run();
+                answer.complete(null);
+              } catch (IOException e) {
+                answer.completeExceptionally(
+                    new LeaseFsException(
+                        ErrorCode.UNREACHABLE,
+                        "cannot fsync chunk " + chunk + ": " + e.getMessage()));
+              }
+            });
   }
 
   CompletableFuture<ReplicaStatus> inspect(ChunkHandle chunk, boolean verify) {

@@ -690,6 +690,11 @@ public final class ChunkStore {
     }
   }
 
+  /** Makes the deletion of the chunk's earlier files durable. */
+  public void forceDirectory(ChunkHandle handle) throws IOException {
+    files.forceDirectory(handle);
+  }
+
   private void deleteFiles(ChunkHandle handle, boolean withData) throws IOException {
     files.delete(handle, withData);
     flusher.filesDeleted();

@@ -178,8 +178,8 @@ final class RestRules {
   }
 
   /**
-   * A quarantined data file is kept on purpose. A file that a faulty disk could not delete stays
-   * until its server restarts.
+   * A quarantined data file is kept on purpose, and a second one of its chunk keeps its own name. A
+   * file that a faulty disk could not delete stays until its server restarts.
    */
   private @Nullable String strayFile(ChunkNode node) {
     if (node.hasMetErrors()) {
@@ -192,6 +192,10 @@ final class RestRules {
         expected.add(new ChunkNames(chunk.handle()).journal());
       }
     }
+    node.disk().names().stream()
+        .map(SecondDisk::relative)
+        .filter(name -> name.endsWith(ChunkNames.ORPHAN))
+        .forEach(name -> expected.add(name.substring(0, name.indexOf('.')) + ChunkNames.DATA));
     return node.disk().names().stream()
         .map(SecondDisk::relative)
         .filter(name -> name.startsWith(ChunkNames.ROOT + "/") && !name.endsWith(ChunkNames.ORPHAN))
