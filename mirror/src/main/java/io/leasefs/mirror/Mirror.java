@@ -76,7 +76,7 @@ public final class Mirror {
         .whenComplete((_, _) -> stop());
   }
 
-  /** Brings the standby up to the present. */
+  /** Brings the standby up to the present. Fails with CORRUPT if {@link Gaps} remain. */
   public CompletableFuture<Void> runOnce(Site source, Site standby) {
     return once(source, standby, Pairing.IfNew.PAIR_IF_EMPTY);
   }
@@ -86,7 +86,10 @@ public final class Mirror {
     return once(source, standby, Pairing.IfNew.REPLACE);
   }
 
-  /** Makes {@code to} the source without losing a write, unless it is the source already. */
+  /**
+   * Makes {@code to} the source without losing a write, unless it is the source already. Fails with
+   * CORRUPT if it has {@link Gaps} that rounds cannot close.
+   */
   public CompletableFuture<Void> switchOver(Site from, Site to) {
     Attempt attempt = begin(from);
     Supplier<CompletableFuture<Void>> work =
@@ -116,6 +119,21 @@ public final class Mirror {
   public CompletableFuture<Verification.Result> verify(
       Site one, Site other, boolean readData, Consumer<TreeComparison.Mismatch> found) {
     return new Verification(begin(one), one, other, readData, found).run();
+  }
+
+  /**
+   * Replaces the files that the source cannot read with their copies in the standby's last round.
+   *
+   * @param acceptOlder whether to use a copy that lacks the file's latest changes
+   */
+  public CompletableFuture<Repair.Result> repair(Site source, Site standby, boolean acceptOlder) {
+    return new Repair(begin(source), source, standby, acceptOlder).run();
+  }
+
+  /** Fails unless the two directories are the sides of one mirror. It changes nothing. */
+  public static CompletableFuture<Void> checkPair(Site one, Site other) {
+    return Pairing.find(one, other, Pairing.IfNew.REFUSE, MirrorOptions.DEFAULT.settings())
+        .thenAccept(_ -> {});
   }
 
   /** Asks the procedure to end, from any thread. Its future completes when its lock is free. */
@@ -171,7 +189,7 @@ public final class Mirror {
         () ->
             connect(attempt, one, other, ifNew)
                 .thenCompose(Rounds::catchUp)
-                .thenCompose(_ -> reportEnd(attempt));
+                .thenCompose(gaps -> reportEnd(attempt, gaps));
     return MirrorLock.holding(attempt, one, other, MirrorLock.Use.SINGLE_ROUND, work)
         .whenComplete((_, _) -> stop());
   }
@@ -211,7 +229,7 @@ public final class Mirror {
   private CompletableFuture<Void> roundBack(Attempt attempt, Direction direction) {
     return rounds(attempt, direction)
         .catchUp()
-        .thenCompose(_ -> reportEnd(attempt))
+        .thenCompose(gaps -> reportEnd(attempt, gaps))
         .exceptionallyCompose(
             failure -> {
               attempt.notice(
@@ -220,10 +238,12 @@ public final class Mirror {
             });
   }
 
-  private CompletableFuture<Void> reportEnd(Attempt attempt) {
+  /** Fails after the last report if the standby does not protect every file. */
+  private CompletableFuture<Void> reportEnd(Attempt attempt, Gaps gaps) {
     Direction last = admitted.orElseThrow();
     return CompletableFuture.allOf(
-        reporter.report(last.source(), attempt), reporter.report(last.standby(), attempt));
+            reporter.report(last.source(), attempt), reporter.report(last.standby(), attempt))
+        .thenRun(() -> gaps.requireNone(last.standby().site));
   }
 
   /**
@@ -231,8 +251,17 @@ public final class Mirror {
    */
   private Rounds rounds(Attempt attempt, Direction direction) {
     admitted = Optional.of(direction);
-    whileAdmitted(direction, () -> reporter.report(direction.source(), attempt));
-    whileAdmitted(direction, () -> reporter.report(direction.standby(), attempt));
+    var watch = new StandbyWatch(attempt, direction.standby(), reporter);
+    // The first report must not say that all is well before the standby has been checked.
+    var _ =
+        watch
+            .checkIfDue()
+            .thenRun(
+                () -> {
+                  whileAdmitted(direction, () -> reporter.report(direction.source(), attempt));
+                  whileAdmitted(direction, () -> reporter.report(direction.standby(), attempt));
+                  whileAdmitted(direction, watch::checkIfDue);
+                });
     whileAdmitted(direction, () -> lateTickets.grantIfMissing(direction.source()));
     return new Rounds(attempt, direction, reporter, lateTickets, stalls);
   }

@@ -21,7 +21,8 @@ public sealed interface MirrorEvent {
       String snapshot,
       long number,
       TreeTransfer.Totals totals,
-      long nanos)
+      long nanos,
+      Gaps gaps)
       implements MirrorEvent {}
 
   /** What a directory held before it became the standby has been saved as a snapshot. */

@@ -1,14 +1,18 @@
 package io.leasefs.mirror;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.lock.LockClient;
+import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -35,8 +39,34 @@ final class MirrorSnapshots {
   }
 
   /** The lock whose holder is reading a snapshot, which the mirror then does not delete. */
-  static String readerLock(String name) {
+  private static String readerLock(String name) {
     return "leasefs/" + name;
+  }
+
+  /** Does the work if the round is still the last one when its snapshot's lock is held. */
+  <T> CompletableFuture<Optional<T>> reading(
+      Attempt attempt, Round round, Supplier<CompletableFuture<Optional<T>>> work) {
+    LockClient locks = new LockClient(site.edges(), site.router());
+    CompletableFuture<Optional<T>> result =
+        locks
+            .claim(readerLock(round.snapshot()), "", attempt.options.lockSettings(), 0)
+            .granted()
+            .thenCompose(
+                token ->
+                    site.state()
+                        .thenApply(now -> token != 0 && now.lastRound().equals(Optional.of(round))))
+            .thenCompose(held -> held ? work.get() : completedFuture(Optional.empty()));
+    return Async.andFinally(result, locks::close);
+  }
+
+  /** The number of snapshots that the mirror has taken, and may delete. */
+  CompletableFuture<Long> count() {
+    return list()
+        .thenApply(
+            all ->
+                all.stream()
+                    .filter(one -> NAME.matcher(one.name()).matches() && one.lockedMillis() == 0)
+                    .count());
   }
 
   String newName(long round) {

@@ -1,5 +1,6 @@
 package io.leasefs.mirror;
 
+import com.google.common.base.Ascii;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.MirrorApi.Report;
@@ -8,38 +9,72 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.mirror.tree.TreeTransfer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /** Tells the leaders how the mirror is doing, for their status and metrics. Thread-safe. */
 final class Reporter {
-  private volatile Optional<TreeTransfer> transfer = Optional.empty();
-  private volatile String error = "";
+  /** A run that meets the same obstacle again sends little, and fails within this time. */
+  private static final long RECOVERY_NANOS = 3_000_000_000L;
 
-  void sending(TreeTransfer current) {
+  // Guarded by this.
+  private Optional<TreeTransfer> transfer = Optional.empty();
+  private boolean running;
+  private long startNanos;
+  private long earlyBytes;
+  private String error = "";
+  private String gaps = "";
+
+  synchronized void sending(TreeTransfer current, long nowNanos) {
     transfer = Optional.of(current);
+    running = true;
+    startNanos = nowNanos;
+    earlyBytes = 0;
   }
 
-  void succeeded() {
+  synchronized void succeeded(Gaps found) {
     transfer = Optional.empty();
+    running = false;
     error = "";
+    gaps = found.describe();
   }
 
-  void failed(LeaseFsException failure) {
-    String text = String.valueOf(failure.getMessage());
-    error = text.substring(0, Math.min(text.length(), MirrorApi.MAX_TEXT));
+  synchronized void failed(LeaseFsException failure) {
+    running = false;
+    error = String.valueOf(failure.getMessage());
   }
 
-  /** Whether something has failed since the last complete round. */
-  boolean isFailing() {
+  /** Takes the result of a check between rounds, unless a later round has ended meanwhile. */
+  synchronized void standbyChecked(String found, BooleanSupplier isCurrent) {
+    if (isCurrent.getAsBoolean()) {
+      gaps = found;
+    }
+  }
+
+  /** Whether something has failed since the last progress. */
+  synchronized boolean isFailing() {
     return !error.isEmpty();
+  }
+
+  private synchronized Report current(long nowNanos) {
+    Optional<TreeTransfer.Totals> totals = transfer.map(TreeTransfer::totals);
+    long bytesSent = totals.map(TreeTransfer.Totals::bytesSent).orElse(0L);
+    if (nowNanos - startNanos < RECOVERY_NANOS) {
+      earlyBytes = bytesSent;
+    } else if (running && bytesSent > earlyBytes) {
+      error = "";
+    }
+    String text = error.isEmpty() || gaps.isEmpty() ? error + gaps : error + "; " + gaps;
+    return new Report(
+        totals.map(TreeTransfer.Totals::bytesLeft).orElse(0L),
+        Ascii.truncate(text, MirrorApi.MAX_TEXT, "..."));
   }
 
   /** Aborts the attempt if the side no longer admits it, which an idle mirror would not notice. */
   CompletableFuture<Void> report(Side side, Attempt attempt) {
     long token = side.state().token();
-    long bytesLeft = transfer.map(current -> current.totals().bytesLeft()).orElse(0L);
     return side.site
         .mirrors()
-        .report(side.state(), new Report(bytesLeft, error))
+        .report(side.state(), current(attempt.now()))
         .exceptionallyCompose(
             thrown -> {
               LeaseFsException failure = Futures.failureOf(thrown);

@@ -2,11 +2,14 @@ package io.leasefs.mirror;
 
 import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.mirror.tree.TreeTransfer;
-import io.leasefs.mirror.tree.TreeTransfer.Phase;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Returns a standby's directory to its last complete round, without using the source. */
+/**
+ * Returns a standby's directory to its last complete round, without using the source. The snapshot
+ * of what it has undone stays pinned, so that the next round need not send those files again.
+ */
 final class Rollback {
   private final Attempt attempt;
   private final Side standby;
@@ -50,12 +53,13 @@ final class Rollback {
       return Async.done(); // The first copy accepts any content, and reuses what it can.
     }
     String present = site.snapshots().newName(standby.rounds());
-    var progress =
-        new StandbyProgress(StandbyProgress.Stage.ROLLING_BACK, Phase.DETACH, present, 0);
     return standby
         .snapshot(present, before.pinning(present))
-        .thenCompose(_ -> standby.save(progress.pinning(present)))
-        .thenCompose(_ -> finish(progress));
+        .thenCompose(_ -> TreeTransfer.firstPhase(site.files(), site.files()))
+        .thenApply(
+            phase -> new StandbyProgress(StandbyProgress.Stage.ROLLING_BACK, phase, present, 0))
+        .thenCompose(
+            progress -> standby.save(progress.pinning(present)).thenCompose(_ -> finish(progress)));
   }
 
   private CompletableFuture<Void> finish(StandbyProgress progress) {
@@ -73,7 +77,7 @@ final class Rollback {
                 .run(progress.phase(), next -> standby.save(progress.at(next).pinning(present)))
                 .exceptionallyCompose(failure -> TransferFailures.named(site, site, failure)),
             transfer::cancel)
-        .thenCompose(_ -> standby.save(Progress.NONE))
+        .thenCompose(_ -> standby.save(new Progress("", List.of(present))))
         .thenCompose(_ -> standby.deleteUnusedSnapshots());
   }
 }

@@ -1,6 +1,7 @@
 package io.leasefs.mirror;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.SendTime;
@@ -8,19 +9,28 @@ import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorApi.Ticket;
 import io.leasefs.common.api.MirrorStep;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.mirror.tree.TreeTransfer;
-import io.leasefs.mirror.tree.TreeTransfer.Phase;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Runs rounds in one direction. A round takes a snapshot of the source, sends what differs from the
  * previous one, takes a snapshot of the standby, and logs the result: first on the standby, because
  * the source may use a site lease only after the standby has promised to wait for it.
+ *
+ * <p>Each round also sends the {@link Gaps} of the one before. A round that has gaps is complete,
+ * so that all other files are protected, but it does not extend the site lease.
  */
 final class Rounds {
   /** When a round began, by this process's clock and by those of the source's masters. */
   private record Start(long nanos, List<Ticket> tickets) {}
+
+  /** A complete round. If the standby has lost files that it did not try, another should follow. */
+  private record Outcome(Gaps gaps, boolean hasNewLosses) {}
 
   private final Attempt attempt;
   private final Side source;
@@ -28,6 +38,8 @@ final class Rounds {
   private final Reporter reporter;
   private final LateTickets lateTickets;
   private final StallPolicy stalls;
+  private final GapLog gapLog;
+  private Optional<String> exposure = Optional.empty();
 
   Rounds(
       Attempt attempt,
@@ -41,6 +53,7 @@ final class Rounds {
     this.reporter = reporter;
     this.lateTickets = lateTickets;
     this.stalls = stalls;
+    this.gapLog = new GapLog(direction);
   }
 
   /** Runs a round in every interval. Ends only by failing. */
@@ -50,25 +63,51 @@ final class Rounds {
 
   private CompletableFuture<Boolean> nextAndPause() {
     long due = attempt.now() + source.state().settings().intervalNanos();
-    return next().thenCompose(_ -> attempt.sleep(due - attempt.now()));
+    return next().thenCompose(round -> attempt.sleep(round.hasNewLosses ? 0 : due - attempt.now()));
   }
 
   /** Brings the standby up to the present, for a command that does not retry. */
-  CompletableFuture<Void> catchUp() {
-    return resume().exceptionallyCompose(this::giveUp).thenCompose(_ -> next());
+  CompletableFuture<Gaps> catchUp() {
+    return resume().exceptionallyCompose(this::giveUpIfItHelps).thenCompose(_ -> untilRepaired());
+  }
+
+  /** Runs a new round, and further ones for lost files that it has not covered. */
+  CompletableFuture<Gaps> untilRepaired() {
+    return next()
+        .thenCompose(round -> round.hasNewLosses ? untilRepaired() : completedFuture(round.gaps));
+  }
+
+  private CompletableFuture<Void> giveUpIfItHelps(Throwable thrown) {
+    LeaseFsException failure = Futures.failureOf(thrown);
+    StandbyProgress progress = StandbyProgress.of(standby.state());
+    if (progress.stage() != StandbyProgress.Stage.COPYING) {
+      return failedFuture(failure);
+    }
+    long ageMillis = source.site.edges().clock().wallMillis() - progress.takenMillis();
+    return attempt
+        .check()
+        .thenCompose(
+            _ -> restartHelps(progress, failure, StallPolicy.isOverdue(failure, ageMillis)))
+        .thenCompose(helps -> helps ? giveUp(failure) : failedFuture(failure));
+  }
+
+  private CompletableFuture<Boolean> restartHelps(
+      StandbyProgress progress, LeaseFsException failure, boolean overdue) {
+    return new RestartCheck(source, standby, progress.snapshot())
+        .helps(failure, overdue)
+        .exceptionally(_ -> false); // The round reports a cluster that does not answer.
   }
 
   /**
-   * Drops a round that has now failed twice, unless a cluster is down or a step is in doubt. A new
-   * admission closes the files that it has left open.
+   * Drops a round that has now failed twice, unless a step is in doubt. A new admission closes the
+   * files that it has left open.
    */
-  private CompletableFuture<Void> giveUp(Throwable failure) {
-    String cause = String.valueOf(Futures.failureOf(failure).getMessage());
-    return attempt
-        .check()
-        .thenCompose(_ -> source.save(source.state().progress()))
+  private CompletableFuture<Void> giveUp(LeaseFsException failure) {
+    return source
+        .save(source.state().progress())
         .thenCompose(_ -> standby.step(new MirrorStep.Admit(standby.state().settings())))
-        .thenRun(() -> attempt.notice(cause + "; starting again from a new snapshot"));
+        .thenRun(
+            () -> attempt.notice(failure.getMessage() + "; starting again from a new snapshot"));
   }
 
   /** Finishes an interrupted round. Its tickets are lost, so it does not extend the site lease. */
@@ -78,23 +117,40 @@ final class Rounds {
         || !source.state().progress().pinned().contains(progress.snapshot())) {
       return Async.done();
     }
-    if (stalls.givesUp(progress.snapshot(), attempt.now())) {
-      attempt.notice(
-          "round " + number() + " makes no progress; starting it again from a new snapshot");
-      return Async.done();
-    }
-    return standby
-        .awaitDrained(attempt)
-        .thenCompose(_ -> send(progress, new Start(attempt.now(), List.of())));
+    return stalls
+        .stall(progress.snapshot())
+        .map(failure -> restartHelps(progress, failure, stalls.isOverdue(attempt.now())))
+        .orElse(completedFuture(false))
+        .thenCompose(
+            restart -> {
+              if (restart) {
+                attempt.notice(
+                    "round "
+                        + number()
+                        + " makes no progress; starting it again from a new snapshot");
+                return Async.done();
+              }
+              return standby
+                  .awaitDrained(attempt)
+                  .thenCompose(_ -> send(progress, new Start(attempt.now(), List.of())))
+                  .thenAccept(_ -> {});
+            });
   }
 
   /** Runs a new round, in place of any unfinished one. */
-  CompletableFuture<Void> next() {
+  private CompletableFuture<Outcome> next() {
     return attempt
         .check()
         .thenCompose(_ -> new Rollback(attempt, standby).run())
+        .thenCompose(_ -> Ancestors.exposure(source.site, standby.site))
+        .thenAccept(this::warnIfNew)
         .thenCompose(_ -> start())
         .thenCompose(this::snapshotAndSend);
+  }
+
+  private void warnIfNew(Optional<String> found) {
+    found.filter(_ -> !found.equals(exposure)).ifPresent(attempt::notice);
+    exposure = found;
   }
 
   private CompletableFuture<Start> start() {
@@ -107,57 +163,93 @@ final class Rounds {
             .thenApply(tickets -> new Start(now, tickets));
   }
 
-  private CompletableFuture<Void> snapshotAndSend(Start start) {
+  private CompletableFuture<Outcome> snapshotAndSend(Start start) {
     String name = source.site.snapshots().newName(number());
     long takenMillis = source.site.edges().clock().wallMillis();
-    var progress =
-        new StandbyProgress(StandbyProgress.Stage.COPYING, Phase.DETACH, name, takenMillis);
     return source
         .snapshot(name, new Progress("", List.of(name)))
-        .thenCompose(_ -> standby.save(progress.pinning()))
-        .thenCompose(_ -> send(progress, start));
+        .thenCompose(_ -> TreeTransfer.firstPhase(source.site.files(), standby.site.files()))
+        .thenApply(
+            phase -> new StandbyProgress(StandbyProgress.Stage.COPYING, phase, name, takenMillis))
+        .thenCompose(progress -> save(progress).thenCompose(_ -> send(progress, start)));
   }
 
-  private CompletableFuture<Void> send(StandbyProgress progress, Start start) {
+  /** Keeps the snapshot pinned that a {@link Rollback} has left. */
+  private CompletableFuture<Void> save(StandbyProgress progress) {
+    return standby.save(
+        progress.pinning(standby.state().progress().pinned().toArray(String[]::new)));
+  }
+
+  private CompletableFuture<Outcome> send(StandbyProgress progress, Start start) {
     Round sent = new Round(number(), progress.snapshot(), progress.takenMillis());
     attempt.tell(
         new MirrorEvent.RoundStarted(source.site, standby.site, sent.snapshot(), sent.number()));
-    return copy(progress)
+    return gapLog
+        .lostFiles()
         .thenCompose(
-            totals ->
-                snapshotStandby(sent)
-                    .thenCompose(received -> complete(sent, received, start))
-                    .thenRun(() -> completed(sent, totals, attempt.now() - start.nanos)))
-        .thenCompose(_ -> source.deleteUnusedSnapshots())
-        .thenCompose(_ -> standby.deleteUnusedSnapshots());
+            lost ->
+                gapLog
+                    .job(sent.snapshot(), lost)
+                    .thenCompose(job -> copy(job, progress))
+                    .thenCompose(transfer -> finish(sent, transfer, start))
+                    .thenApply(
+                        gaps ->
+                            new Outcome(
+                                gaps, !Set.copyOf(lost).containsAll(gaps.unreadable().lost()))));
   }
 
-  private CompletableFuture<TreeTransfer.Totals> copy(StandbyProgress progress) {
-    var job =
-        new TreeTransfer.Job(
-            source.site.directory(),
-            source.state().lastRound().map(Round::snapshot),
-            progress.snapshot(),
-            standby.site.directory());
+  private CompletableFuture<TreeTransfer> copy(TreeTransfer.Job job, StandbyProgress progress) {
     TreeTransfer transfer =
         TreeTransfer.between(
             source.site.files(), standby.site.files(), job, attempt.options.bytesPerSecond());
-    reporter.sending(transfer);
     long begun = attempt.now();
+    reporter.sending(transfer, begun);
     return attempt
         .await(
             transfer
-                .run(progress.phase(), next -> standby.save(progress.at(next).pinning()))
+                .run(progress.phase(), next -> save(progress.at(next)))
                 .exceptionallyCompose(
                     failure -> TransferFailures.named(source.site, standby.site, failure)),
             transfer::cancel)
-        .whenComplete(
-            (_, failure) -> {
-              if (failure != null && !attempt.isAborted()) {
-                stalls.failed(progress.snapshot(), transfer.totals(), begun, attempt.now());
+        .thenCompose(_ -> gapLog.add(transfer.skipped()))
+        .exceptionallyCompose(
+            thrown -> {
+              LeaseFsException failure = Futures.failureOf(thrown);
+              if (!attempt.isAborted()) {
+                stalls.failed(
+                    progress.snapshot(), failure, transfer.totals(), begun, attempt.now());
               }
+              return Async.andFinally(failedFuture(failure), () -> freeDisks(failure));
             })
-        .thenApply(_ -> transfer.totals());
+        .thenApply(_ -> transfer);
+  }
+
+  /** The files of an abandoned round may be what fills the standby's disks. */
+  private CompletableFuture<?> freeDisks(LeaseFsException failure) {
+    return failure.code() == ErrorCode.NO_SPACE && !standby.state().progress().pinned().isEmpty()
+        ? standby
+            .save(StandbyProgress.of(standby.state()).pinning())
+            .thenCompose(_ -> standby.deleteUnusedSnapshots())
+        : Async.done();
+  }
+
+  private CompletableFuture<Gaps> finish(Round sent, TreeTransfer transfer, Start start) {
+    return snapshotStandby(sent)
+        .thenCompose(
+            received ->
+                UnreadableSearch.inSnapshot(standby.site, received.snapshot())
+                    .thenApply(unreadable -> new Gaps(transfer.skipped(), unreadable))
+                    .thenCompose(
+                        gaps ->
+                            complete(
+                                    sent,
+                                    received,
+                                    gaps.isEmpty() ? start : new Start(start.nanos, List.of()))
+                                .thenCompose(_ -> gapLog.keepOnly(gaps.skipped()))
+                                .thenRun(() -> completed(sent, transfer.totals(), gaps, start))
+                                .thenCompose(_ -> source.deleteUnusedSnapshots())
+                                .thenCompose(_ -> standby.deleteUnusedSnapshots())
+                                .thenApply(_ -> gaps)));
   }
 
   private CompletableFuture<Round> snapshotStandby(Round sent) {
@@ -189,11 +281,17 @@ final class Rounds {
     return prompt || source.state().leaseNanos() > 0 ? maxLagNanos() : 0;
   }
 
-  private void completed(Round sent, TreeTransfer.Totals totals, long nanos) {
-    reporter.succeeded();
+  private void completed(Round sent, TreeTransfer.Totals totals, Gaps gaps, Start start) {
+    reporter.succeeded(gaps);
     attempt.tell(
         new MirrorEvent.RoundCompleted(
-            source.site, standby.site, sent.snapshot(), sent.number(), totals, nanos));
+            source.site,
+            standby.site,
+            sent.snapshot(),
+            sent.number(),
+            totals,
+            attempt.now() - start.nanos,
+            gaps));
   }
 
   private long number() {

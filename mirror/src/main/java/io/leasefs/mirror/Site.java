@@ -6,6 +6,7 @@ import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.RoutedMirrors;
+import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MirrorApi.Peer;
 import io.leasefs.common.api.MirrorApi.State;
@@ -34,6 +35,30 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
   /** Returns the directory's status, if it is mirrored. */
   public CompletableFuture<Optional<Status>> status() {
     return named(mirrors().find(directory));
+  }
+
+  /** Returns the files that the last round in this state of a standby does not protect. */
+  public CompletableFuture<Gaps> gaps(State state) {
+    return state
+        .lastRound()
+        .map(round -> UnreadableSearch.inSnapshot(this, round.snapshot()))
+        .orElse(completedFuture(UnreadableFiles.NONE))
+        .thenApply(unreadable -> new Gaps(state.gaps(), unreadable));
+  }
+
+  /** Returns the number of files in the directory, or 0 if it does not exist. */
+  public CompletableFuture<Long> countFiles() {
+    return named(files.find(directory))
+        .thenCompose(
+            found ->
+                found.isEmpty()
+                    ? completedFuture(0L)
+                    : ask(master -> master.usage(directory)).thenApply(usage -> usage.files()));
+  }
+
+  /** Returns the number of the mirror's own snapshots that are not locked. */
+  public CompletableFuture<Long> countSnapshots() {
+    return snapshots().count();
   }
 
   /**
@@ -104,6 +129,15 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
 
   <T> CompletableFuture<T> ask(Function<MasterApi, CompletableFuture<T>> question) {
     return named(router().ask("a request of the mirror", question));
+  }
+
+  <T> CompletableFuture<T> askAdmin(Function<AdminApi, CompletableFuture<T>> question) {
+    return named(router().askAdmin("a request of the mirror", 0, question));
+  }
+
+  /** Resolves a relative path, which may be empty. */
+  static FilePath below(FilePath root, String path) {
+    return path.isEmpty() ? root : new FilePath((root.isRoot() ? "" : root.text()) + "/" + path);
   }
 
   <T> CompletableFuture<T> change(BiFunction<MasterApi, RequestId, CompletableFuture<T>> change) {

@@ -1,22 +1,31 @@
 package io.leasefs.mirror;
 
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.mirror.tree.TreeTransfer;
+import java.util.Optional;
 
 /**
- * Decides when to give up a round that keeps failing. Its snapshot may hold a file that can never
- * be copied, and that the user has deleted since. Giving up discards what the round has sent, so a
- * round may stall for as long as it has worked.
+ * Counts how long a round has failed without progress. Its snapshot may hold a file that can never
+ * be copied, and that the user has deleted since, so {@link RestartCheck} examines a stalled round.
  */
 final class StallPolicy {
   private static final int MIN_FAILURES = 3;
+  private static final long MIN_PATIENCE_NANOS = 3_600_000_000_000L;
+  private static final int PATIENCE_FACTOR = 20;
 
   private String snapshot = "";
   private long fewestBytesLeft;
   private long workedNanos;
   private long stalledSinceNanos;
   private int failures;
+  private Optional<LeaseFsException> lastFailure = Optional.empty();
 
-  void failed(String sending, TreeTransfer.Totals totals, long startNanos, long nowNanos) {
+  void failed(
+      String sending,
+      LeaseFsException failure,
+      TreeTransfer.Totals totals,
+      long startNanos,
+      long nowNanos) {
     if (!sending.equals(snapshot)) {
       snapshot = sending;
       fewestBytesLeft = Long.MAX_VALUE;
@@ -32,11 +41,25 @@ final class StallPolicy {
       failures = 0;
     }
     failures++;
+    lastFailure = Optional.of(failure);
   }
 
-  boolean givesUp(String sending, long nowNanos) {
-    return sending.equals(snapshot)
-        && failures >= MIN_FAILURES
-        && nowNanos - stalledSinceNanos >= workedNanos;
+  /** The last failure of this round, if it has failed several times without progress. */
+  Optional<LeaseFsException> stall(String sending) {
+    return lastFailure.filter(_ -> sending.equals(snapshot) && failures >= MIN_FAILURES);
+  }
+
+  /**
+   * Whether the round has stalled for so long that a new one costs little in comparison. This ends
+   * a round whose obstacle the check does not recognize.
+   */
+  boolean isOverdue(long nowNanos) {
+    return nowNanos - stalledSinceNanos
+        >= Math.max(MIN_PATIENCE_NANOS, PATIENCE_FACTOR * workedNanos);
+  }
+
+  /** The same for a single round that is run now and then, and knows only its snapshot's age. */
+  static boolean isOverdue(LeaseFsException failure, long ageMillis) {
+    return RestartCheck.lacksRoom(failure) && ageMillis >= MIN_PATIENCE_NANOS / 1_000_000;
   }
 }

@@ -20,7 +20,11 @@ final class Switchover {
 
   /** Sends most changes first, so that the time in which neither side is writable is short. */
   CompletableFuture<Direction> run() {
-    return rounds.catchUp().thenCompose(_ -> handOver()).thenCompose(_ -> direction.takeOver());
+    return rounds
+        .catchUp()
+        .thenAccept(this::requireComplete)
+        .thenCompose(_ -> handOver())
+        .thenCompose(_ -> direction.takeOver());
   }
 
   private CompletableFuture<Void> handOver() {
@@ -28,9 +32,14 @@ final class Switchover {
     CompletableFuture<Void> demoted =
         source
             .step(new MirrorStep.Freeze())
-            .thenCompose(_ -> rounds.next())
+            .thenCompose(_ -> rounds.untilRepaired())
+            .thenAccept(this::requireComplete)
             .thenCompose(_ -> demote());
     return demoted.exceptionallyCompose(_ -> Async.andFinally(demoted, this::thaw));
+  }
+
+  private void requireComplete(Gaps gaps) {
+    gaps.requireNone(direction.standby().site);
   }
 
   private CompletableFuture<Void> demote() {

@@ -26,7 +26,7 @@ final class TransferFailures {
   }
 
   /** A failure that has been reworded keeps its path only in its cause. */
-  private static @Nullable String pathOf(LeaseFsException failure) {
+  static @Nullable String pathOf(LeaseFsException failure) {
     return failure.path() == null && failure.getCause() instanceof LeaseFsException cause
         ? pathOf(cause)
         : failure.path();

@@ -2,7 +2,6 @@ package io.leasefs.mirror;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.leasefs.client.lock.LockClient;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorApi.State;
 import io.leasefs.common.api.SnapshotApi;
@@ -10,9 +9,9 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.mirror.tree.TreeComparison;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /**
  * Compares the snapshots of the last complete round on both sides. A running mirror continues
@@ -65,7 +64,7 @@ public final class Verification {
                     : attempt.sleep(PAUSE_NANOS).thenCompose(_ -> run(triesLeft - 1)));
   }
 
-  private static Round lastRound(Site site, State state) {
+  static Round lastRound(Site site, State state) {
     return state
         .lastRound()
         .orElseThrow(
@@ -78,27 +77,26 @@ public final class Verification {
 
   private CompletableFuture<Optional<Result>> tryRound(Round first, Round second) {
     return first.number() == second.number()
-        ? reading(one, first, () -> reading(other, second, () -> compare(first, second)))
+        ? one.snapshots()
+            .reading(
+                attempt,
+                first,
+                () -> other.snapshots().reading(attempt, second, () -> compare(first, second)))
         : completedFuture(Optional.empty());
   }
 
-  /** Does the work if the round is still the last one when its snapshot's lock is held. */
-  private CompletableFuture<Optional<Result>> reading(
-      Site site, Round round, Supplier<CompletableFuture<Optional<Result>>> work) {
-    LockClient locks = new LockClient(site.edges(), site.router());
-    String name = MirrorSnapshots.readerLock(round.snapshot());
-    CompletableFuture<Optional<Result>> result =
-        locks
-            .claim(name, "", attempt.options.lockSettings(), 0)
-            .granted()
-            .thenCompose(
-                token ->
-                    site.state().thenApply(now -> token != 0 && lastRound(site, now).equals(round)))
-            .thenCompose(held -> held ? work.get() : completedFuture(Optional.empty()));
-    return Async.andFinally(result, locks::close);
+  private CompletableFuture<Optional<Result>> compare(Round first, Round second) {
+    return UnreadableSearch.inSnapshot(one, first.snapshot())
+        .thenCombine(
+            UnreadableSearch.inSnapshot(other, second.snapshot()),
+            (originals, copies) ->
+                new TreeComparison.Unreadable(
+                    Set.copyOf(originals.all()), Set.copyOf(copies.all())))
+        .thenCompose(unreadable -> compare(first, second, unreadable));
   }
 
-  private CompletableFuture<Optional<Result>> compare(Round first, Round second) {
+  private CompletableFuture<Optional<Result>> compare(
+      Round first, Round second, TreeComparison.Unreadable unreadable) {
     CompletableFuture<Optional<Result>> result =
         TreeComparison.run(
                 one.files(),
@@ -106,6 +104,7 @@ public final class Verification {
                 other.files(),
                 SnapshotApi.path(other.directory(), second.snapshot()),
                 readData,
+                unreadable,
                 found)
             .thenApply(totals -> Optional.of(new Result(first, totals)));
     return attempt.await(result, () -> result.cancel(false));

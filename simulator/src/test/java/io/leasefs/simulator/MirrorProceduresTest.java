@@ -3,107 +3,29 @@ package io.leasefs.simulator;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.client.meta.RoutedMirrors;
 import io.leasefs.common.api.AdminApi;
-import io.leasefs.common.api.MirrorApi.Status;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SnapshotApi;
-import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
-import io.leasefs.mirror.Mirror;
 import io.leasefs.mirror.MirrorEvent;
 import io.leasefs.mirror.MirrorOptions;
 import io.leasefs.mirror.Site;
 import io.leasefs.simulator.log.MasterBackup;
-import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.workload.PlainClient;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What an operator's mirror commands do when something goes wrong. */
-class MirrorProceduresTest {
-  private static final long SECOND = Script.SECOND;
-  private static final FilePath DATA = FilePath.parse("/data");
-  private static final int FILE_BYTES = 10_000;
-  private static final MirrorOptions OPTIONS =
-      MirrorOptions.DEFAULT.withInterval(Duration.ofSeconds(2));
-
-  @AutoClose private final TwoSiteScript script = new TwoSiteScript(1);
-  private final PlainClient mainUser = script.client(script.main);
-  private final PlainClient drUser = script.client(script.dr);
-  private FilePath standbyDirectory = DATA;
-
-  /** One run of a command, on a host of its own. */
-  private final class Program {
-    final SimulatedProcess process = script.sharedProcess();
-    final Site main = site("main", script.main, DATA);
-    final Site dr = site("dr", script.dr, standbyDirectory);
-    final List<MirrorEvent> events = new ArrayList<>();
-    final Mirror mirror;
-
-    Program(MirrorOptions options) {
-      mirror = new Mirror(options, events::add);
-    }
-
-    private Site site(String label, Script cluster, FilePath directory) {
-      return new Site(label, script.client(cluster, process).stack.newClusterFiles(), directory);
-    }
-
-    CompletableFuture<Void> run() {
-      return mirror.run(main, dr);
-    }
-
-    CompletableFuture<Void> once() {
-      return mirror.runOnce(main, dr);
-    }
-
-    <T> List<T> told(Class<T> kind) {
-      return events.stream().filter(kind::isInstance).map(kind::cast).toList();
-    }
-
-    void await(int more, Class<?> kind) {
-      int wanted = told(kind).size() + more;
-      for (int i = 0; i < 4_000 && told(kind).size() < wanted; i++) {
-        script.main.pass(SECOND / 10);
-      }
-      assertThat(told(kind)).as("%s", events).hasSizeGreaterThanOrEqualTo(wanted);
-    }
-
-    /** The first of the two may have begun before the last change. */
-    void awaitRounds() {
-      await(2, MirrorEvent.RoundCompleted.class);
-    }
-
-    long bytesSent() {
-      return told(MirrorEvent.RoundCompleted.class).stream()
-          .mapToLong(round -> round.totals().bytesSent())
-          .sum();
-    }
-
-    void kill() {
-      script.sites.kill(process.host());
-    }
-  }
-
-  @BeforeEach
-  void createSource() {
-    script.await(mainUser.mkdirs(DATA));
-    put(mainUser, "first");
-  }
-
+class MirrorProceduresTest extends MirrorFixture {
   @Test
   void filesWrittenWhileTheStandbyWasDownArrive() {
     Program service = service(OPTIONS);
@@ -552,18 +474,6 @@ class MirrorProceduresTest {
     assertThat(service.told(MirrorEvent.Waiting.class)).isEmpty();
   }
 
-  private void promote() {
-    Program command = new Program(OPTIONS);
-    script.await(command.mirror.promote(command.dr));
-  }
-
-  private void assertSidesAreEqual() {
-    Program command = new Program(OPTIONS);
-    List<Object> mismatches = new ArrayList<>();
-    script.await(command.mirror.verify(command.main, command.dr, true, mismatches::add));
-    assertThat(mismatches).isEmpty();
-  }
-
   private void snapshot(FilePath directory, String name) {
     script.await(
         drUser.stack.router.change("take", (it, id) -> it.createSnapshot(id, directory, name)));
@@ -585,72 +495,5 @@ class MirrorProceduresTest {
         .map(one -> FilePath.parse(one.path().text()))
         .findAny()
         .orElseThrow();
-  }
-
-  private Program service(MirrorOptions options) {
-    Program service = new Program(options);
-    var _ = service.run();
-    service.awaitRounds();
-    return service;
-  }
-
-  private void killInARoundOfEightFiles(Program slow) {
-    startARoundOfEightFiles(slow);
-    slow.kill();
-  }
-
-  private void startARoundOfEightFiles(Program slow) {
-    slow.awaitRounds();
-    for (int i = 0; i < 8; i++) {
-      put(mainUser, Integer.toString(i));
-    }
-    slow.await(1, MirrorEvent.RoundStarted.class);
-    script.main.pass(4 * SECOND);
-    assertThat(names(drUser, DATA)).filteredOn(name -> name.length() == 1).hasSizeBetween(1, 7);
-  }
-
-  private void limitStandby(long bytes) {
-    script.await(drUser.change(DATA, new PathChange.SetQuota(new Quota(bytes, Quota.UNLIMITED))));
-  }
-
-  private void put(PlainClient user, String name) {
-    script.await(user.put(DATA.child(name), content(name)));
-  }
-
-  private void delete(PlainClient user, String name) {
-    script.await(user.change(DATA.child(name), new PathChange.Delete(false, true, false)));
-  }
-
-  private static ByteBuffer content(String name) {
-    byte[] bytes = new byte[FILE_BYTES];
-    new Random(name.hashCode()).nextBytes(bytes);
-    return ByteBuffer.wrap(bytes);
-  }
-
-  private void assertHolds(PlainClient user, String... files) {
-    assertThat(names(user, DATA)).containsExactlyInAnyOrder(files);
-    for (String name : files) {
-      assertThat(script.await(user.read(DATA.child(name)))).as(name).isEqualTo(content(name));
-    }
-  }
-
-  private void assertReadOnly(PlainClient user) {
-    assertThat(script.failureOf(user.mkdirs(DATA.child("refused"))).reason())
-        .isEqualTo(ErrorReason.READ_ONLY_MIRROR);
-  }
-
-  private List<String> names(PlainClient user, FilePath directory) {
-    List<FileStatus> entries =
-        script.await(user.stack.router.ask("list", master -> master.list(directory, "", 1_000)));
-    return entries.stream().map(entry -> entry.path().name()).toList();
-  }
-
-  private List<SnapshotStatus> snapshots(PlainClient user) {
-    return script.await(
-        user.stack.router.ask("list", master -> master.listSnapshots(DATA, false, "", 300)));
-  }
-
-  private Status status(PlainClient user) {
-    return script.await(new RoutedMirrors(user.stack.router).find(DATA)).orElseThrow();
   }
 }

@@ -11,6 +11,7 @@ import io.leasefs.common.error.Tolerated;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /** What {@code leasefs status} says about mirrored directories. */
 record MirrorSummary(List<MirrorApi.Status> mirrors) {
@@ -32,7 +33,7 @@ record MirrorSummary(List<MirrorApi.Status> mirrors) {
   private static String line(MirrorApi.Status mirror) {
     MirrorApi.State state = mirror.state();
     return Printable.of(
-        "mirror   %s: %s%s, %s, id %s"
+        "mirror   %s: %s%s, %s, id %s%s"
             .formatted(
                 state.directory(),
                 role(mirror),
@@ -40,16 +41,28 @@ record MirrorSummary(List<MirrorApi.Status> mirrors) {
                 state.lastRound().isPresent()
                     ? "lag " + Quantities.duration(mirror.lagMillis() * 1_000_000)
                     : "first copy",
-                state.pair()));
+                state.pair(),
+                error(mirror).map(text -> "; " + text).orElse("")));
   }
 
   private static Map<String, Object> object(MirrorApi.Status mirror) {
     return Json.object(
-        "directory", mirror.state().directory().text(),
-        "pair", mirror.state().pair(),
-        "role", role(mirror),
-        "writable", mirror.writable(),
-        "lagMillis", mirror.lagMillis());
+        "directory",
+        mirror.state().directory().text(),
+        "pair",
+        mirror.state().pair(),
+        "role",
+        role(mirror),
+        "writable",
+        mirror.writable(),
+        "lagMillis",
+        mirror.lagMillis(),
+        "error",
+        error(mirror).orElse(null));
+  }
+
+  private static Optional<String> error(MirrorApi.Status mirror) {
+    return mirror.report().map(MirrorApi.Report::error).filter(text -> !text.isEmpty());
   }
 
   private static String role(MirrorApi.Status mirror) {

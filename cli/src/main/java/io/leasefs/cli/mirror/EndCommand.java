@@ -3,6 +3,7 @@ package io.leasefs.cli.mirror;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
+import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.mirror.MirrorOptions;
 import io.leasefs.mirror.Site;
@@ -45,8 +46,15 @@ final class EndCommand extends SitesCommand {
     named.stream()
         .filter(site -> !mirrored.contains(site))
         .forEach(site -> warn(site + ": is not mirrored"));
+    long snapshots = 0;
+    for (Site site : mirrored) {
+      snapshots += site.countSnapshots().get();
+    }
     confirm(
-        "end the mirror of " + String.join(" and ", mirrored.stream().map(Site::label).toList()));
+        "end the mirror of %s, and give up its %s"
+            .formatted(
+                String.join(" and ", mirrored.stream().map(Site::label).toList()),
+                Quantities.count(snapshots, "snapshot", "snapshots")));
     for (Site site : mirrored) {
       Optional<String> kept = perform(MirrorOptions.DEFAULT, _ -> site.end()).map(FilePath::text);
       String remark =

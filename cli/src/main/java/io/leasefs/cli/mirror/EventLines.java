@@ -19,13 +19,14 @@ final class EventLines {
       case MirrorEvent.RoundStarted round ->
           "round %d: copying %s to %s".formatted(round.number(), round.source(), round.standby());
       case MirrorEvent.RoundCompleted round ->
-          "round %d: sent %s from %s to %s in %s"
+          "round %d: sent %s from %s to %s in %s%s"
               .formatted(
                   round.number(),
                   Quantities.human(round.totals().bytesSent()),
                   round.source(),
                   round.standby(),
-                  Quantities.duration(round.nanos()));
+                  Quantities.duration(round.nanos()),
+                  round.gaps().isEmpty() ? "" : ", but " + round.gaps().describe());
       case MirrorEvent.Kept kept ->
           "saved the former content of " + kept.site() + " as its snapshot " + kept.snapshot();
       case MirrorEvent.Retrying retry ->
@@ -48,15 +49,28 @@ final class EventLines {
                   "standby", round.standby().label());
           case MirrorEvent.RoundCompleted round ->
               Json.object(
-                  "event", "roundCompleted",
-                  "round", round.number(),
-                  "source", round.source().label(),
-                  "standby", round.standby().label(),
-                  "bytesSent", round.totals().bytesSent(),
-                  "files", round.totals().files(),
-                  "renamed", round.totals().renamed(),
-                  "deleted", round.totals().deleted(),
-                  "millis", round.nanos() / 1_000_000);
+                  "event",
+                  "roundCompleted",
+                  "round",
+                  round.number(),
+                  "source",
+                  round.source().label(),
+                  "standby",
+                  round.standby().label(),
+                  "bytesSent",
+                  round.totals().bytesSent(),
+                  "files",
+                  round.totals().files(),
+                  "renamed",
+                  round.totals().renamed(),
+                  "deleted",
+                  round.totals().deleted(),
+                  "millis",
+                  round.nanos() / 1_000_000,
+                  "skipped",
+                  round.gaps().skipped(),
+                  "unreadable",
+                  round.gaps().unreadable().all().size());
           case MirrorEvent.Kept kept ->
               Json.object(
                   "event", "kept", "standby", kept.site().label(), "snapshot", kept.snapshot());

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
       RunCommand.class,
       MirrorStatusCommand.class,
       VerifyCommand.class,
+      RepairCommand.class,
       SwitchCommand.class,
       PromoteCommand.class,
       EndCommand.class

@@ -10,7 +10,9 @@ import io.leasefs.common.api.MirrorApi.Role;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorApi.State;
 import io.leasefs.common.api.MirrorApi.Status;
+import io.leasefs.mirror.Gaps;
 import io.leasefs.mirror.Site;
+import io.leasefs.mirror.UnreadableFiles;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -80,23 +82,42 @@ final class MirrorStatusCommand extends SitesCommand {
   private static Map<String, Object> json(Status status) {
     State state = status.state();
     return Json.object(
-        "directory", state.directory().text(),
-        "role", role(state),
-        "writable", status.writable(),
-        "peerCluster", state.peer().clusterId(),
-        "peerDirectory", state.peer().directory().text(),
-        "epoch", state.epoch(),
-        "round", state.lastRound().map(Round::number).orElse(0L),
-        "snapshot", state.lastRound().map(Round::snapshot).orElse(null),
-        "lagMillis", status.lagMillis(),
-        "bytesLeft", status.report().map(Report::bytesLeft).orElse(null),
-        "intervalMillis", state.settings().intervalNanos() / 1_000_000,
-        "maxLagMillis", state.settings().maxLagNanos() / 1_000_000,
-        "leaseInForce", state.leaseNanos() > 0,
-        "leaseRemainingMillis", status.remainingNanos() / 1_000_000,
-        "running", isRunning(status),
-        "restored", state.restored(),
-        "error", error(status).orElse(null));
+        "directory",
+        state.directory().text(),
+        "role",
+        role(state),
+        "writable",
+        status.writable(),
+        "peerCluster",
+        state.peer().clusterId(),
+        "peerDirectory",
+        state.peer().directory().text(),
+        "epoch",
+        state.epoch(),
+        "round",
+        state.lastRound().map(Round::number).orElse(0L),
+        "snapshot",
+        state.lastRound().map(Round::snapshot).orElse(null),
+        "lagMillis",
+        status.lagMillis(),
+        "bytesLeft",
+        status.report().map(Report::bytesLeft).orElse(null),
+        "intervalMillis",
+        state.settings().intervalNanos() / 1_000_000,
+        "maxLagMillis",
+        state.settings().maxLagNanos() / 1_000_000,
+        "leaseInForce",
+        state.leaseNanos() > 0,
+        "leaseRemainingMillis",
+        status.remainingNanos() / 1_000_000,
+        "running",
+        isRunning(status),
+        "restored",
+        state.restored(),
+        "error",
+        error(status).orElse(null),
+        "skipped",
+        skipped(state));
   }
 
   private static String role(State state) {
@@ -117,10 +138,20 @@ final class MirrorStatusCommand extends SitesCommand {
     if (status.state().role() == Role.PROMOTING) {
       return "waiting for 'leasefs mirror promote' to finish";
     }
+    String gaps = new Gaps(skipped(status.state()), UnreadableFiles.NONE).describe();
     if (!isRunning(status)) {
-      return "no mirror has reported for " + Quantities.duration(status.silentNanos());
+      return "no mirror has reported for "
+          + Quantities.duration(status.silentNanos())
+          + (gaps.isEmpty() ? "" : "; " + gaps);
     }
-    return error(status).map(text -> "retrying after: " + text).orElse("ok");
+    return error(status)
+        .map(text -> "retrying after: " + text)
+        .orElse(gaps.isEmpty() ? "ok" : gaps);
+  }
+
+  /** A promoted side keeps its gaps only for the first round back. */
+  private static List<String> skipped(State state) {
+    return state.role().receives() ? state.gaps() : List.of();
   }
 
   private static boolean isRunning(Status status) {

@@ -4,10 +4,13 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorApi.Status;
+import io.leasefs.mirror.Gaps;
 import io.leasefs.mirror.MirrorOptions;
 import io.leasefs.mirror.Site;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import picocli.CommandLine.Command;
@@ -42,11 +45,16 @@ final class PromoteCommand extends SitesCommand {
     Site site = site(standby);
     Status before = site.status().get().orElseThrow(site::notMirrored);
     boolean wasStandby = before.state().role().receives();
+    List<String> skipped = List.of();
     if (wasStandby && before.state().lastRound().isPresent()) {
+      skipped = before.state().gaps();
+      warnOfGaps(site, before);
       confirm(
           "promote "
               + site
-              + " without the source's changes of the last "
+              + " with its "
+              + countFiles(site)
+              + ", but without the source's changes of the last "
               + Quantities.duration(before.lagMillis() * 1_000_000));
     }
     Optional<Round> round =
@@ -65,8 +73,25 @@ final class PromoteCommand extends SitesCommand {
                 "round",
                 round.map(Round::number).orElse(null),
                 "asOf",
-                asOf.orElse(null)),
+                asOf.orElse(null),
+                "skipped",
+                skipped),
             Printable.of(site + " is the source" + asOf.map(time -> ", as of " + time).orElse("")));
     return ExitCode.DONE;
+  }
+
+  /** A search that fails must not prevent the promotion. */
+  private void warnOfGaps(Site site, Status status) throws InterruptedException {
+    for (String path : status.state().gaps()) {
+      warn("./" + path + ": is missing or outdated, because the source could not read it");
+    }
+    try {
+      var gaps = new Gaps(List.of(), site.gaps(status.state()).get().unreadable());
+      if (!gaps.isEmpty()) {
+        warn(gaps.describe());
+      }
+    } catch (ExecutionException failure) {
+      warn("its files cannot be checked: " + Futures.failureOf(failure).getMessage());
+    }
   }
 }

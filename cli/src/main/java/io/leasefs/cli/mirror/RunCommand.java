@@ -13,6 +13,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -77,7 +78,7 @@ final class RunCommand extends SitesCommand {
   private String lastFailure = "";
 
   @Override
-  int runOnSites() throws InterruptedException {
+  int runOnSites() throws InterruptedException, ExecutionException {
     MirrorOptions options = mirrorOptions();
     if (replace && !once) {
       throw usageError(
@@ -86,7 +87,9 @@ final class RunCommand extends SitesCommand {
     Site from = site(source);
     Site to = site(standby);
     if (replace) {
-      confirm("replace the content of " + to + " with that of " + from);
+      confirm(
+          "replace the %s of %s with the %s of %s, after saving them as a snapshot"
+              .formatted(countFiles(to), to, countFiles(from), from));
       perform(options, mirror -> mirror.replace(from, to));
     } else {
       perform(options, mirror -> once ? mirror.runOnce(from, to) : mirror.run(from, to));
@@ -144,7 +147,8 @@ final class RunCommand extends SitesCommand {
         switch (event) {
           case MirrorEvent.Retrying _ -> !text.equals(lastFailure);
           case MirrorEvent.Kept _, MirrorEvent.Notice _ -> true;
-          case MirrorEvent.RoundStarted _, MirrorEvent.RoundCompleted _, MirrorEvent.Waiting _ ->
+          case MirrorEvent.RoundCompleted round -> !quiet() || !round.gaps().isEmpty();
+          case MirrorEvent.RoundStarted _, MirrorEvent.Waiting _ ->
               !quiet() && EventLines.isNotable(event);
         };
     if (event instanceof MirrorEvent.Retrying) {

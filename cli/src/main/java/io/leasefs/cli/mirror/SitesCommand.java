@@ -4,6 +4,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.Settings;
+import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.error.ErrorReason;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -98,6 +100,11 @@ abstract class SitesCommand extends BaseCommand {
     locations.add(typed + " is at " + String.join(",", masters));
     namesContext |= colon > 0;
     return new Site(typed, ClientFiles.of(client), directory);
+  }
+
+  /** Such as "3 files", for a question. */
+  static String countFiles(Site site) throws InterruptedException, ExecutionException {
+    return Quantities.count(site.countFiles().get(), "file", "files");
   }
 
   /** Runs a procedure without a time limit, and prints its events on this thread. */

@@ -23,8 +23,9 @@ import picocli.CommandLine.Parameters;
     description = "Check that both sides have the same last complete round.",
     footer =
         """
-        Compares names, attributes and checksums, and exits with 10 if any differ.
-        Writers and the mirror continue meanwhile.
+        Compares names, attributes and checksums, and lists the files that either
+        cluster cannot read. Exits with 10 if it lists any. Writers and the mirror
+        continue meanwhile.
 
         Examples:
           leasefs mirror verify /data dr:/data

@@ -27,6 +27,12 @@ public interface MirrorApi {
   /** The maximum number of tickets in a step, and in a source's state. */
   int MAX_TICKETS = 16;
 
+  /** The maximum number of paths in {@link State#gaps}. */
+  int MAX_GAPS = 256;
+
+  /** The maximum total length of those paths, in bytes. */
+  int MAX_GAP_BYTES = 128 << 10;
+
   /** The longest site lease: 30 days. */
   long MAX_LEASE_NANOS = 30 * 86_400_000_000_000L;
 
@@ -93,6 +99,8 @@ public interface MirrorApi {
    * @param leaseNanos the length of the site lease that binds a source, or that a standby waits
    *     for; 0 if there is none
    * @param restored whether a restore from a backup has stopped the mirror
+   * @param gaps the files, relative to the directory, that this side's last round may lack or have
+   *     in an older version. Only administrators see them.
    */
   record State(
       FilePath directory,
@@ -105,12 +113,46 @@ public interface MirrorApi {
       Optional<Round> lastRound,
       Progress progress,
       long leaseNanos,
-      boolean restored) {}
+      boolean restored,
+      List<String> gaps) {
+    public State {
+      gaps = List.copyOf(gaps);
+    }
+
+    /** A state without gaps. */
+    public State(
+        FilePath directory,
+        String pair,
+        Peer peer,
+        Role role,
+        long epoch,
+        long token,
+        Settings settings,
+        Optional<Round> lastRound,
+        Progress progress,
+        long leaseNanos,
+        boolean restored) {
+      this(
+          directory,
+          pair,
+          peer,
+          role,
+          epoch,
+          token,
+          settings,
+          lastRound,
+          progress,
+          leaseNanos,
+          restored,
+          List.of());
+    }
+  }
 
   /**
    * What a running mirror says about itself. It is not logged.
    *
-   * @param error why the last attempt failed; empty if it did not
+   * @param error why the last attempt failed, or which files the standby does not protect; empty if
+   *     all is well. Users who are not administrators get a fixed text instead.
    */
   record Report(long bytesLeft, String error) {}
 

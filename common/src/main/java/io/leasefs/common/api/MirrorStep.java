@@ -43,6 +43,17 @@ public sealed interface MirrorStep {
   record Save(Progress progress) implements MirrorStep {}
 
   /**
+   * Replaces {@link MirrorApi.State#gaps}, in any role. No other step changes them, so a mirror
+   * that does not know of gaps cannot drop them. Needs feature level 4.
+   */
+  @Internal
+  record SetGaps(List<String> paths) implements MirrorStep {
+    public SetGaps {
+      paths = List.copyOf(paths);
+    }
+  }
+
+  /**
    * Ensures that a SOURCE or FROZEN directory has a lease of at most this length. If it has none,
    * the lease starts at the tickets. Otherwise the tickets are ignored, so this never lets a source
    * write for longer. It succeeds only once no earlier chunk lease can outlast the lease that this

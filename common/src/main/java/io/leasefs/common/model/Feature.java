@@ -37,6 +37,7 @@ public enum Feature {
   RESTORE_KEEPS_SETTINGS(
       4, "keeping the quotas, policies and schedules of subdirectories in a restore"),
   PRIVATE_NAMES(4, "refusals that name only paths that the caller can reach"),
+  CONTENT_CHECKSUMS(4, "ETags that follow from the content"),
   MIRROR_GAPS(4, "rounds of a mirror that leave out unreadable files");
 
   private final int level;

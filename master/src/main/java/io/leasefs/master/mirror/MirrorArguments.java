@@ -2,6 +2,7 @@ package io.leasefs.master.mirror;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import com.google.common.base.Utf8;
 import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.common.api.MirrorApi.Role;
@@ -44,6 +45,7 @@ public final class MirrorArguments {
         }
       }
       case MirrorStep.Save save -> checkProgress(save.progress());
+      case MirrorStep.SetGaps gaps -> checkGaps(gaps.paths());
       case MirrorStep.Restrict restrict -> {
         // The standby's wait must cover the chunk leases that have already been renewed.
         checkTime(restrict.leaseNanos(), minLeaseNanos / MIN_LEASE_TTLS);
@@ -107,6 +109,13 @@ public final class MirrorArguments {
     for (String name : progress.pinned()) {
       var _ = SnapshotApi.path(directory, name);
     }
+  }
+
+  private void checkGaps(List<String> paths) {
+    require(
+        paths.size() <= MirrorApi.MAX_GAPS
+            && paths.stream().mapToLong(Utf8::encodedLength).sum() <= MirrorApi.MAX_GAP_BYTES,
+        "a round has left out too many files; repair or delete them at the source");
   }
 
   private void checkTime(long nanos, long minNanos) {

@@ -14,6 +14,8 @@ import java.util.Optional;
 
 /** Combines each logged mirror with its timers and its latest report. Control loop only. */
 public final class MirrorStatuses {
+  private static final String HIDDEN_ERROR = "an error that only administrators can see";
+
   private record Contact(Optional<Report> report, long nanos) {}
 
   private final Clock clock;
@@ -32,8 +34,24 @@ public final class MirrorStatuses {
   }
 
   public Status status(MirrorEntry mirror) {
-    Contact contact =
-        contacts.getOrDefault(mirror.pairing(), new Contact(Optional.empty(), term.startNanos()));
+    return status(mirror, contact(mirror));
+  }
+
+  /** Leaves out the gaps and the report's text, which may name files that a user cannot list. */
+  public Status statusForUsers(MirrorEntry mirror) {
+    Contact contact = contact(mirror);
+    Optional<Report> report =
+        contact.report.map(
+            last -> last.error().isEmpty() ? last : new Report(last.bytesLeft(), HIDDEN_ERROR));
+    return status(mirror.withGaps(List.of()), new Contact(report, contact.nanos));
+  }
+
+  private Contact contact(MirrorEntry mirror) {
+    return contacts.getOrDefault(
+        mirror.pairing(), new Contact(Optional.empty(), term.startNanos()));
+  }
+
+  private Status status(MirrorEntry mirror, Contact contact) {
     long sinceMillis =
         mirror.lastRound().map(Round::takenMillis).orElse(mirror.pairing().wallMillis());
     return new Status(

@@ -51,6 +51,10 @@ final class MirrorProblems {
     if (silence.compareTo(MAX_SILENCE.plusNanos(mirror.state().settings().intervalNanos())) > 0) {
       return Optional.of("has not reported for " + DurationText.printRoundedUp(silence));
     }
+    // After a promotion, the gaps only tell the mirror what to compare on the way back.
+    if (mirror.state().role().receives() && !mirror.state().gaps().isEmpty()) {
+      return Optional.of("has left out files that its source cannot read");
+    }
     return mirror.report().filter(last -> !last.error().isEmpty()).map(_ -> "reports an error");
   }
 

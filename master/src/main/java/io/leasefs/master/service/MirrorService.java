@@ -77,6 +77,9 @@ final class MirrorService implements MirrorApi {
       LeaderState leader, Operation.ClientCall call, Transition transition) {
     FilePath directory = transition.directory();
     leader.features.require(Feature.MIRRORS, call);
+    if (transition.step() instanceof MirrorStep.SetGaps) {
+      leader.features.require(Feature.MIRROR_GAPS, call);
+    }
     Optional<MirrorEntry> present = find(leader, directory);
     new MirrorArguments(directory, leader.settings.terms()).check(transition.step(), present);
     if (transition.step() instanceof MirrorStep.Promote) {
@@ -121,8 +124,9 @@ final class MirrorService implements MirrorApi {
   }
 
   private static List<Status> list(LeaderState leader, Optional<Identity> caller) {
+    boolean admin = leader.metadata.read(view -> view.access(caller).isUnrestricted());
     return leader.metadata.read(view -> view.mirrors().visibleTo(view.access(caller))).stream()
-        .map(leader.mirrors::status)
+        .map(one -> admin ? leader.mirrors.status(one) : leader.mirrors.statusForUsers(one))
         .toList();
   }
 

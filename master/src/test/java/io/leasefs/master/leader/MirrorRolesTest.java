@@ -9,6 +9,7 @@ import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.common.api.MirrorApi.Role;
 import io.leasefs.common.api.MirrorStep;
@@ -21,6 +22,8 @@ import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.Operation;
 import java.util.List;
 import java.util.Optional;
@@ -144,6 +147,36 @@ class MirrorRolesTest {
     mirror.take(new MirrorStep.End());
     world.get(world.client.deleteSnapshot(other.request(), DATA, "round"));
     world.get(other.mkdir("/data/d"));
+  }
+
+  @Test
+  void onlyAdministratorsSeeTheFilesThatAMirrorNames() {
+    mirror.pair(Role.STANDBY, UNLEASED);
+    mirror.take(new MirrorStep.SetGaps(List.of("bob/secret")));
+    mirror.complete(0);
+    var report = new MirrorApi.Report(7, "/data/bob/secret: quota exceeded");
+    world.get(world.client.reportMirror(DATA, mirror.status().state().token(), report));
+
+    Optional<Identity> alice =
+        Optional.of(new Identity("alice", io.leasefs.common.security.Role.USER));
+    MirrorApi.Status seen =
+        world.get(Caller.callAs(alice, Optional.empty(), world.client::listMirrors)).getFirst();
+
+    assertThat(seen.toString()).doesNotContain("secret");
+    assertThat(seen.report().orElseThrow().error()).isNotEmpty();
+    assertThat(mirror.status().report()).contains(report);
+    assertThat(mirror.status().state().gaps()).containsExactly("bob/secret");
+  }
+
+  @Test
+  void gapsNeedLevelFour() {
+    World old = World.at(new FeatureLevel(3), "a", "b", "c");
+    var early = new ScriptedMirror(old, 1);
+    early.pair(Role.STANDBY, UNLEASED);
+
+    var _ = old.refusal(early.attempt(new MirrorStep.SetGaps(List.of("f"))));
+
+    assertThat(early.status().state().gaps()).isEmpty();
   }
 
   @Test

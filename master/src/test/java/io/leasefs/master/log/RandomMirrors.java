@@ -57,7 +57,7 @@ final class RandomMirrors {
   private MirrorStep step(Round round, long epoch) {
     Progress progress = new Progress("copying", List.of("b"));
     List<Ticket> tickets = List.of(new Ticket(1 + random.nextInt(3), -round.number()));
-    return switch (random.nextInt(12)) {
+    return switch (random.nextInt(13)) {
       case 0 -> new MirrorStep.Admit(new Settings(5, 60));
       case 1 -> new MirrorStep.Save(progress);
       case 2 -> new MirrorStep.Restrict(60, tickets);
@@ -69,6 +69,7 @@ final class RandomMirrors {
       case 8 -> new MirrorStep.TakeOver(progress);
       case 9 -> new MirrorStep.BeginPromotion(true);
       case 10 -> new MirrorStep.Promote(round, progress);
+      case 11 -> new MirrorStep.SetGaps(List.of("a/b", round.snapshot()));
       default -> new MirrorStep.End();
     };
   }

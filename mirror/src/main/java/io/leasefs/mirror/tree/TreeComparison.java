@@ -2,18 +2,23 @@ package io.leasefs.mirror.tree;
 
 import static io.leasefs.mirror.tree.Steps.done;
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.read.AsyncReader;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -35,7 +40,9 @@ public final class TreeComparison {
     OWNER("has another owner or group"),
     MODE("has another mode"),
     TIMES("has other times"),
-    XATTRS("has other extended attributes");
+    XATTRS("has other extended attributes"),
+    UNREADABLE_ORIGINAL("cannot be read in the original"),
+    UNREADABLE_COPY("cannot be read in the copy");
 
     private final String text;
 
@@ -59,6 +66,9 @@ public final class TreeComparison {
   /** The entries that both trees have, including the root, and the length of their files. */
   public record Totals(long entries, long bytes, long mismatches) {}
 
+  /** The relative paths of the files that each cluster already knows it cannot read. */
+  public record Unreadable(Set<String> originals, Set<String> copies) {}
+
   private record Linked(FileId copy, int namesLeft) {}
 
   private final Steps steps;
@@ -67,6 +77,7 @@ public final class TreeComparison {
   private final ClusterCalls originals;
   private final ClusterCalls copies;
   private final boolean readData;
+  private final Unreadable unreadable;
   private final Consumer<Mismatch> found;
 
   /** The files of which some names have been seen, but not all. */
@@ -77,13 +88,18 @@ public final class TreeComparison {
   private long mismatches;
 
   private TreeComparison(
-      ClusterFiles one, ClusterFiles other, boolean readData, Consumer<Mismatch> found) {
+      ClusterFiles one,
+      ClusterFiles other,
+      boolean readData,
+      Unreadable unreadable,
+      Consumer<Mismatch> found) {
     this.steps = new Steps(other.edges());
     this.walk = new TreeWalk(steps);
     this.throttle = new Throttle(steps, 0);
     this.originals = new ClusterCalls(steps, one);
     this.copies = new ClusterCalls(steps, other);
     this.readData = readData;
+    this.unreadable = unreadable;
     this.found = found;
   }
 
@@ -100,7 +116,19 @@ public final class TreeComparison {
       FilePath otherPath,
       boolean readData,
       Consumer<Mismatch> found) {
-    var comparison = new TreeComparison(one, other, readData, found);
+    return run(one, path, other, otherPath, readData, new Unreadable(Set.of(), Set.of()), found);
+  }
+
+  /** Also reports the files that are known to be unreadable, and does not try to read them. */
+  public static CompletableFuture<Totals> run(
+      ClusterFiles one,
+      FilePath path,
+      ClusterFiles other,
+      FilePath otherPath,
+      boolean readData,
+      Unreadable unreadable,
+      Consumer<Mismatch> found) {
+    var comparison = new TreeComparison(one, other, readData, unreadable, found);
     return comparison.steps.start(() -> comparison.compareRoots(path, otherPath));
   }
 
@@ -135,7 +163,14 @@ public final class TreeComparison {
     }
     bytes += original.lengthBytes();
     expect(path, Kind.HARD_LINKS, hasSameNames(original, copy));
-    return hasSameContent(original, copy).thenAccept(same -> expect(path, Kind.CONTENT, same));
+    boolean originalReadable = !unreadable.originals().contains(path);
+    boolean copyReadable = !unreadable.copies().contains(path);
+    expect(path, Kind.UNREADABLE_ORIGINAL, originalReadable);
+    expect(path, Kind.UNREADABLE_COPY, copyReadable);
+    return originalReadable && copyReadable
+        ? compareContent(original, copy)
+            .thenAccept(kinds -> kinds.forEach(kind -> report(path, kind)))
+        : done();
   }
 
   private void compareAttributes(String path, FileStatus original, FileStatus copy) {
@@ -167,37 +202,65 @@ public final class TreeComparison {
     return names == copy.details().links() && seen.copy().equals(copy.id());
   }
 
-  private CompletableFuture<Boolean> hasSameContent(FileStatus original, FileStatus copy) {
+  private CompletableFuture<Set<Kind>> compareContent(FileStatus original, FileStatus copy) {
     int chunks = original.chunkCount() + copy.chunkCount();
     return chunks == 0
-        ? completedFuture(true)
+        ? completedFuture(Set.of())
         : walk.withChunks(chunks, () -> compareChunks(original, copy));
   }
 
-  private CompletableFuture<Boolean> compareChunks(FileStatus original, FileStatus copy) {
+  private CompletableFuture<Set<Kind>> compareChunks(FileStatus original, FileStatus copy) {
     return Steps.afterBoth(
         originals.sealedChunks(original.path()),
         copies.sealedChunks(copy.path()),
-        (one, other) ->
-            readData && one.hasChecksumOf(other)
-                ? hasSameBytes(one, other)
-                : completedFuture(one.hasChecksumOf(other)));
+        (one, other) -> {
+          if (!one.hasChecksumOf(other)) {
+            return completedFuture(Set.of(Kind.CONTENT));
+          }
+          return readData ? compareBytes(one, other) : completedFuture(Set.of());
+        });
   }
 
-  private CompletableFuture<Boolean> hasSameBytes(ChunkMap original, ChunkMap copy) {
+  private CompletableFuture<Set<Kind>> compareBytes(ChunkMap original, ChunkMap copy) {
     AsyncReader one = originals.reader(original);
     AsyncReader other = copies.reader(copy);
-    var same = new AtomicBoolean(true);
+    Set<Kind> kinds = EnumSet.noneOf(Kind.class);
     var pieces = new Pieces(steps, one, original.all(), copy.holes(), throttle.pieceBytes());
     Function<DataRange, CompletableFuture<Void>> comparePiece =
         piece ->
-            originals
-                .read(one, piece)
-                .thenCombine(copies.read(other, piece), ByteBuffer::equals)
-                .thenAccept(equal -> same.compareAndSet(true, equal));
+            read(originals, one, piece, kinds, Kind.UNREADABLE_ORIGINAL)
+                .thenAcceptBoth(
+                    read(copies, other, piece, kinds, Kind.UNREADABLE_COPY),
+                    (wanted, actual) -> {
+                      if (wanted.isPresent() && actual.isPresent() && !wanted.equals(actual)) {
+                        kinds.add(Kind.CONTENT);
+                      }
+                    });
     return ForEach.run(
             steps, pieces, PIECES_IN_FLIGHT, it -> throttle.move(it, () -> comparePiece.apply(it)))
-        .thenApply(_ -> same.get());
+        .thenApply(_ -> kinds);
+  }
+
+  /** Notes a failed read, and reads no more of that file. A master that is down ends the run. */
+  private static CompletableFuture<Optional<ByteBuffer>> read(
+      ClusterCalls cluster, AsyncReader file, DataRange piece, Set<Kind> kinds, Kind ifUnreadable) {
+    if (kinds.contains(ifUnreadable)) {
+      return completedFuture(Optional.empty());
+    }
+    return cluster
+        .read(file, piece)
+        .thenApply(Optional::of)
+        .exceptionallyCompose(
+            failure ->
+                Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.TELL
+                    ? failedFuture(failure)
+                    : cluster
+                        .stat(file.path())
+                        .thenApply(
+                            _ -> {
+                              kinds.add(ifUnreadable);
+                              return Optional.empty();
+                            }));
   }
 
   private void expect(String path, Kind kind, boolean same) {

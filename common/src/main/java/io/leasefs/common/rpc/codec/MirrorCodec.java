@@ -66,7 +66,8 @@ public final class MirrorCodec {
             .setSettings(toProto(from.settings()))
             .setProgress(toProto(from.progress()))
             .setLeaseNanos(from.leaseNanos())
-            .setRestored(from.restored());
+            .setRestored(from.restored())
+            .addAllGaps(from.gaps());
     from.lastRound().ifPresent(one -> to.setLastRound(toProto(one)));
     return to.build();
   }
@@ -83,7 +84,8 @@ public final class MirrorCodec {
         from.hasLastRound() ? Optional.of(toModel(from.getLastRound())) : Optional.empty(),
         toModel(from.getProgress()),
         from.getLeaseNanos(),
-        from.getRestored());
+        from.getRestored(),
+        from.getGapsList());
   }
 
   public static MirrorReportProto toProto(Report from) {

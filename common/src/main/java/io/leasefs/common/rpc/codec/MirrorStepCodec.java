@@ -27,6 +27,8 @@ public final class MirrorStepCodec {
       to.setKind(Kind.ADMIT).setSettings(MirrorCodec.toProto(admit.settings()));
     } else if (step instanceof MirrorStep.Save save) {
       to.setKind(Kind.SAVE).setProgress(MirrorCodec.toProto(save.progress()));
+    } else if (step instanceof MirrorStep.SetGaps gaps) {
+      to.setKind(Kind.SET_GAPS).addAllGaps(gaps.paths());
     } else if (step instanceof MirrorStep.Restrict restrict) {
       to.setKind(Kind.RESTRICT).setLeaseNanos(restrict.leaseNanos());
       restrict.tickets().forEach(ticket -> to.addTickets(MirrorCodec.toProto(ticket)));
@@ -81,6 +83,7 @@ public final class MirrorStepCodec {
               settings);
       case ADMIT -> new MirrorStep.Admit(settings);
       case SAVE -> new MirrorStep.Save(progress);
+      case SET_GAPS -> new MirrorStep.SetGaps(from.getGapsList());
       case RESTRICT -> new MirrorStep.Restrict(from.getLeaseNanos(), tickets);
       case COMPLETE -> new MirrorStep.Complete(round, progress, from.getLeaseNanos());
       case GRANT ->

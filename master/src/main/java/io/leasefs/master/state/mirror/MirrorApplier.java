@@ -48,6 +48,9 @@ public final class MirrorApplier {
     if (transition.step() instanceof MirrorStep.Pair pair) {
       return store(pair(operation, pair, ordinal));
     }
+    if (transition.step() instanceof MirrorStep.SetGaps) {
+      namespace.featureLevel().require(Feature.MIRROR_GAPS);
+    }
     MirrorEntry mirror = require(path);
     MirrorRules.checkCurrent(mirror, transition);
     if (transition.step() instanceof MirrorStep.End) {
@@ -98,7 +101,8 @@ public final class MirrorApplier {
         Progress.NONE,
         SiteLease.NONE,
         pair.role().receives() ? ordinal : 0,
-        false);
+        false,
+        List.of());
   }
 
   private void checkRoom(FilePath path) {

@@ -8,6 +8,7 @@ import io.leasefs.common.api.MirrorApi.State;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -24,7 +25,8 @@ public record MirrorEntry(
     Progress progress,
     SiteLease lease,
     long stoppedAt,
-    boolean restored) {
+    boolean restored,
+    List<String> gaps) {
 
   /** What never changes. That includes the path, because the directory cannot be moved. */
   public record Pairing(
@@ -70,7 +72,8 @@ public record MirrorEntry(
         lastRound,
         progress,
         lease.lengthNanos(),
-        restored);
+        restored,
+        gaps);
   }
 
   boolean pins(String snapshot) {
@@ -80,31 +83,37 @@ public record MirrorEntry(
 
   MirrorEntry withRole(Role next, long nextEpoch) {
     return new MirrorEntry(
-        pairing, next, nextEpoch, admission, lastRound, progress, lease, stoppedAt, restored);
+        pairing, next, nextEpoch, admission, lastRound, progress, lease, stoppedAt, restored, gaps);
   }
 
   MirrorEntry withAdmission(Admission next) {
     return new MirrorEntry(
-        pairing, role, epoch, next, lastRound, progress, lease, stoppedAt, restored);
+        pairing, role, epoch, next, lastRound, progress, lease, stoppedAt, restored, gaps);
   }
 
   MirrorEntry withProgress(Optional<Round> round, Progress next) {
     return new MirrorEntry(
-        pairing, role, epoch, admission, round, next, lease, stoppedAt, restored);
+        pairing, role, epoch, admission, round, next, lease, stoppedAt, restored, gaps);
+  }
+
+  /** Returns this record with other gaps. */
+  public MirrorEntry withGaps(List<String> next) {
+    return new MirrorEntry(
+        pairing, role, epoch, admission, lastRound, progress, lease, stoppedAt, restored, next);
   }
 
   MirrorEntry withLease(SiteLease next) {
     return new MirrorEntry(
-        pairing, role, epoch, admission, lastRound, progress, next, stoppedAt, restored);
+        pairing, role, epoch, admission, lastRound, progress, next, stoppedAt, restored, gaps);
   }
 
   MirrorEntry withStoppedAt(long ordinal) {
     return new MirrorEntry(
-        pairing, role, epoch, admission, lastRound, progress, lease, ordinal, restored);
+        pairing, role, epoch, admission, lastRound, progress, lease, ordinal, restored, gaps);
   }
 
   MirrorEntry asRestored() {
     return new MirrorEntry(
-        pairing, role, epoch, admission, lastRound, progress, lease, stoppedAt, true);
+        pairing, role, epoch, admission, lastRound, progress, lease, stoppedAt, true, gaps);
   }
 }

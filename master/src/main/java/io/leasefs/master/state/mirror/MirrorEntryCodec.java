@@ -11,13 +11,14 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
+import java.util.List;
 import java.util.Optional;
 
 /** The form of a {@link MirrorEntry} in a checkpoint. */
 final class MirrorEntryCodec {
   private MirrorEntryCodec() {}
 
-  static void write(StateSink sink, MirrorEntry mirror) {
+  static void write(StateSink sink, MirrorEntry mirror, boolean withGaps) {
     writePairing(sink, mirror.pairing());
     sink.text(mirror.role().name());
     sink.number(mirror.epoch());
@@ -30,6 +31,10 @@ final class MirrorEntryCodec {
     writeLease(sink, mirror.lease());
     sink.number(mirror.stoppedAt());
     sink.flag(mirror.restored());
+    if (withGaps) {
+      sink.number(mirror.gaps().size());
+      mirror.gaps().forEach(sink::text);
+    }
   }
 
   static MirrorEntry read(StateSource source) {
@@ -42,7 +47,8 @@ final class MirrorEntryCodec {
         new Progress(source.text(), ChunkEntryCodec.readList(source, StateSource::text)),
         readLease(source),
         source.number(),
-        source.flag());
+        source.flag(),
+        source.format() >= 13 ? ChunkEntryCodec.readList(source, StateSource::text) : List.of());
   }
 
   private static void writePairing(StateSink sink, MirrorEntry.Pairing pairing) {

@@ -69,6 +69,7 @@ public final class MirrorRules {
     return switch (step) {
       case MirrorStep.Admit admit -> admit(Admission.first(call, admit.settings(), ordinal));
       case MirrorStep.Save save -> mirror.withProgress(mirror.lastRound(), save.progress());
+      case MirrorStep.SetGaps gaps -> mirror.withGaps(gaps.paths());
       case MirrorStep.Restrict restrict -> restrict(restrict);
       case MirrorStep.Complete complete -> complete(complete);
       case MirrorStep.Grant grant -> grant(grant);

@@ -3,6 +3,7 @@ package io.leasefs.master.state.mirror;
 import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.Touch;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation.ClientCall;
@@ -148,8 +149,9 @@ public final class MirrorTable {
   }
 
   public void capture(StateSnapshot snapshot) {
-    snapshot.addList(entries, MirrorEntryCodec::write);
-    snapshot.addList(ended, MirrorEntryCodec::write);
+    boolean withGaps = namespace.has(Feature.MIRROR_GAPS);
+    snapshot.addList(entries, (sink, one) -> MirrorEntryCodec.write(sink, one, withGaps));
+    snapshot.addList(ended, (sink, one) -> MirrorEntryCodec.write(sink, one, withGaps));
   }
 
   public void read(StateSource source) {

@@ -1,0 +1,101 @@
+package io.leasefs.mirror;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.MirrorApi.Round;
+import io.leasefs.common.api.MirrorStep;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
+import io.leasefs.mirror.tree.TreeTransfer;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Carries the {@link Gaps} of one round over to the next. The standby logs the files that a round
+ * has skipped before the round itself, and drops earlier ones after it. Wherever a mirror dies, the
+ * log therefore has all gaps of the last round. Lost files need no record, since fsck finds them.
+ */
+final class GapLog {
+  private final Side source;
+  private final Side standby;
+
+  GapLog(Direction direction) {
+    this.source = direction.source();
+    this.standby = direction.standby();
+  }
+
+  /** The standby's lost files. A first copy would otherwise reuse those that look right. */
+  CompletableFuture<List<String>> lostFiles() {
+    return (standby.rounds() == 0
+            ? UnreadableSearch.inDirectory(standby.site)
+            : UnreadableSearch.inSnapshot(standby.site, standby.lastRound().snapshot()))
+        .thenApply(UnreadableFiles::lost);
+  }
+
+  /** The job that sends this snapshot. A file that both sides have lost must not stop it. */
+  CompletableFuture<TreeTransfer.Job> job(String snapshot, List<String> lost) {
+    return (lost.isEmpty()
+            ? completedFuture(UnreadableFiles.NONE)
+            : UnreadableSearch.inSnapshot(source.site, snapshot))
+        .thenApply(
+            atSource -> {
+              Set<String> again = new TreeSet<>(lost);
+              atSource.all().forEach(again::remove);
+              again.addAll(standby.state().gaps());
+              return new TreeTransfer.Job(
+                  source.site.directory(),
+                  base(),
+                  snapshot,
+                  standby.site.directory(),
+                  List.copyOf(again),
+                  standby.state().progress().pinned().stream().findFirst(),
+                  base().flatMap(_ -> standby.state().lastRound()).map(Round::snapshot));
+            });
+  }
+
+  /** A source that was promoted with gaps has no snapshot that the other side equals. */
+  private Optional<String> base() {
+    return source
+        .state()
+        .lastRound()
+        .map(Round::snapshot)
+        .filter(_ -> source.state().gaps().isEmpty());
+  }
+
+  /** Call it before a round is logged. Fails if the standby's cluster cannot log gaps yet. */
+  CompletableFuture<Void> add(List<String> skipped) {
+    Set<String> all = new TreeSet<>(standby.state().gaps());
+    if (!all.addAll(skipped)) {
+      return Async.done();
+    }
+    return standby
+        .site
+        .askAdmin(AdminApi::status)
+        .thenCompose(
+            status -> {
+              if (status.featureLevel().filter(level -> level.has(Feature.MIRROR_GAPS)).isEmpty()) {
+                throw new LeaseFsException(
+                    ErrorCode.CORRUPT,
+                    source.site + ": cannot read " + skipped.getFirst(),
+                    "repair or delete it; after 'leasefs upgrade finalize' at the standby, rounds continue without such files");
+              }
+              return set(standby, List.copyOf(all));
+            });
+  }
+
+  /** Call it after both sides have logged the round that skipped these files. */
+  CompletableFuture<Void> keepOnly(List<String> skipped) {
+    return set(standby, skipped).thenCompose(_ -> set(source, List.of()));
+  }
+
+  private static CompletableFuture<Void> set(Side side, List<String> gaps) {
+    return side.state().gaps().equals(gaps)
+        ? Async.done()
+        : side.step(new MirrorStep.SetGaps(gaps));
+  }
+}
