@@ -53,6 +53,13 @@ public final class ErasurePolicies {
     return byDirectory.containsKey(directory.id);
   }
 
+  void move(Inode.Directory from, Inode.Directory to) {
+    ErasurePolicy policy = byDirectory.remove(from.id);
+    if (policy != null) {
+      byDirectory.put(to.id, policy);
+    }
+  }
+
   void forget(long directory) {
     byDirectory.remove(directory);
   }

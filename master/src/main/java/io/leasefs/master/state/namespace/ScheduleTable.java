@@ -183,6 +183,16 @@ public final class ScheduleTable {
     }
   }
 
+  /** Gives another directory a schedule that has no snapshots and is not locked. */
+  void move(Inode.Directory from, Inode.Directory to) {
+    ScheduleRow row = rows.get(from.id);
+    if (row != null) {
+      drop(from.id);
+      put(to.id, row);
+      namespace.snapshotLocks().moveSchedule(from, to);
+    }
+  }
+
   /** Records the path that the directory's schedule is to protect while it is locked. */
   public void recordPath(Inode directory) {
     put(directory.id, row(directory).lockedAt(namespace.pathOf(directory)));

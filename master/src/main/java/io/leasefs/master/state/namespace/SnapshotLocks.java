@@ -173,6 +173,14 @@ public final class SnapshotLocks {
     }
   }
 
+  /** A schedule whose own lock has ended still locks its snapshots. */
+  void moveSchedule(Inode from, Inode to) {
+    Long millis = lockingSchedules.remove(from.id);
+    if (millis != null) {
+      lockingSchedules.put(to.id, millis);
+    }
+  }
+
   void forgetSchedule(Inode directory) {
     lockingSchedules.remove(directory.id);
   }

@@ -4,6 +4,7 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
@@ -15,6 +16,7 @@ import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.mirror.MirrorTable;
+import io.leasefs.master.state.namespace.DirectorySettings;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.InodeTree;
@@ -288,6 +290,9 @@ public final class SnapshotApplier {
     namespace.tree.unlink(holder);
     namespace.tree.exchangeEntries(directory, former);
     namespace.tree.link(directory, holder);
+    if (namespace.has(Feature.RESTORE_KEEPS_SETTINGS)) {
+      DirectorySettings.passOn(namespace, former, directory);
+    }
     former.name = Namespace.bytes(CopyRules.FORMER_ENTRIES);
     former.attributes = directory.attributes;
     former.quota = Quota.NONE;
