@@ -14,6 +14,7 @@ import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.namespace.KnownNames;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -81,7 +82,8 @@ final class CacheLookups {
                                               release.session(),
                                               view,
                                               path,
-                                              find(view, path, 0, caller)),
+                                              find(view, path, 0, caller)
+                                                  .map(found -> named(view, caller, path, found))),
                                       ErrorCode.values())
                                   .orElse(new Caching.Lookup(Optional.empty(), false, 0)))
                       .toList();
@@ -114,6 +116,13 @@ final class CacheLookups {
                   reply,
                   () -> leader.leaderCheck.answer(reply, answer));
         });
+  }
+
+  /** These lookups are part of the reply to another request, so no {@link NameFilter} has them. */
+  private static FileLayout named(
+      StateView view, Optional<Identity> caller, FilePath path, FileLayout found) {
+    KnownNames names = view.access(caller).knownNames(List.of(path), false);
+    return found.withPath(names.shown(found.status()).path());
   }
 
   private FileLayout entry(StateView view, FileAccess access, FileStatus status) {

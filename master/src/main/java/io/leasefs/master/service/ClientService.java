@@ -49,6 +49,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * The client API of one listener, which answers simple requests and passes the others to the
@@ -69,6 +70,7 @@ public final class ClientService implements MasterApi {
   private final ExclusiveWriterService exclusiveWriters;
   private final ChangeService changes;
   private final Ownership ownership;
+  private final NameFilter names;
   private final OpenFileService openFiles;
   private final SpareService spares;
   private final LayoutService chunks;
@@ -96,6 +98,7 @@ public final class ClientService implements MasterApi {
     this.settings = settings;
     this.state = state;
     this.ownership = new Ownership(state);
+    this.names = new NameFilter(state);
     Layouts layouts = new Layouts(side, loop::slowServers);
     this.cacheLookups = new CacheLookups(loop, layouts);
     this.cacheReleases = new CacheReleases(loop, cacheLookups, ownership);
@@ -152,7 +155,7 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<OpenFile> create(RequestId id, CreateFile request, Locality writer) {
-    return openFiles.create(id, request, writer);
+    return names.of(openFiles.create(id, request, writer), request.path());
   }
 
   @Override
@@ -182,18 +185,18 @@ public final class ClientService implements MasterApi {
         ownership.checkSession(held.session());
       }
     }
-    return smallFiles.write(id, batch);
+    return names.of(smallFiles.write(id, batch), batch);
   }
 
   @Override
   public CompletableFuture<OpenFile> openForWrite(RequestId id, FilePath path, long token) {
-    return openFiles.openForWrite(id, path, token);
+    return names.of(openFiles.openForWrite(id, path, token), path);
   }
 
   @Override
   public CompletableFuture<OpenFile> reopenForWrite(
       RequestId id, FilePath path, long token, FileId file) {
-    return openFiles.reopenForWrite(id, path, token, file);
+    return names.of(openFiles.reopenForWrite(id, path, token, file), path);
   }
 
   @Override
@@ -216,9 +219,11 @@ public final class ClientService implements MasterApi {
       Optional<ChunkSeal> seal,
       int neededBytes,
       Locality writer) {
-    return neededBytes < 0
-        ? Requests.invalid("negative length: " + neededBytes)
-        : openFiles.addChunk(id, file, afterIndex, seal, neededBytes, writer);
+    return names.of(
+        neededBytes < 0
+            ? Requests.invalid("negative length: " + neededBytes)
+            : openFiles.addChunk(id, file, afterIndex, seal, neededBytes, writer),
+        file);
   }
 
   @Override
@@ -230,78 +235,88 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<AddedChunk> allocateSpare(
       RequestId id, FileId file, ChunkHandle predecessor, Locality writer) {
-    return spares.allocate(id, file, predecessor, writer);
+    return names.of(spares.allocate(id, file, predecessor, writer), file);
   }
 
   @Override
   public CompletableFuture<Optional<ChunkLayout>> attachSpare(
       RequestId id, FileId file, ChunkHandle spare, ChunkSeal predecessorSeal) {
-    return spares.attach(id, file, spare, predecessorSeal);
+    return names.of(spares.attach(id, file, spare, predecessorSeal), file);
   }
 
   @Override
   public CompletableFuture<FileLayout> locateWrite(FileId file, long openNumber, long offset) {
     ownership.checkOpening(file, openNumber);
-    return offset < 0
-        ? Requests.invalid("negative offset: " + offset)
-        : edits
-            .prepareWrite(file, openNumber, offset)
-            .thenCompose(
-                _ -> requests.lookUp(view -> edits.locate(view, file, openNumber, offset)));
+    return names.of(
+        offset < 0
+            ? Requests.invalid("negative offset: " + offset)
+            : edits
+                .prepareWrite(file, openNumber, offset)
+                .thenCompose(
+                    _ -> requests.lookUp(view -> edits.locate(view, file, openNumber, offset))),
+        file);
   }
 
   @Override
   public CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes) {
-    return lengthBytes < 0
-        ? Requests.invalid("negative length: " + lengthBytes)
-        : edits.truncate(id, file, lengthBytes);
+    return names.of(
+        lengthBytes < 0
+            ? Requests.invalid("negative length: " + lengthBytes)
+            : edits.truncate(id, file, lengthBytes),
+        file);
   }
 
   @Override
   public CompletableFuture<Void> makeHole(RequestId id, FileId file, HoleChange change) {
-    return edits.makeHole(id, file, change);
+    return names.of(edits.makeHole(id, file, change), file);
   }
 
   @Override
   public CompletableFuture<OpenFile> openExclusive(RequestId id, FilePath path) {
-    return exclusiveWriters.open(id, path);
+    return names.of(exclusiveWriters.open(id, path), path);
   }
 
   @Override
   public CompletableFuture<OpenFile> getOpening(FileId file, long openNumber) {
     ownership.checkOpening(file, openNumber);
-    return requests.lookUp(view -> exclusiveWriters.opening(view, file, openNumber));
+    return names.of(
+        requests.lookUp(view -> exclusiveWriters.opening(view, file, openNumber)), file);
   }
 
   @Override
   public CompletableFuture<Boolean> recoverLease(RequestId id, FilePath path) {
-    return exclusiveWriters.recover(id, path);
+    return names.of(exclusiveWriters.recover(id, path), path);
   }
 
   @Override
   public CompletableFuture<Boolean> isFileClosed(FilePath path) {
-    return requests.lookUp(
-        new Scope(path, false),
-        Requests.checked(
-            access -> access.check(path, 0), view -> ExclusiveWriterService.isClosed(view, path)));
+    return names.of(
+        requests.lookUp(
+            new Scope(path, false),
+            Requests.checked(
+                access -> access.check(path, 0),
+                view -> ExclusiveWriterService.isClosed(view, path))),
+        path);
   }
 
   @Override
   public CompletableFuture<FileStatus> concat(
       RequestId id, FilePath target, List<FilePath> sources) {
-    return EditService.retriedWhileBusy(
-        requests.mutateFile(
-            id,
-            (_, call) -> {
-              Concatenation.checkSize(sources);
-              return new Operation.Concat(call, target, sources, wallMillis.getAsLong(), true);
-            }));
+    return names.of(
+        EditService.retriedWhileBusy(
+            requests.mutateFile(
+                id,
+                (_, call) -> {
+                  Concatenation.checkSize(sources);
+                  return new Operation.Concat(call, target, sources, wallMillis.getAsLong(), true);
+                })),
+        Stream.concat(Stream.of(target), sources.stream()).toArray(FilePath[]::new));
   }
 
   @Override
   public CompletableFuture<FileStatus> move(
       RequestId id, FilePath from, FilePath to, RenameMode mode) {
-    return changes.change(id, from, new PathChange.Rename(to, mode));
+    return names.of(changes.change(id, from, new PathChange.Rename(to, mode)), from, to);
   }
 
   @Override
@@ -312,7 +327,9 @@ public final class ClientService implements MasterApi {
       Optional<SealedChunk> sealed,
       Optional<Publication> publication,
       boolean endSession) {
-    return openFiles.close(id, file, openNumber, sealed, publication, Optional.empty(), endSession);
+    return names.of(
+        openFiles.close(id, file, openNumber, sealed, publication, Optional.empty(), endSession),
+        new SmallFiles.Close(file, openNumber, Optional.empty(), publication));
   }
 
   @Override
@@ -323,24 +340,26 @@ public final class ClientService implements MasterApi {
       Optional<SealedChunk> sealed,
       long writtenMillis,
       boolean endSession) {
-    return openFiles.close(
-        id, file, openNumber, sealed, Optional.empty(), Optional.of(writtenMillis), endSession);
+    return names.of(
+        openFiles.close(
+            id, file, openNumber, sealed, Optional.empty(), Optional.of(writtenMillis), endSession),
+        file);
   }
 
   @Override
   public CompletableFuture<FileLayout> layout(FilePath path, int fromIndex, int limit) {
-    return chunks.layout(path, fromIndex, limit);
+    return names.of(chunks.layout(path, fromIndex, limit), path);
   }
 
   @Override
   public CompletableFuture<FileLayout> layout(FileId file, int fromIndex, int limit) {
-    return chunks.layout(file, fromIndex, limit);
+    return names.of(chunks.layout(file, fromIndex, limit), FilePath.ofId(file));
   }
 
   @Override
   public CompletableFuture<ChunkLayout> chunkLayout(
       ChunkHandle chunk, long knownVersion, long waitNanos) {
-    return chunks.chunkLayout(chunk, knownVersion, waitNanos);
+    return names.ofChunk(chunks.chunkLayout(chunk, knownVersion, waitNanos));
   }
 
   @Override
@@ -423,14 +442,15 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Caching.Lookup> cacheLookup(
       Caching.Session session, FilePath path, int maxChunks) {
     ownership.checkSession(session.id());
-    return cacheLookups.lookUp(session, path, maxChunks, Caller.current());
+    return names.of(cacheLookups.lookUp(session, path, maxChunks, Caller.current()), path);
   }
 
   @Override
   public CompletableFuture<Caching.Listing> cacheList(
       Caching.Session session, FilePath directory, String after, int limit) {
     ownership.checkSession(session.id());
-    return cacheLookups.list(session, directory, after, limit, Caller.current());
+    return names.of(
+        cacheLookups.list(session, directory, after, limit, Caller.current()), directory);
   }
 
   @Override
@@ -438,7 +458,9 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Caching.PathChanged> cacheChangePath(
       RequestId id, FilePath path, PathChange change, Caching.Release release) {
     return cacheReleases.around(
-        release, () -> changes.changeCached(id, path, change), Caching.PathChanged::new);
+        release,
+        () -> names.of(changes.changeCached(id, path, change), change.at(path)),
+        Caching.PathChanged::new);
   }
 
   @Override
@@ -458,7 +480,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Caching.Lookup> delegate(Caching.Session session, FilePath directory) {
     ownership.checkSession(session.id());
-    return cacheLookups.delegate(session, directory, Caller.current());
+    return names.of(cacheLookups.delegate(session, directory, Caller.current()), directory);
   }
 
   @Override
@@ -472,66 +494,74 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<FileStatus> stat(FilePath path) {
     Optional<Identity> caller = Caller.current();
-    return requests.lookUpUnderLease(
-        new Scope(path, false),
-        view -> {
-          FileAccess access = view.access(caller);
-          access.check(path, 0);
-          return access.withXattrs(view.stat(path));
-        });
+    return names.of(
+        requests.lookUpUnderLease(
+            new Scope(path, false),
+            view -> {
+              FileAccess access = view.access(caller);
+              access.check(path, 0);
+              return access.withXattrs(view.stat(path));
+            }),
+        path);
   }
 
   @Override
   public CompletableFuture<List<FileStatus>> list(FilePath path, String after, int limit) {
     Optional<Identity> caller = Caller.current();
-    return requests.lookUpUnderLease(
-        new Scope(path, Scope.Depth.ENTRIES),
-        view -> {
-          FileAccess access = view.access(caller);
-          access.checkList(path);
-          return view.list(path, after, Math.clamp(limit, 1, 10_000)).stream()
-              .map(access::withXattrs)
-              .toList();
-        });
+    return names.of(
+        requests.lookUpUnderLease(
+            new Scope(path, Scope.Depth.ENTRIES),
+            view -> {
+              FileAccess access = view.access(caller);
+              access.checkList(path);
+              return view.list(path, after, Math.clamp(limit, 1, 10_000)).stream()
+                  .map(access::withXattrs)
+                  .toList();
+            }),
+        path);
   }
 
   @Override
   public CompletableFuture<FileStatus> mkdir(
       RequestId id, FilePath path, boolean parents, int mode) {
-    return changes.change(id, path, new PathChange.Mkdir(parents, mode));
+    return names.of(changes.change(id, path, new PathChange.Mkdir(parents, mode)), path);
   }
 
   @Override
   public CompletableFuture<FileStatus> rename(
       RequestId id, FilePath from, FilePath to, boolean replace) {
-    return changes.change(id, from, new PathChange.Rename(to, replace));
+    return names.of(changes.change(id, from, new PathChange.Rename(to, replace)), from, to);
   }
 
   @Override
   public CompletableFuture<Void> delete(
       RequestId id, FilePath path, boolean recursive, boolean skipTrash) {
-    return changes.changeWithoutStatus(
-        id, path, new PathChange.Delete(recursive, skipTrash, false));
+    return names.of(
+        changes.changeWithoutStatus(id, path, new PathChange.Delete(recursive, skipTrash, false)),
+        path);
   }
 
   @Override
   public CompletableFuture<Void> deleteExpendable(RequestId id, FilePath path) {
-    return changes.changeWithoutStatus(id, path, new PathChange.Delete(false, false, true));
+    return names.of(
+        changes.changeWithoutStatus(id, path, new PathChange.Delete(false, false, true)), path);
   }
 
   @Override
   public CompletableFuture<FileStatus> restore(RequestId id, FilePath path) {
-    return changes.change(id, path, new PathChange.Restore());
+    return names.of(changes.change(id, path, new PathChange.Restore()), path);
   }
 
   @Override
   public CompletableFuture<FileStatus> setAttributes(
       RequestId id, FilePath path, Attributes attributes) {
-    return changes.change(
-        id,
-        path,
-        new PathChange.SetAttributes(
-            attributes.replication(), attributes.mode(), attributes.modifiedMillis()));
+    return names.of(
+        changes.change(
+            id,
+            path,
+            new PathChange.SetAttributes(
+                attributes.replication(), attributes.mode(), attributes.modifiedMillis())),
+        path);
   }
 
   @Override
@@ -562,53 +592,60 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<Usage> usage(FilePath path) {
-    return requests.lookUp(
-        new Scope(path, true),
-        Requests.checked(
-            access -> access.checkUsage(path), view -> view.usageWithOpenChunks(path)));
+    return names.of(
+        requests.lookUp(
+            new Scope(path, true),
+            Requests.checked(
+                access -> access.checkUsage(path), view -> view.usageWithOpenChunks(path))),
+        path);
   }
 
   @Override
   public CompletableFuture<FileStatus> setOwner(
       RequestId id, FilePath path, Optional<String> owner, Optional<String> group) {
-    return changes.change(id, path, new PathChange.SetOwner(owner, group));
+    return names.of(changes.change(id, path, new PathChange.SetOwner(owner, group)), path);
   }
 
   @Override
   public CompletableFuture<Void> checkAccess(FilePath path, int bits) {
-    return (bits & ~FileMode.ALL) != 0
-        ? Requests.invalid("access is 0 to 7, not " + bits)
-        : requests
-            .lookUp(
-                new Scope(path, false),
-                Requests.checked(
-                    access -> access.check(path, bits),
-                    view -> {
-                      if ((bits & FileMode.WRITE) != 0) {
-                        view.checkMirrorAllowsWrite(path);
-                      }
-                      return view.lookUp(path);
-                    }))
-            .thenAccept(_ -> {});
+    return names.of(
+        (bits & ~FileMode.ALL) != 0
+            ? Requests.invalid("access is 0 to 7, not " + bits)
+            : requests
+                .lookUp(
+                    new Scope(path, false),
+                    Requests.checked(
+                        access -> access.check(path, bits),
+                        view -> {
+                          if ((bits & FileMode.WRITE) != 0) {
+                            view.checkMirrorAllowsWrite(path);
+                          }
+                          return view.lookUp(path);
+                        }))
+                .thenAccept(_ -> {}),
+        path);
   }
 
   @Override
   public CompletableFuture<Void> checkDelete(FilePath path) {
-    return requests
-        .lookUp(
-            new Scope(path, true), Requests.checked(access -> access.checkDelete(path), _ -> true))
-        .thenAccept(_ -> {});
+    return names.of(
+        requests
+            .lookUp(
+                new Scope(path, true),
+                Requests.checked(access -> access.checkDelete(path), _ -> true))
+            .thenAccept(_ -> {}),
+        path);
   }
 
   @Override
   public CompletableFuture<PathChange.Result> changePath(
       RequestId id, FilePath path, PathChange change) {
-    return changes.changePath(id, path, change);
+    return names.of(changes.changePath(id, path, change), change.at(path));
   }
 
   @Override
   public CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota) {
-    return changes.changeWithoutStatus(id, path, new PathChange.SetQuota(quota));
+    return names.of(changes.changeWithoutStatus(id, path, new PathChange.SetQuota(quota)), path);
   }
 
   @Override
@@ -616,94 +653,96 @@ public final class ClientService implements MasterApi {
     // Without a quota, a statfs of the root must not wait for every holder in the cluster.
     boolean limited =
         state.read(view -> view.conditions(path)).contains(Delegating.Condition.UNDER_QUOTA);
-    return requests.lookUp(
-        new Scope(path, limited),
-        Requests.checked(access -> access.checkQuotaUsage(path), view -> view.quota(path)));
+    return names.of(
+        requests.lookUp(
+            new Scope(path, limited),
+            Requests.checked(access -> access.checkQuotaUsage(path), view -> view.quota(path))),
+        path);
   }
 
   @Override
   public CompletableFuture<FileStatus> createSnapshot(
       RequestId id, FilePath directory, String name) {
-    return snapshots.createSnapshot(id, directory, name);
+    return names.of(snapshots.createSnapshot(id, directory, name), directory);
   }
 
   @Override
   public CompletableFuture<Void> deleteSnapshot(RequestId id, FilePath directory, String name) {
-    return snapshots.deleteSnapshot(id, directory, name);
+    return names.of(snapshots.deleteSnapshot(id, directory, name), directory);
   }
 
   @Override
   public CompletableFuture<FileStatus> renameSnapshot(
       RequestId id, FilePath directory, String from, String to) {
-    return snapshots.renameSnapshot(id, directory, from, to);
+    return names.of(snapshots.renameSnapshot(id, directory, from, to), directory);
   }
 
   @Override
   public CompletableFuture<FileStatus> restoreSnapshot(
       RequestId id, FilePath directory, String name) {
-    return snapshots.restoreSnapshot(id, directory, name);
+    return names.of(snapshots.restoreSnapshot(id, directory, name), directory);
   }
 
   @Override
   public CompletableFuture<List<SnapshotStatus>> listSnapshots(
       FilePath directory, boolean recursive, String after, int limit) {
-    return snapshots.listSnapshots(directory, recursive, after, limit);
+    return names.of(snapshots.listSnapshots(directory, recursive, after, limit), directory);
   }
 
   @Override
   public CompletableFuture<DiffPage> diffSnapshots(
       FilePath directory, String from, Optional<String> to, Optional<String> cursor) {
-    return snapshots.diffSnapshots(directory, from, to, cursor);
+    return names.of(snapshots.diffSnapshots(directory, from, to, cursor), directory);
   }
 
   @Override
   public CompletableFuture<DirectoryComparison> compareDirectories(
       FilePath directory, String from, Optional<String> to, String path, String after) {
-    return snapshots.compareDirectories(directory, from, to, path, after);
+    return names.of(snapshots.compareDirectories(directory, from, to, path, after), directory);
   }
 
   @Override
   public CompletableFuture<FileStatus> setSnapshotSchedule(
       RequestId id, FilePath directory, Optional<SnapshotSchedule> schedule) {
-    return snapshots.setSnapshotSchedule(id, directory, schedule);
+    return names.of(snapshots.setSnapshotSchedule(id, directory, schedule), directory);
   }
 
   @Override
   public CompletableFuture<List<ScheduleStatus>> listSnapshotSchedules(FilePath directory) {
-    return snapshots.listSnapshotSchedules(directory);
+    return names.of(snapshots.listSnapshotSchedules(directory), directory);
   }
 
   @Override
   public CompletableFuture<FileStatus> lockSnapshot(
       RequestId id, FilePath directory, String name, long millis) {
-    return snapshots.lockSnapshot(id, directory, name, millis);
+    return names.of(snapshots.lockSnapshot(id, directory, name, millis), directory);
   }
 
   @Override
   public CompletableFuture<FileStatus> lockSnapshotSchedule(
       RequestId id, FilePath directory, SnapshotSchedule schedule, long millis) {
-    return snapshots.lockSnapshotSchedule(id, directory, schedule, millis);
+    return names.of(snapshots.lockSnapshotSchedule(id, directory, schedule, millis), directory);
   }
 
   @Override
   public CompletableFuture<FileStatus> changeSchedule(ScheduleChange request) {
-    return snapshots.changeSchedule(request);
+    return names.of(snapshots.changeSchedule(request), request.directory());
   }
 
   @Override
   public CompletableFuture<FileStatus> acknowledgeScheduleMove(ScheduleMove request) {
-    return snapshots.acknowledgeScheduleMove(request);
+    return names.of(snapshots.acknowledgeScheduleMove(request), request.directory());
   }
 
   @Override
   public CompletableFuture<SchedulePage> listSchedules(ScheduleQuery request) {
-    return snapshots.listSchedules(request);
+    return names.of(snapshots.listSchedules(request), request.directory());
   }
 
   @Override
   public CompletableFuture<FileStatus> cloneTree(
       RequestId id, FilePath source, FilePath target, CloneMode mode) {
-    return snapshots.cloneTree(id, source, target, mode);
+    return names.of(snapshots.cloneTree(id, source, target, mode), source, target);
   }
 
   @Override
@@ -719,7 +758,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Void> reportMirror(
       FilePath directory, long token, MirrorApi.Report report) {
-    return mirrors.reportMirror(directory, token, report);
+    return names.of(mirrors.reportMirror(directory, token, report), directory);
   }
 
   @Override

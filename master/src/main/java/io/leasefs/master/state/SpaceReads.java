@@ -23,7 +23,7 @@ public final class SpaceReads {
    * list.
    */
   public FilePath requireListable(FilePath path, Optional<Identity> caller) {
-    view.access(caller).checkList(path);
+    view.access(caller).checkListByName(path);
     if (view.exists(path)
         && view.namespace.snapshots().isReadOnly(view.namespace.requireDirectory(path))) {
       throw LeaseFsException.at(

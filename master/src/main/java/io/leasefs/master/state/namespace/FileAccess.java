@@ -67,6 +67,33 @@ public final class FileAccess {
     }
   }
 
+  /** Like {@link #checkList}, for a reply in which the directory has its full path. */
+  public void checkListByName(FilePath path) {
+    checkList(path);
+    FilePath canonical = namespace.canonical(path);
+    if (!unrestricted && !knownNames(List.of(path), false).shown(canonical).equals(canonical)) {
+      throw denied(path, "must name this directory by its path");
+    }
+  }
+
+  /** Whether the caller may list a directory, and can find it from one that is above it. */
+  public boolean mayFind(Inode top, Inode directory) {
+    if (unrestricted) {
+      return true;
+    }
+    for (Inode at = directory; at != top && at.parent != null; at = at.parent) {
+      if (!permits(at.parent, FileMode.READ) && !owns(at)) {
+        return false;
+      }
+    }
+    return mayAccess(directory, LIST);
+  }
+
+  /** See {@link KnownNames}. */
+  public KnownNames knownNames(List<FilePath> requested, boolean opened) {
+    return new KnownNames(namespace, this, requested, opened);
+  }
+
   /** Totals are shown only to a caller who could add them up from listings. */
   public void checkUsage(FilePath path) {
     if (!unrestricted && resolve(path).inode() instanceof Inode.Directory top) {

@@ -92,8 +92,13 @@ public final class Removals {
     if (inode == namespace.root()) {
       throw invalid("/: the root cannot be deleted");
     }
-    namespace.snapshotLocks().checkNoneWithin(inode);
-    namespace.snapshots().checkNoneWithin(inode, path, namespace::pathOf);
+    // The caller of a delete that is not recursive may be unable to list the subdirectories.
+    if (recursive
+        || !namespace.has(Feature.PRIVATE_NAMES)
+        || !(inode instanceof Inode.Directory top && namespace.unreservedChildren(top) > 0)) {
+      namespace.snapshotLocks().checkNoneWithin(inode);
+      namespace.snapshots().checkNoneWithin(inode, path, namespace::pathOf);
+    }
     if (inode instanceof Inode.Directory directory && directory.children.size() > 0 && !recursive) {
       throw LeaseFsException.at(path.text(), ErrorCode.NOT_EMPTY, "directory is not empty");
     }

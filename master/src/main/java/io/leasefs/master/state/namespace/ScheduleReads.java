@@ -38,7 +38,7 @@ public final class ScheduleReads {
 
   /** See {@link SnapshotApi#listSchedules}. */
   public SchedulePage page(FileAccess access, ScheduleQuery query) {
-    access.checkList(query.directory());
+    access.checkListByName(query.directory());
     Inode.Directory top = namespace.requireDirectory(query.directory());
     Map<Long, ScheduleRow> candidates =
         query.recursive()
@@ -48,7 +48,7 @@ public final class ScheduleReads {
     int visits = 0;
     for (Map.Entry<Long, ScheduleRow> entry : candidates.entrySet()) {
       Inode directory = namespace.known(entry.getKey());
-      if (directory.isWithin(top) && mayList(access, directory)) {
+      if (directory.isWithin(top) && access.mayFind(top, directory)) {
         found.add(status(access, directory, entry.getValue()));
       }
       if (found.size() == MAX_PAGE || ++visits == MAX_VISITS_PER_PAGE) {
@@ -163,12 +163,8 @@ public final class ScheduleReads {
   private boolean maySee(FileAccess access, FilePath path) {
     return access.isUnrestricted()
         || Tolerated.get(() -> namespace.findOrNull(path.parent()), ErrorCode.NOT_A_DIRECTORY)
-            .filter(parent -> mayList(access, parent))
+            .filter(parent -> access.mayFind(namespace.root(), parent))
             .isPresent();
-  }
-
-  private static boolean mayList(FileAccess access, Inode directory) {
-    return access.isUnrestricted() || access.mayAccess(directory, FileAccess.LIST);
   }
 
   private static int bytes(FilePath path) {

@@ -196,20 +196,14 @@ final class CopyRules {
     }
     Inode.Directory snapshot = requireSnapshot(namespace, access, copy.source());
     Inode.Directory directory = namespace.requireDirectory(target);
-    namespace.snapshotLocks().checkNoScheduleBelow(directory);
-    namespace
-        .snapshots()
-        .within(directory)
-        .filter(holder -> holder.parent != directory)
-        .findFirst()
-        .ifPresent(
-            holder -> {
-              throw SnapshotTable.inTheWay(target, namespace.pathOf(holder));
-            });
+    if (!namespace.has(Feature.PRIVATE_NAMES)) {
+      checkNoSnapshotsBelow(directory);
+    }
     if (!access.isUnrestricted()) {
       OperationPermissions permissions = new OperationPermissions(namespace, access);
       FileAccess.forEachDirectory(directory, one -> permissions.checkDeleteEntries(target, one));
     }
+    checkNoSnapshotsBelow(directory);
     FilePath former = namespace.pathOf(directory).child(FORMER_ENTRIES);
     for (Inode entry : directory.children) {
       int length = Namespace.bytes(former.text()).length + 1 + entry.name.length;
@@ -222,6 +216,20 @@ final class CopyRules {
     checkQuota(directory, snapshot, directory);
     namespace.quotas().checkRetainEntries(directory);
     return snapshot;
+  }
+
+  /** Its refusals name subdirectories, so it must follow the check of the permissions. */
+  private void checkNoSnapshotsBelow(Inode.Directory directory) {
+    namespace.snapshotLocks().checkNoScheduleBelow(directory);
+    namespace
+        .snapshots()
+        .within(directory)
+        .filter(holder -> holder.parent != directory)
+        .findFirst()
+        .ifPresent(
+            holder -> {
+              throw SnapshotTable.inTheWay(target, namespace.pathOf(holder));
+            });
   }
 
   private Inode checkClone() {

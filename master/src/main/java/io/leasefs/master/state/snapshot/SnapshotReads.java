@@ -27,6 +27,7 @@ import io.leasefs.master.state.namespace.SnapshotLocks;
 import io.leasefs.master.state.namespace.SnapshotTable;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -47,14 +48,13 @@ public final class SnapshotReads {
   /** See {@link SnapshotApi#listSnapshots}. */
   public List<SnapshotStatus> list(
       FileAccess access, FilePath path, boolean recursive, String after, int limit) {
-    access.checkList(path);
+    access.checkListByName(path);
     Inode.Directory top = namespace.requireDirectory(path);
     Stream<Inode.Directory> holders =
         recursive ? namespace.snapshots().within(top) : Stream.ofNullable(SnapshotTable.of(top));
     NavigableMap<String, SnapshotStatus> page = new TreeMap<>();
     holders
-        .filter(
-            holder -> access.isUnrestricted() || access.mayAccess(holder.parent, FileAccess.LIST))
+        .filter(holder -> access.mayFind(top, Objects.requireNonNull(holder.parent)))
         .forEach(
             holder -> {
               FilePath holderPath = namespace.pathOf(holder);
@@ -108,7 +108,7 @@ public final class SnapshotReads {
       Optional<String> to,
       String relative,
       String after) {
-    access.checkList(path);
+    access.checkListByName(path);
     Inode.Directory directory = namespace.requireDirectory(path);
     return new DirectoryDiff(
             namespace,
