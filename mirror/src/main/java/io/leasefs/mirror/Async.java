@@ -1,11 +1,14 @@
 package io.leasefs.mirror;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.ErrorCode;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Control flow for futures. */
@@ -35,6 +38,15 @@ final class Async {
           }
         },
         end::completeExceptionally);
+  }
+
+  /** Runs a task for one item after another. */
+  static <T> CompletableFuture<Void> forEach(
+      List<T> items, Function<T, CompletableFuture<?>> task) {
+    Iterator<T> left = items.iterator();
+    return repeat(
+        () ->
+            left.hasNext() ? task.apply(left.next()).thenApply(_ -> true) : completedFuture(false));
   }
 
   /** Treats a failure with one of these codes as success. */

@@ -95,7 +95,8 @@ final class MirrorSnapshots {
                           name,
                           () ->
                               timeoutsLeft > 1
-                                  ? create(name, timeoutsLeft - 1)
+                                  ? UnsealableFiles.requireNone(site)
+                                      .thenCompose(_ -> create(name, timeoutsLeft - 1))
                                   : failedFuture(failure));
                   case ALREADY_EXISTS -> unlessTaken(name, () -> failedFuture(failure));
                   default -> failedFuture(failure);

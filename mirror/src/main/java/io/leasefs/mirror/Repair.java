@@ -14,7 +14,6 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.mirror.tree.FileRepair;
 import io.leasefs.mirror.tree.TreeTransfer;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -107,21 +106,12 @@ public final class Repair {
 
   private CompletableFuture<Void> lookUp(UnreadableFiles unreadable) {
     partial = unreadable.isPartial();
-    Iterator<String> paths = unreadable.all().iterator();
-    return Async.repeat(
-        () -> {
-          if (!paths.hasNext()) {
-            return completedFuture(false);
-          }
-          String path = paths.next();
-          return source
-              .named(source.files().find(Site.below(source.directory(), path)))
-              .thenApply(
-                  found -> {
-                    found.ifPresent(status -> damaged.put(path, status));
-                    return true;
-                  });
-        });
+    return Async.forEach(
+        unreadable.all(),
+        path ->
+            source
+                .named(source.files().find(Site.below(source.directory(), path)))
+                .thenAccept(found -> found.ifPresent(status -> damaged.put(path, status))));
   }
 
   private List<FileRepair.Damaged> byFile(Round round, Set<String> lostAtStandby) {

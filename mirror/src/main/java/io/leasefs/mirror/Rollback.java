@@ -43,8 +43,8 @@ final class Rollback {
             empty ->
                 empty
                     ? Async.done()
-                    : site.snapshots()
-                        .create(name)
+                    : new UnsealableFiles(attempt, site, /* ofUsers= */ true)
+                        .removeFor(() -> site.snapshots().create(name))
                         .thenRun(() -> attempt.tell(new MirrorEvent.Kept(site, name))));
   }
 
@@ -53,8 +53,9 @@ final class Rollback {
       return Async.done(); // The first copy accepts any content, and reuses what it can.
     }
     String present = site.snapshots().newName(standby.rounds());
-    return standby
-        .snapshot(present, before.pinning(present))
+    return new UnsealableFiles(
+            attempt, site, /* ofUsers= */ before.stage() == StandbyProgress.Stage.DIVERGED)
+        .removeFor(() -> standby.snapshot(present, before.pinning(present)))
         .thenCompose(_ -> TreeTransfer.firstPhase(site.files(), site.files()))
         .thenApply(
             phase -> new StandbyProgress(StandbyProgress.Stage.ROLLING_BACK, phase, present, 0))

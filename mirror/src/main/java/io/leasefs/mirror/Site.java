@@ -14,6 +14,7 @@ import io.leasefs.common.api.MirrorApi.Status;
 import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.mirror.tree.ClusterFiles;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * One side of a mirror: a directory in a cluster.
@@ -159,6 +161,22 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
 
   CompletableFuture<Boolean> isEmpty() {
     return ask(master -> master.list(directory, "", 1)).thenApply(List::isEmpty);
+  }
+
+  CompletableFuture<Boolean> hasChunk(FilePath file, Predicate<ChunkLayout> wanted) {
+    return hasChunk(file, wanted, 0);
+  }
+
+  private CompletableFuture<Boolean> hasChunk(
+      FilePath file, Predicate<ChunkLayout> wanted, int fromIndex) {
+    return named(files.layout(file, fromIndex))
+        .thenCompose(
+            page -> {
+              boolean found = page.chunks().stream().anyMatch(wanted);
+              return found || page.complete()
+                  ? completedFuture(found)
+                  : hasChunk(file, wanted, page.nextIndex());
+            });
   }
 
   MasterRouter router() {

@@ -129,7 +129,7 @@ final class UnreadableSearch {
             chunk ->
                 finding.severity() == Severity.DAMAGED && hasIntactReplica(chunk)
                     ? Async.done()
-                    : (isLive() ? hasChunk(finding.path(), handle, 0) : completedFuture(true))
+                    : hasChunk(finding.path(), handle)
                         .thenAccept(
                             present -> {
                               if (present) {
@@ -145,15 +145,10 @@ final class UnreadableSearch {
   }
 
   /** A file in the trash is reported under its former path, which another file may have now. */
-  private CompletableFuture<Boolean> hasChunk(FilePath file, ChunkHandle handle, int fromIndex) {
-    return site.named(site.files().layout(file, fromIndex))
-        .thenCompose(
-            page -> {
-              boolean found = page.chunks().stream().anyMatch(one -> one.handle().equals(handle));
-              return found || page.complete()
-                  ? completedFuture(found)
-                  : hasChunk(file, handle, page.nextIndex());
-            });
+  private CompletableFuture<Boolean> hasChunk(FilePath file, ChunkHandle handle) {
+    return isLive()
+        ? site.hasChunk(file, chunk -> chunk.handle().equals(handle))
+        : completedFuture(true);
   }
 
   private void add(FilePath file, ChunkStatus chunk) {
