@@ -52,15 +52,18 @@ class MirrorCommandsTest {
         .contains("\"role\":\"standby\"", "\"writable\":false", "\"round\":1,", "\"bytesLeft\":0,");
     assertThat(run("mirror verify /a dr:/b --read -o jsonl").mustBe(0).out())
         .contains("\"differences\":[]");
+    assertThat(run("mirror repair /a dr:/b -o jsonl").mustBe(0).out()).contains("\"files\":[]");
+    run("mirror repair dr:/b /a").mustFail(2, "dr:/b is not the source");
+    run("mirror repair /a dr:/b --older").mustFail(2, "not confirmed");
     for (int i = 0; i < 2; i++) {
       assertThat(run("mirror switch /a dr:/b -o jsonl").mustBe(0).outLines())
           .containsExactly("{\"source\":\"dr:/b\",\"standby\":\"/a\"}");
     }
     run("touch /a/new").mustFail(5, "read-only");
-    run("mirror promote /a").mustFail(2, "not confirmed");
+    run("mirror promote /a").mustFail(2, "with its 1 file", "not confirmed");
     assertThat(run("mirror promote /a --yes -o jsonl").mustBe(0).out()).contains("\"asOf\":");
     run("touch /a/new").mustBe(0);
-    run("mirror end /a dr:/b").mustFail(2, "not confirmed");
+    run("mirror end /a dr:/b").mustFail(2, "its 2 snapshots", "not confirmed");
     assertThat(run("mirror end /a dr:/b --yes --json").mustBe(0).outLines())
         .containsExactly("{\"ended\":\"/a\"}", "{\"ended\":\"dr:/b\"}");
   }
@@ -71,7 +74,7 @@ class MirrorCommandsTest {
     createWithFile("/old");
     run("mirror run /new /old").mustFail(4, "/old: is not an empty directory");
     run("mirror run /new /old --replace --yes").mustFail(2, "--replace needs --once");
-    run("mirror run /new /old --replace --once").mustFail(2, "not confirmed");
+    run("mirror run /new /old --replace --once").mustFail(2, "the 1 file of /old", "not confirmed");
 
     CommandLineRun replaced = run("mirror run /new /old --replace --once --yes --json").mustBe(0);
 
@@ -158,7 +161,13 @@ class MirrorCommandsTest {
     run("touch /plain").mustBe(0);
     run("mirror run /in /plain --once --replace --yes").mustFail(4, "/plain");
     for (String command :
-        List.of("status /in", "verify /in /out", "switch /in /out", "promote /in", "end /in")) {
+        List.of(
+            "status /in",
+            "verify /in /out",
+            "repair /in /out",
+            "switch /in /out",
+            "promote /in",
+            "end /in")) {
       run("mirror " + command).mustFail(3, "/in: is not mirrored");
     }
     assertThat(run("ls dr:/in").mustBe(2).err()).contains("--context dr", "/in");

@@ -157,15 +157,28 @@ class MirrorRolesTest {
     var report = new MirrorApi.Report(7, "/data/bob/secret: quota exceeded");
     world.get(world.client.reportMirror(DATA, mirror.status().state().token(), report));
 
-    Optional<Identity> alice =
-        Optional.of(new Identity("alice", io.leasefs.common.security.Role.USER));
-    MirrorApi.Status seen =
-        world.get(Caller.callAs(alice, Optional.empty(), world.client::listMirrors)).getFirst();
+    MirrorApi.Status seen = mirrorsOfAlice().getFirst();
 
     assertThat(seen.toString()).doesNotContain("secret");
     assertThat(seen.report().orElseThrow().error()).isNotEmpty();
     assertThat(mirror.status().report()).contains(report);
     assertThat(mirror.status().state().gaps()).containsExactly("bob/secret");
+  }
+
+  @Test
+  void aMirrorInADirectoryThatAUserCannotListIsHidden() {
+    world.get(other.mkdir("/home/work"));
+    var mode = new PathChange.SetAttributes(Optional.empty(), Optional.of(0711), Optional.empty());
+    world.get(other.change("/home", mode));
+    world.get(mirror.tryPair(new FilePath("/home/work"), Role.SOURCE, UNLEASED));
+
+    assertThat(mirrorsOfAlice()).isEmpty();
+  }
+
+  private List<MirrorApi.Status> mirrorsOfAlice() {
+    var alice = new Identity("alice", io.leasefs.common.security.Role.USER);
+    return world.get(
+        Caller.callAs(Optional.of(alice), Optional.empty(), world.client::listMirrors));
   }
 
   @Test

@@ -47,10 +47,11 @@ public final class MirrorTable {
     return entries.stream().filter(one -> one.directory().equals(directory)).findAny();
   }
 
-  /** The mirrors whose directories the caller may list. */
+  /** The mirrors whose directories the caller may list, and can find from the root. */
   public List<MirrorEntry> visibleTo(FileAccess access) {
+    Inode top = namespace.requireDirectory(FilePath.ROOT);
     return entries.stream()
-        .filter(one -> access.mayAccess(namespace.find(one.pairing().inode()), FileAccess.LIST))
+        .filter(one -> access.mayFind(top, namespace.known(one.pairing().inode().value())))
         .toList();
   }
 
