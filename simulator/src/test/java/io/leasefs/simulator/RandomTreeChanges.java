@@ -2,8 +2,10 @@ package io.leasefs.simulator;
 
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.model.FileStatus;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,6 +18,7 @@ final class RandomTreeChanges {
 
   private final ScriptedTree tree;
   private final Random random;
+  private final List<String> snapshots = new ArrayList<>();
   private Map<String, FileStatus> entries = Map.of();
 
   RandomTreeChanges(ScriptedTree tree, Random random) {
@@ -24,16 +27,21 @@ final class RandomTreeChanges {
   }
 
   void make(int count) {
+    snapshots.add(tree.snapshot());
     for (int i = 0; i < count; i++) {
       entries = tree.entries();
-      switch (random.nextInt(14)) {
+      switch (random.nextInt(21)) {
         case 0, 1, 2, 3 -> create(freeName());
         case 4, 5 -> any(_ -> true).ifPresent(this::move);
         case 6 -> any(_ -> true).ifPresent(this::swap);
         case 7 -> any(_ -> true).ifPresent(this::replace);
         case 8, 9 -> any(it -> !it.isDirectory()).ifPresent(file -> tree.link(file, freeName()));
         case 10 -> changeAttribute(any(it -> !it.isSymlink()).orElse(""));
-        default -> any(it -> !it.isDirectory() && !it.isSymlink()).ifPresent(this::changeContent);
+        case 11, 12 -> changeAccess(any(it -> !it.isSymlink() && random.nextBoolean()).orElse(""));
+        case 13, 14 -> any(_ -> true).ifPresent(this::copy);
+        case 15 -> any(RandomTreeChanges::isRegular).ifPresent(this::join);
+        case 16 -> restore();
+        default -> any(RandomTreeChanges::isRegular).ifPresent(this::changeContent);
       }
     }
   }
@@ -75,6 +83,50 @@ final class RandomTreeChanges {
     if (random.nextBoolean()) {
       create(name);
     }
+  }
+
+  /** The clone may take the place of its original, and may be changed at once. */
+  private void copy(String from) {
+    String to = freeName();
+    if (isWithin(to, from)) {
+      return;
+    }
+    tree.cloneTo(from, to, random.nextBoolean() ? CloneMode.CREATE : CloneMode.PRESERVE);
+    entries = tree.entries();
+    if (isRegular(entries.get(to)) && random.nextBoolean()) {
+      changeContent(to);
+    }
+    if (random.nextInt(3) == 0) {
+      tree.delete(from);
+      tree.rename(to, from);
+    }
+  }
+
+  private void join(String file) {
+    FileStatus first = entries.get(file);
+    any(it -> isRegular(it) && !it.hasOtherNames() && !it.id().equals(first.id()))
+        .ifPresent(added -> tree.concat(file, added));
+  }
+
+  private void restore() {
+    if (snapshots.size() > 1 && random.nextBoolean()) {
+      tree.restore(snapshots.get(Math.max(1, snapshots.size() - 1 - random.nextInt(2))));
+    }
+  }
+
+  /** These modes admit someone more often than random ones do. */
+  private void changeAccess(String name) {
+    tree.setMode(name, List.of(0700, 0750, 0755, 0755, 0705).get(random.nextInt(5)));
+    if (random.nextBoolean()) {
+      tree.change(name, new PathChange.SetOwner(anyOwner(), anyOwner()));
+    }
+    if (isRegular(entries.get(name)) && random.nextBoolean()) {
+      changeContent(name);
+    }
+  }
+
+  private static boolean isRegular(FileStatus entry) {
+    return !entry.isDirectory() && !entry.isSymlink();
   }
 
   private void changeAttribute(String name) {

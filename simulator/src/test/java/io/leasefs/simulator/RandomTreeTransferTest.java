@@ -2,8 +2,12 @@ package io.leasefs.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.mirror.tree.TreeTransfer.Phase;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.LongStream;
@@ -25,20 +29,82 @@ class RandomTreeTransferTest {
     try (var script = new TransferScript(seed)) {
       var changes = new RandomTreeChanges(script.source, random);
       changes.make(20);
+      long allowedBytes = 0;
+      long sentBytes = 0;
       for (int round = 0; round < ROUNDS; round++) {
         // A low rate makes pieces small, so that offsets are saved within these files.
         script.bytesPerSecond = random.nextInt(3) == 0 ? 200_000 : 0;
+        boolean byPath = random.nextInt(6) > 0;
+        script.firstPhase = byPath ? Phase.DETACH_BY_PATH : Phase.DETACH;
         changes.make(random.nextInt(1, 20));
         if (random.nextInt(6) == 0) {
           script.base = Optional.empty();
         }
+        Optional<String> base = script.base;
+        script.again =
+            base.isPresent() && random.nextInt(6) == 0 ? damage(script, random) : List.of();
+        boolean reusesAll = byPath && script.again.isEmpty();
+        Map<String, FileStatus> before = script.standby.entries();
+        checkOpenness(script);
         if (random.nextInt(3) == 0) {
           abandonRound(script, random);
         }
-        finishWithInterruptions(script, script.nextRound(), random);
+        TransferScript.Job job = script.nextRound();
+        finishWithInterruptions(script, job, random);
         script.assertEqual();
+        if (byPath) {
+          assertDirectoriesStayed(before, script.standby.entries());
+        }
+        if (reusesAll) {
+          // Each run may have to send again what the one before has left unfinished.
+          allowedBytes += newBytes(script, base) * job.bytesSent().filter(it -> it > 0).count();
+          sentBytes += job.bytesSent().sum();
+        }
       }
+      assertThat(sentBytes).isLessThanOrEqualTo(allowedBytes * 12 / 10);
     }
+  }
+
+  /** Changes the content of a copy, keeps its time, and returns one of its names. */
+  private static List<String> damage(TransferScript script, Random random) {
+    List<Map.Entry<String, FileStatus>> files =
+        script.standby.entries().entrySet().stream()
+            .filter(entry -> entry.getValue().lengthBytes() > 0)
+            .toList();
+    if (files.isEmpty()) {
+      return List.of();
+    }
+    Map.Entry<String, FileStatus> file = files.get(random.nextInt(files.size()));
+    script.standby.write(file.getKey(), 0, 1);
+    script.standby.setModified(file.getKey(), file.getValue().modifiedTime());
+    return List.of(file.getKey());
+  }
+
+  private static void checkOpenness(TransferScript script) {
+    var before = new Openness(script.sites.dr, ScriptedTree.ROOT);
+    var after = new Openness(script.sites.main, ScriptedTree.ROOT);
+    script.afterEachChange =
+        () ->
+            assertThat(new Openness(script.sites.dr, ScriptedTree.ROOT).beyond(before, after))
+                .isEmpty();
+  }
+
+  private static void assertDirectoriesStayed(
+      Map<String, FileStatus> before, Map<String, FileStatus> after) {
+    before.forEach(
+        (name, old) -> {
+          FileStatus now = after.get(name);
+          if (old.isDirectory() && now != null && now.isDirectory()) {
+            assertThat(now.id()).as(name).isEqualTo(old.id());
+          }
+        });
+  }
+
+  /** The length of the chunks that the newest snapshot has and the base lacks. */
+  private static long newBytes(TransferScript script, Optional<String> base) {
+    Map<ChunkHandle, Long> chunks = script.source.chunks(script.base.orElseThrow());
+    base.ifPresent(name -> chunks.keySet().removeAll(script.source.chunks(name).keySet()));
+    return chunks.values().stream().mapToLong(Long::longValue).sum();
   }
 
   private static void abandonRound(TransferScript script, Random random) {
@@ -46,6 +112,7 @@ class RandomTreeTransferTest {
     String complete = script.standby.snapshot();
     List<String> expected = script.standby.describe();
     interrupt(script, script.nextRound(), random);
+    script.earlier = Optional.of(script.standby.snapshot());
 
     finishWithInterruptions(script, script.rollbackTo(complete), random);
 

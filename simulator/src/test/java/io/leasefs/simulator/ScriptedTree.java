@@ -7,10 +7,13 @@ import io.leasefs.client.file.Resize;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.mirror.tree.ClusterFiles;
@@ -27,7 +30,9 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** A directory in a simulated cluster, which a test changes and reads by relative paths. */
 final class ScriptedTree {
@@ -97,6 +102,39 @@ final class ScriptedTree {
 
   void link(String existing, String name) {
     change(name, new PathChange.CreateLink(path(existing)));
+  }
+
+  void cloneTo(String from, String to, SnapshotApi.CloneMode mode) {
+    run((master, id) -> master.cloneTree(id, path(from), path(to), mode));
+  }
+
+  void concat(String file, String... added) {
+    List<FilePath> paths = Stream.of(added).map(ScriptedTree::path).toList();
+    run((master, id) -> master.concat(id, path(file), paths));
+  }
+
+  void restore(String snapshot) {
+    run((master, id) -> master.restoreSnapshot(id, ROOT, snapshot));
+  }
+
+  void run(BiFunction<MasterApi, RequestId, CompletableFuture<FileStatus>> change) {
+    script.await(files.router().change("test", change));
+  }
+
+  /** The length of each stored chunk in a snapshot. */
+  Map<ChunkHandle, Long> chunks(String snapshot) {
+    NavigableMap<String, FileStatus> entries = new TreeMap<>();
+    collect("", stat(".snapshot/" + snapshot), entries);
+    Map<ChunkHandle, Long> lengths = new HashMap<>();
+    for (FileStatus file : entries.values()) {
+      if (file.lengthBytes() > 0) {
+        ask(master -> master.layout(file.path(), 0, 1_024))
+            .storedChunks()
+            .forEach(
+                chunk -> lengths.put(chunk.handle(), chunk.seal().orElseThrow().lengthBytes()));
+      }
+    }
+    return lengths;
   }
 
   void delete(String name) {

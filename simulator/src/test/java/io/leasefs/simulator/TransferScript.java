@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.reflect.Reflection;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.mirror.tree.ClusterFiles;
 import io.leasefs.mirror.tree.TreeComparison;
 import io.leasefs.mirror.tree.TreeTransfer;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
 
 /** Runs transfers from one simulated cluster to another, each run in a process of its own. */
 final class TransferScript implements AutoCloseable {
@@ -25,7 +27,22 @@ final class TransferScript implements AutoCloseable {
   /** The newest snapshot of the source that has been copied. */
   Optional<String> base = Optional.empty();
 
+  /** The standby's snapshot of its copy of {@link #base}. */
+  Optional<String> copyOfBase = Optional.empty();
+
+  /** The files that the next round must send again. */
+  List<String> again = List.of();
+
+  /** The standby's snapshot of a round that was abandoned. */
+  Optional<String> earlier = Optional.empty();
+
+  TreeTransfer.Phase firstPhase = TreeTransfer.Phase.DETACH_BY_PATH;
   long bytesPerSecond;
+
+  /** Called after each entry of the standby's log while a transfer runs. */
+  Runnable afterEachChange = () -> {};
+
+  private long lastApplied;
 
   TransferScript(long seed) {
     sites = new TwoSiteScript(seed);
@@ -76,28 +93,53 @@ final class TransferScript implements AutoCloseable {
     sites.close();
   }
 
+  private void observe() {
+    long applied = sites.dr.world.state().read(view -> view.lastApplied());
+    if (applied != lastApplied) {
+      lastApplied = applied;
+      afterEachChange.run();
+    }
+  }
+
   /** A job with its saved phase. */
   final class Job {
     private final TreeTransfer.Job job;
     private final boolean local;
-    private TreeTransfer.Phase phase = TreeTransfer.Phase.DETACH;
+    private final List<Run> runs = new ArrayList<>();
+    private TreeTransfer.Phase phase = firstPhase;
 
     private Job(Optional<String> from, String to, boolean local) {
-      this.job = new TreeTransfer.Job(ScriptedTree.ROOT, from, to, ScriptedTree.ROOT);
+      FilePath root = ScriptedTree.ROOT;
+      this.job =
+          local
+              ? new TreeTransfer.Job(root, from, to, root)
+              : new TreeTransfer.Job(
+                  root, from, to, root, again, earlier, from.flatMap(_ -> copyOfBase));
       this.local = local;
     }
 
+    /** What each run has sent. */
+    LongStream bytesSent() {
+      return runs.stream().mapToLong(Run::bytesSent);
+    }
+
     Run start() {
-      return new Run(this);
+      runs.add(new Run(this));
+      return runs.getLast();
     }
 
     Run finish() {
       Run run = start();
-      sites.await(run.result);
+      run.runUntil(() -> false);
       run.loggedRequests =
           sites.await(
               run.router.change("count", (_, next) -> completedFuture(next.sequence() - 1)));
       sites.sites.kill(run.process.host());
+      if (!local) {
+        copyOfBase = Optional.of(standby.snapshot());
+        again = run.transfer.skipped();
+        earlier = Optional.empty();
+      }
       return run;
     }
   }
@@ -157,7 +199,12 @@ final class TransferScript implements AutoCloseable {
 
     void runUntil(BooleanSupplier condition) {
       sites.main.until(
-          120 * Script.SECOND, "progress", () -> result.isDone() || condition.getAsBoolean());
+          120 * Script.SECOND,
+          "progress",
+          () -> {
+            observe();
+            return result.isDone() || condition.getAsBoolean();
+          });
       if (result.isDone()) {
         result.join();
       }

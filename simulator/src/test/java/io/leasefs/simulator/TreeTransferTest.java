@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.mirror.tree.TreeTransfer;
@@ -16,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -65,6 +68,101 @@ class TreeTransferTest {
 
     source.write("g", Descriptor.APPEND, 10);
     assertThat(script.round().bytesSent()).isEqualTo(10);
+  }
+
+  @Test
+  void aRestoreCostsWhatItChanged() {
+    for (int i = 0; i < 100; i++) {
+      source.mkdirs("d" + i % 20 + "/below");
+      source.put("d" + i % 20 + "/below/f" + i, 10);
+    }
+    source.create("large", 5, CHUNK);
+    source.link("large", "link");
+    String good = source.snapshot();
+    source.write("large", CHUNK, 1);
+    script.round();
+    Map<String, FileStatus> before = standby.entries();
+
+    source.restore(good);
+    TransferScript.Run run = script.round();
+
+    assertThat(run.bytesSent()).isEqualTo(CHUNK);
+    assertThat(run.calls).isLessThan(60);
+    standby.entries().forEach((name, now) -> assertThat(now.id()).isEqualTo(before.get(name).id()));
+  }
+
+  @Test
+  void clonesAndConcatenationsSendOnlyTheirNewChunks() {
+    List.of("a", "b", "c").forEach(name -> source.create(name, 3, CHUNK));
+    script.round();
+
+    source.cloneTo("a", "changed", CloneMode.CREATE);
+    source.write("changed", CHUNK, 1);
+    source.resize("changed", 2 * CHUNK);
+    source.create("joined", 1, CHUNK);
+    source.create("between", 1, CHUNK);
+    source.concat("joined", "b", "between", "c");
+    assertThat(script.round().bytesSent()).isEqualTo(3 * CHUNK);
+
+    source.create("m", 3, CHUNK);
+    source.cloneTo("m", "earlier", CloneMode.CREATE);
+    source.write("earlier", 0, 1);
+    source.cloneTo("earlier", "zlater", CloneMode.CREATE);
+    source.concat("a", "joined");
+    assertThat(script.round().bytesSent()).isEqualTo(4 * CHUNK);
+  }
+
+  @Test
+  void aDirectoryStaysAtItsPathWhenTheSourceRenamesAndReplacesIt() {
+    source.mkdirs("db/logs");
+    source.create("db/table", 3, CHUNK);
+    script.round();
+    FileId directory = standby.stat("db").id();
+    String complete = standby.snapshot();
+
+    source.rename("db", "stolen");
+    source.mkdirs("db");
+    assertThat(script.round().bytesSent()).isZero();
+    assertThat(standby.stat("db").id()).isEqualTo(directory);
+
+    script.rollbackTo(complete).finish();
+    assertThat(standby.stat("db").id()).isEqualTo(directory);
+  }
+
+  @Test
+  void filesThatAreSentAgainKeepTheirLinksAndAreSentOnce() {
+    source.mkdirs("d");
+    source.create("d/f", 3, CHUNK);
+    source.link("d/f", "link");
+    source.create("slow", 6, CHUNK);
+    script.round();
+    standby.write("link", 0, 10);
+    source.rename("d", "moved");
+    script.again = List.of("d/f", "slow", "d", "none", "slow/none");
+    script.bytesPerSecond = 8 * CHUNK;
+    TransferScript.Job job = script.nextRound();
+
+    TransferScript.Run first = job.start();
+    first.runUntil(() -> first.transfer.totals().files() > 0);
+    first.kill();
+
+    assertThat(job.finish().bytesSent()).isBetween(1L, 6L * CHUNK);
+    script.assertEqual();
+  }
+
+  @Test
+  void theSourceCannotLowerTheReplicationOfACopy() {
+    source.put("f", 100);
+    script.round();
+    int replicas = standby.stat("f").replication();
+
+    source.change(
+        "f", new PathChange.SetAttributes(Optional.of(2), Optional.empty(), Optional.empty()));
+    script.round();
+    source.write("f", 0, 10);
+    script.round();
+
+    assertThat(standby.stat("f").replication()).isEqualTo(replicas).isGreaterThan(2);
   }
 
   @Test
@@ -163,7 +261,7 @@ class TreeTransferTest {
   }
 
   @Test
-  void aCopyWithAWrongChecksumIsSentAgainUnderAllItsNames() {
+  void aCopyWithAWrongChecksumIsRebuiltUnderAllItsNames() {
     source.create("f", 3, CHUNK);
     source.link("f", "g");
     script.round();
@@ -171,7 +269,7 @@ class TreeTransferTest {
 
     source.write("f", CHUNK, 10);
 
-    assertThat(script.round().bytesSent()).isEqualTo(CHUNK + 3 * CHUNK);
+    assertThat(script.round().bytesSent()).isEqualTo(CHUNK + CHUNK);
   }
 
   @Test
@@ -280,7 +378,7 @@ class TreeTransferTest {
 
     source.write("f", 0, 1);
 
-    assertThat(script.round().bytesSent()).isEqualTo(3 * CHUNK);
+    assertThat(script.round().bytesSent()).isEqualTo(CHUNK);
   }
 
   @Test

@@ -96,7 +96,7 @@ class OwnershipTest {
       CreateBackup ReadBackup ListRevoked SetRevoked Register Heartbeat Peer Copy ServerEvents Fault
       Scrub ChangeDisk DescribeHost ReadClock ListRegistered CheckLinks ProbeLinks
       Space GetStatistics GetCopyRate SetCopyRate FinalizeUpgrade SetMaintenance CheckStop
-      MeasureDisks
+      MeasureDisks MatchDirectories FindSharers
       """;
 
   private static final FilePath PATH = new FilePath("/shared/new");

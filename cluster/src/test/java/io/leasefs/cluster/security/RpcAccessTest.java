@@ -72,6 +72,7 @@ class RpcAccessTest {
       ua-m SnapshotService CompareDirectories
       ua-m SnapshotService LockSnapshot LockSnapshotSchedule
       ua-m SnapshotService ChangeSchedule AcknowledgeScheduleMove ListSchedules
+      -a-m SnapshotService MatchDirectories FindSharers
       ua-m MirrorService ListMirrors
       -a-m MirrorService ChangeMirror ReportMirror TakeTicket
       ua-m AdminService Status Nodes Space

@@ -193,6 +193,39 @@ public interface SnapshotApi {
     }
   }
 
+  /**
+   * A request for a page of {@link #matchDirectories}.
+   *
+   * @param path relative to the root of {@code to}; empty for that root
+   * @param after the cursor from the previous page; empty for the first page
+   */
+  @Internal
+  record MatchQuery(FilePath directory, String from, String to, String path, String after) {}
+
+  /**
+   * A request for a page of {@link #findSharers}.
+   *
+   * @param path a file, relative to the root of {@code to}
+   * @param firstIndex the cursor from the previous page; 0 for the first page
+   */
+  @Internal
+  record SharerQuery(
+      FilePath directory, Optional<String> from, String to, String path, int firstIndex) {}
+
+  /**
+   * The files that share some of a file's chunks.
+   *
+   * @param files their full paths in either snapshot
+   * @param namedByOthers whether the answer for another file may name this one
+   * @param nextIndex the cursor of the next page; 0 on the last page
+   */
+  @Internal
+  record SharerPage(List<FilePath> files, boolean namedByOthers, int nextIndex) {
+    public SharerPage {
+      files = List.copyOf(files);
+    }
+  }
+
   /** The path of a snapshot. Throws INVALID_PATH unless the name is a valid file name. */
   static FilePath path(FilePath directory, String name) {
     if (name.isEmpty() || name.contains("/") || name.startsWith(FilePath.HIDDEN_PREFIX)) {
@@ -254,6 +287,27 @@ public interface SnapshotApi {
    */
   default CompletableFuture<DirectoryComparison> compareDirectories(
       FilePath directory, String from, Optional<String> to, String path, String after) {
+    return unsupported();
+  }
+
+  /**
+   * Like {@link #compareDirectories}, but entries are also counterparts if one has replaced the
+   * other. Directories at the same path always are. Files at the same path are if neither snapshot
+   * has both. Counterparts report the same origin, and those that are equal may be left out. Only
+   * for administrators.
+   */
+  @Internal
+  default CompletableFuture<DirectoryComparison> matchDirectories(MatchQuery request) {
+    return unsupported();
+  }
+
+  /**
+   * For each chunk of a file in {@code to}, names a file in {@code from} that contains it, or else
+   * an older file in {@code to}. Following these answers therefore never leads in a circle. Only
+   * for administrators.
+   */
+  @Internal
+  default CompletableFuture<SharerPage> findSharers(SharerQuery request) {
     return unsupported();
   }
 

@@ -702,6 +702,16 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
+  public CompletableFuture<DirectoryComparison> matchDirectories(MatchQuery request) {
+    return snapshots.matchDirectories(request);
+  }
+
+  @Override
+  public CompletableFuture<SharerPage> findSharers(SharerQuery request) {
+    return snapshots.findSharers(request);
+  }
+
+  @Override
   public CompletableFuture<FileStatus> setSnapshotSchedule(
       RequestId id, FilePath directory, Optional<SnapshotSchedule> schedule) {
     return names.of(snapshots.setSnapshotSchedule(id, directory, schedule), directory);

@@ -130,6 +130,20 @@ final class SnapshotService implements SnapshotApi {
   }
 
   @Override
+  public CompletableFuture<DirectoryComparison> matchDirectories(MatchQuery request) {
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUp(
+        new Scope(request.directory(), false),
+        view -> view.snapshots().match(view.access(caller), request));
+  }
+
+  @Override
+  public CompletableFuture<SharerPage> findSharers(SharerQuery request) {
+    return requests.lookUp(
+        new Scope(request.directory(), false), view -> view.snapshots().sharers(request));
+  }
+
+  @Override
   public CompletableFuture<FileStatus> setSnapshotSchedule(
       RequestId id, FilePath directory, Optional<SnapshotSchedule> schedule) {
     return requests.mutateFile(

@@ -23,19 +23,28 @@ final class Attributes {
     return status.details().times().accessed().isPresent();
   }
 
-  /** The changes name the copy by its id, and may be followed by others in an atomic group. */
+  /**
+   * The changes name the copy by its id, and may be followed by others in an atomic group. Owner
+   * and mode come last.
+   */
   static List<PathChange.At> changes(FileStatus wanted, FileStatus copy) {
-    List<PathChange> changes = new ArrayList<>();
+    List<PathChange.At> changes = new ArrayList<>(changesExceptAccess(wanted, copy));
+    FilePath byId = FilePath.ofId(copy.id());
     Optional<String> owner = ifDifferent(wanted.owner(), copy.owner());
     Optional<String> group = ifDifferent(wanted.group(), copy.group());
     if (owner.isPresent() || group.isPresent()) {
-      changes.add(new PathChange.SetOwner(owner, group));
+      changes.add(new PathChange.SetOwner(owner, group).at(byId));
     }
     Optional<Integer> mode = ifDifferent(wanted.mode(), copy.mode());
     if (mode.isPresent()) {
-      changes.add(new PathChange.SetAttributes(Optional.empty(), mode, Optional.empty()));
+      changes.add(new PathChange.SetAttributes(Optional.empty(), mode, Optional.empty()).at(byId));
     }
-    changes.addAll(xattrChanges(S3Stamp.xattrsFor(wanted, copy), copy.details().xattrs()));
+    return changes;
+  }
+
+  static List<PathChange.At> changesExceptAccess(FileStatus wanted, FileStatus copy) {
+    List<PathChange> changes =
+        new ArrayList<>(xattrChanges(S3Stamp.xattrsFor(wanted, copy), copy.details().xattrs()));
     var times =
         new ExactTimes(
             ifDifferent(wanted.accessedTime(), copy.accessedTime())

@@ -22,10 +22,12 @@ import java.util.concurrent.CompletableFuture;
 final class BuildPhase {
   private final Transfer transfer;
   private final ClusterCalls target;
+  private final Changes changes;
   private final TreeWalk walk;
   private final FilePlacer files;
 
-  BuildPhase(Transfer transfer, TreeWalk walk, FilePlacer files) {
+  BuildPhase(Transfer transfer, Changes changes, TreeWalk walk, FilePlacer files) {
+    this.changes = changes;
     this.transfer = transfer;
     this.target = transfer.target();
     this.walk = walk;
@@ -33,14 +35,15 @@ final class BuildPhase {
   }
 
   CompletableFuture<Void> run() {
-    return buildBelow(transfer.job().newRoot(), transfer.job().target(), false)
+    return buildBelow(changes.inNewRoot(), transfer.job().target(), false)
         .thenCompose(_ -> files.finish());
   }
 
   /** Nothing needs to be looked up in a directory that this run has {@code created}. */
-  private CompletableFuture<Void> buildBelow(FilePath wanted, FilePath directory, boolean created) {
+  private CompletableFuture<Void> buildBelow(
+      Cursor<Change> wanted, FilePath directory, boolean created) {
     return walk.visit(
-        transfer.changesInNew(wanted),
+        wanted,
         Change::isDirectory,
         change -> change.entry().isEmpty() ? done() : build(change, directory, created));
   }
@@ -53,8 +56,9 @@ final class BuildPhase {
           .exceptionallyCompose(why -> failedAt(path, why));
     }
     return (change.sameOrigin() ? completedFuture(false) : placeDirectory(entry, path))
-        .thenCompose(isNew -> buildBelow(entry.status().path(), path, isNew))
-        // Last, because each change of its entries sets the directory's time.
+        .thenCompose(isNew -> buildBelow(changes.inNew(entry), path, isNew))
+        // Last, because each change of its entries sets the directory's time, and the new mode
+        // may admit users who must not see the old entries.
         .thenCompose(_ -> transfer.copyAttributes(entry.status(), path));
   }
 

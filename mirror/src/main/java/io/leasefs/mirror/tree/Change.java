@@ -23,6 +23,17 @@ record Change(Optional<Side> entry, boolean sameOrigin) {
     return new Change(Optional.of(entry), false);
   }
 
+  /** A name that the comparison has left out, but whose copy is not trusted. */
+  static Change unchanged(FileStatus now, FileStatus old) {
+    var entry = new Side(now, now.id().value(), Optional.of(old), /* sameChunks= */ false);
+    return new Change(Optional.of(entry), true);
+  }
+
+  Change withOtherChunks() {
+    return new Change(
+        entry.map(it -> new Side(it.status(), it.origin(), it.counterpart(), false)), sameOrigin);
+  }
+
   boolean isDirectory() {
     return entry.isPresent() && entry.get().status().isDirectory();
   }

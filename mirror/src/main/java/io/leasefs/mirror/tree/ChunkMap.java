@@ -1,5 +1,7 @@
 package io.leasefs.mirror.tree;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
@@ -13,16 +15,27 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /** Where a file's sealed chunks and holes lie, and the checksum of their content. */
 final class ChunkMap {
   private record Extent(long handle, long start, long end) {}
 
+  /** Bounds the work for a file that contains one chunk very often. */
+  private static final int MAX_COMPARISONS = 1 << 20;
+
   private static final Comparator<Extent> BY_START = Comparator.comparingLong(Extent::start);
 
   private final FileLayout firstPage;
   private final List<Extent> extents = new ArrayList<>();
+  private final RangeSet<Long> unreachable = TreeRangeSet.create();
+  private final RangeSet<Long> stored = TreeRangeSet.create();
+
+  /** Where each chunk begins. It is filled when it is first needed. */
+  private final ListMultimap<Long, Long> starts = ArrayListMultimap.create();
+
   private boolean sealed = true;
   private long lengthBytes;
   private int checksum;
@@ -42,6 +55,13 @@ final class ChunkMap {
     checksum = Crc32c.combine(checksum, seal.checksum(), seal.lengthBytes());
     if (seal.lengthBytes() > 0) {
       extents.add(new Extent(chunk.handle().value(), chunk.fileOffset(), lengthBytes));
+      Range<Long> range = Range.closedOpen(chunk.fileOffset(), lengthBytes);
+      if (!chunk.isHole()) {
+        stored.add(range);
+      }
+      if (!chunk.isHole() && chunk.locations().isEmpty()) {
+        unreachable.add(range);
+      }
     }
   }
 
@@ -66,6 +86,27 @@ final class ChunkMap {
     return lengthBytes == other.lengthBytes && checksum == other.checksum;
   }
 
+  /** Whether this file is an unchanged clone of another in the same cluster. */
+  boolean hasChunksOf(ChunkMap other) {
+    return sealed && lengthBytes == other.lengthBytes && changedSince(other).isEmpty();
+  }
+
+  /** The chunks of which the master can reach no replica. */
+  RangeSet<Long> unreachable() {
+    return unreachable;
+  }
+
+  /** The length of some ranges without their holes. */
+  long storedBytes(RangeSet<Long> ranges) {
+    long bytes = 0;
+    for (Range<Long> range : ranges.asRanges()) {
+      for (Range<Long> part : stored.subRangeSet(range).asRanges()) {
+        bytes += part.upperEndpoint() - part.lowerEndpoint();
+      }
+    }
+    return bytes;
+  }
+
   RangeSet<Long> all() {
     return ranges(_ -> true);
   }
@@ -79,11 +120,46 @@ final class ChunkMap {
    * checksums would prove less: all pages that end with their own CRC32C have the same one.
    */
   RangeSet<Long> changedSince(ChunkMap base) {
-    RangeSet<Long> changed = ranges(extent -> !base.contains(extent));
-    RangeSet<Long> keptHoles = holes();
-    keptHoles.removeAll(base.holes().complement());
-    changed.removeAll(keptHoles);
+    RangeSet<Long> changed = all();
+    changed.removeAll(sharedWith(base, 0));
     return changed;
+  }
+
+  /** The ranges that equal those of another file, if that begins at an offset of this one. */
+  RangeSet<Long> sharedWith(ChunkMap other, long offset) {
+    RangeSet<Long> shared = TreeRangeSet.create();
+    for (Extent extent : other.extents) {
+      var moved = new Extent(extent.handle(), extent.start() + offset, extent.end() + offset);
+      Range<Long> range = Range.closedOpen(moved.start(), moved.end());
+      if (new ChunkHandle(extent.handle()).isHole()) {
+        shared.addAll(
+            stored.complement().subRangeSet(range).subRangeSet(Range.lessThan(lengthBytes)));
+      } else if (contains(moved)) {
+        shared.add(range);
+      }
+    }
+    return shared;
+  }
+
+  /** Some offsets at which another file would have to begin to match chunks of this one. */
+  SortedSet<Long> positionsOf(ChunkMap other) {
+    if (starts.isEmpty()) {
+      extents.forEach(extent -> starts.put(extent.handle(), extent.start()));
+    }
+    SortedSet<Long> positions = new TreeSet<>();
+    for (Extent extent : other.extents) {
+      if (!new ChunkHandle(extent.handle()).isHole()) {
+        for (long start : starts.get(extent.handle())) {
+          if (positions.size() * (long) other.extents.size() >= MAX_COMPARISONS) {
+            return positions;
+          }
+          if (start >= extent.start()) {
+            positions.add(start - extent.start());
+          }
+        }
+      }
+    }
+    return positions;
   }
 
   private boolean contains(Extent extent) {

@@ -17,6 +17,9 @@ import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.SnapshotApi.MatchQuery;
+import io.leasefs.common.api.SnapshotApi.SharerPage;
+import io.leasefs.common.api.SnapshotApi.SharerQuery;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileLayout;
@@ -73,12 +76,29 @@ public final class ClientFiles implements ClusterFiles {
   }
 
   @Override
-  public CompletableFuture<DirectoryComparison> compare(
-      FilePath directory, String from, String to, String path, String after) {
+  public CompletableFuture<DirectoryComparison> compare(MatchQuery query) {
     return router()
         .ask(
-            "compare snapshots of " + directory,
-            master -> master.compareDirectories(directory, from, Optional.of(to), path, after));
+            "compare snapshots of " + query.directory(),
+            master ->
+                master.compareDirectories(
+                    query.directory(),
+                    query.from(),
+                    Optional.of(query.to()),
+                    query.path(),
+                    query.after()));
+  }
+
+  @Override
+  public CompletableFuture<DirectoryComparison> match(MatchQuery query) {
+    return router()
+        .ask("compare snapshots of " + query.directory(), master -> master.matchDirectories(query));
+  }
+
+  @Override
+  public CompletableFuture<SharerPage> findSharers(SharerQuery query) {
+    return router()
+        .ask("compare snapshots of " + query.directory(), master -> master.findSharers(query));
   }
 
   @Override
@@ -135,6 +155,12 @@ public final class ClientFiles implements ClusterFiles {
         .change(
             "clone " + source,
             (master, id) -> master.cloneTree(id, source, target, SnapshotApi.CloneMode.PRESERVE));
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> concat(FilePath file, FilePath added) {
+    return router()
+        .change("concat " + file, (master, id) -> master.concat(id, file, List.of(added)));
   }
 
   @Override

@@ -43,6 +43,12 @@ final class ClusterCalls {
     return steps.call(() -> files.find(path));
   }
 
+  /** Nothing if the path is a directory, or leads through a file. */
+  CompletableFuture<Optional<FileStatus>> findFile(FilePath path) {
+    return tolerate(stat(path), ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY)
+        .thenApply(found -> found.filter(entry -> !entry.isDirectory()));
+  }
+
   CompletableFuture<FileStatus> stat(FilePath path) {
     return find(path)
         .thenApply(found -> found.orElseThrow(() -> ErrorReason.NO_SUCH_PATH.at(path.text())));
@@ -56,10 +62,12 @@ final class ClusterCalls {
     return steps.call(() -> files.apply(List.of(change.at(path))));
   }
 
-  /** Applies changes in order. They are atomic unless they need more than one batch. */
+  /** Applies changes in order. As many of the last ones as fit in one batch are atomic. */
   CompletableFuture<Void> applyAll(List<PathChange.At> changes) {
     CompletableFuture<Void> applied = done();
-    for (List<PathChange.At> group : Lists.partition(changes, SmallFiles.MAX_BATCH)) {
+    for (List<PathChange.At> backwards :
+        Lists.partition(changes.reversed(), SmallFiles.MAX_BATCH).reversed()) {
+      List<PathChange.At> group = backwards.reversed();
       applied = applied.thenCompose(_ -> steps.call(() -> files.apply(group))).thenAccept(_ -> {});
     }
     return applied;
@@ -75,6 +83,13 @@ final class ClusterCalls {
   CompletableFuture<Boolean> move(FilePath from, FilePath to) {
     return tolerate(apply(from, new PathChange.Rename(to, false)), ErrorCode.NOT_FOUND)
         .thenApply(Optional::isPresent);
+  }
+
+  CompletableFuture<Void> truncate(FilePath file, long lengthBytes) {
+    return steps
+        .call(() -> files.openEditor(file))
+        .thenCompose(
+            editor -> steps.closing(steps.call(() -> editor.truncate(lengthBytes)), editor::close));
   }
 
   CompletableFuture<ChunkMap> chunks(FilePath file) {

@@ -8,6 +8,10 @@ import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.SnapshotApi.MatchQuery;
+import io.leasefs.common.api.SnapshotApi.SharerPage;
+import io.leasefs.common.api.SnapshotApi.SharerQuery;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -34,8 +38,13 @@ public interface ClusterFiles {
   CompletableFuture<Page<FileStatus>> list(FilePath directory, String after);
 
   /** One page of the names that differ between a snapshot's directory and its other version. */
-  CompletableFuture<DirectoryComparison> compare(
-      FilePath directory, String from, String to, String path, String after);
+  CompletableFuture<DirectoryComparison> compare(MatchQuery query);
+
+  /** Like {@link #compare}, with the pairs of {@link SnapshotApi#matchDirectories}. */
+  CompletableFuture<DirectoryComparison> match(MatchQuery query);
+
+  /** One page of the files that share chunks with a file in a snapshot. */
+  CompletableFuture<SharerPage> findSharers(SharerQuery query);
 
   /** One page of a file's chunks. */
   CompletableFuture<FileLayout> layout(FilePath file, int fromIndex);
@@ -54,6 +63,9 @@ public interface ClusterFiles {
 
   /** Creates a file that shares the chunks of another. */
   CompletableFuture<FileStatus> cloneFile(FilePath source, FilePath target);
+
+  /** Moves the chunks of a closed file to the end of another. */
+  CompletableFuture<FileStatus> concat(FilePath file, FilePath added);
 
   CompletableFuture<AsyncAppender> openAppender(FilePath file);
 

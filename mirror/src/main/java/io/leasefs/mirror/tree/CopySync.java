@@ -1,6 +1,7 @@
 package io.leasefs.mirror.tree;
 
 import static io.leasefs.mirror.tree.Steps.done;
+import static io.leasefs.mirror.tree.Steps.tolerate;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Range;
@@ -21,6 +22,7 @@ import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
@@ -58,6 +60,19 @@ final class CopySync {
       var range = new DataRange(place.fileOffset(), place.fileOffset() + bytes.remaining());
       overwrites.add(new Overwrite(range, place.chunk(), place.version(), hash(bytes)));
     }
+  }
+
+  /**
+   * Whether the chunkservers have all chunks of a file. The master also has the checksums of chunks
+   * that are not synced, or are lost.
+   */
+  static CompletableFuture<Boolean> isOnDisk(Transfer transfer, ChunkMap copy) {
+    var sync = new CopySync(transfer, copy.status());
+    return tolerate(
+            sync.forChunks(0, copy.all(), sync::force).thenApply(_ -> true),
+            ErrorCode.OUTCOME_UNKNOWN,
+            ErrorCode.CORRUPT)
+        .thenApply(Optional::isPresent);
   }
 
   /** One call at a time, each with ranges that follow those of the previous one. */

@@ -1,7 +1,11 @@
 package io.leasefs.mirror.tree;
 
 import io.leasefs.common.api.DirectoryComparison.Side;
+import io.leasefs.common.model.DataRange;
+import io.leasefs.common.model.FileId;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -13,6 +17,9 @@ final class Counters {
   final AtomicLong renamed = new AtomicLong();
   final AtomicLong deleted = new AtomicLong();
   final Set<String> skipped = new ConcurrentSkipListSet<>();
+
+  /** The first range of each file that the source has failed to read. */
+  final Map<FileId, DataRange> failedReads = new ConcurrentHashMap<>();
 
   /** Estimates what a file needs, before its chunks have been compared. */
   static long expectedBytes(Side file) {

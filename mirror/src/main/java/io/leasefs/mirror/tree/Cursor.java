@@ -14,6 +14,10 @@ interface Cursor<T> {
   /** The next item, or nothing at the end. */
   CompletableFuture<Optional<T>> next();
 
+  default Cursor<T> followedBy(Cursor<T> rest) {
+    return () -> next().thenCompose(item -> item.isPresent() ? completedFuture(item) : rest.next());
+  }
+
   static <T> Cursor<T> of(Iterator<T> items) {
     return () -> completedFuture(items.hasNext() ? Optional.of(items.next()) : Optional.empty());
   }

@@ -10,26 +10,41 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Removes every name that the new snapshot lacks or gives to something else. What is still needed
- * moves to the staging directory.
+ * moves to the staging directory. It also does the {@link Narrowing} of directories.
  *
  * <p>It works from the bottom up and creates no name in the tree. So an entry is either at its old
  * path, or an earlier run has dealt with it.
  */
 final class DetachPhase {
   private final Transfer transfer;
+  private final Changes changes;
   private final ClusterCalls target;
 
-  DetachPhase(Transfer transfer) {
+  DetachPhase(Transfer transfer, Changes changes) {
+    this.changes = changes;
     this.transfer = transfer;
     this.target = transfer.target();
   }
 
-  CompletableFuture<Void> run() {
+  CompletableFuture<Void> run(FileStatus newRoot) {
+    FilePath root = transfer.job().target();
+    return target
+        .stat(root)
+        .thenCompose(present -> narrow(root, present, newRoot))
+        .thenCompose(_ -> detachAll());
+  }
+
+  private CompletableFuture<Void> narrow(FilePath path, FileStatus present, FileStatus wanted) {
+    return Narrowing.apply(target, path, present, Narrowing.common(present, wanted));
+  }
+
+  private CompletableFuture<Void> detachAll() {
     TreeTransfer.Job job = transfer.job();
     if (job.from().isEmpty()) {
       return deleteExtras(job.newRoot(), job.target()).thenCompose(_ -> transfer.createStaging());
@@ -56,7 +71,7 @@ final class DetachPhase {
     return transfer
         .walk()
         .visit(
-            transfer.changesInOld(old),
+            changes.inOld(old),
             Change::isDirectory,
             change -> change.entry().map(it -> makeRoomAt(it, directory)).orElseGet(Steps::done));
   }
@@ -81,7 +96,7 @@ final class DetachPhase {
     return transfer
         .walk()
         .visit(
-            transfer.changesInOld(old),
+            changes.inOld(old),
             Change::isDirectory,
             change -> change.entry().isEmpty() ? done() : detach(change, directory, toBeDeleted));
   }
@@ -97,8 +112,21 @@ final class DetachPhase {
               if (gone) {
                 return toBeDeleted ? done() : delete(path);
               }
-              return change.sameOrigin() ? stageIfItGainsNames(entry, path) : stage(entry, path);
+              if (!change.sameOrigin()) {
+                return change.isDirectory() ? stageDirectory(entry, path) : stage(entry, path);
+              }
+              return change.isDirectory()
+                  ? narrow(path, entry.status(), entry.counterpart().orElseThrow())
+                  : stageIfItGainsNames(entry, path);
             });
+  }
+
+  /** It reaches its new parents before its entries are final, so it stays closed until then. */
+  private CompletableFuture<Void> stageDirectory(Side entry, FilePath path) {
+    PathChange close = Narrowing.change(Narrowing.closed(entry.status()));
+    var move = new PathChange.Rename(transfer.staging().moved(entry), false);
+    CompletableFuture<Void> staged = target.applyAll(List.of(close.at(path), move.at(path)));
+    return tolerate(staged.thenApply(_ -> true), ErrorCode.NOT_FOUND).thenAccept(_ -> {});
   }
 
   /** One of a file's names is enough in the staging directory. */
@@ -109,8 +137,7 @@ final class DetachPhase {
 
   private CompletableFuture<Void> stageIfItGainsNames(Side entry, FilePath path) {
     FileStatus old = entry.status();
-    if (old.isDirectory()
-        || entry.counterpart().orElseThrow().details().links() <= old.details().links()) {
+    if (entry.counterpart().orElseThrow().details().links() <= old.details().links()) {
       return done();
     }
     return tolerate(
@@ -130,7 +157,8 @@ final class DetachPhase {
             pair -> {
               FilePath path = directory.child(pair.name());
               if (pair.areDirectories()) {
-                return deleteExtras(wanted.child(pair.name()), path);
+                return narrow(path, pair.actual().orElseThrow(), pair.expected().orElseThrow())
+                    .thenCompose(_ -> deleteExtras(wanted.child(pair.name()), path));
               }
               boolean stays = !isExtra(pair) || path.equals(transfer.staging().directory());
               return stays ? done() : delete(path);

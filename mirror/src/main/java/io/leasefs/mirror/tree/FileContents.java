@@ -1,6 +1,5 @@
 package io.leasefs.mirror.tree;
 
-import static io.leasefs.mirror.tree.Steps.done;
 import static io.leasefs.mirror.tree.Steps.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
@@ -8,218 +7,313 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import com.google.common.collect.RangeSet;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.DirectoryComparison.Side;
-import io.leasefs.common.api.PathChange;
-import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.checksum.Crc32c;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.SnapshotApi.SharerPage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DataRange;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.model.Xattrs;
-import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
-/** Gives files in the target their content in the cheapest way, and verifies what it sends. */
+/**
+ * Chooses the cheapest way to give the target a file with the wanted content: keeping its copy,
+ * writing into that, cloning files that share its chunks, or sending it.
+ *
+ * <p>A file whose donor is new too provides the donor's content first, if that file's turn has not
+ * come yet. A note in the staging directory then says which file of the target has that content.
+ */
 final class FileContents {
-  private static final int MAX_OPEN_FILES = 32;
-
   /** Reading a small file again costs a round trip for each chunk. */
   private static final int MAX_CHUNKS_TO_SEND_AGAIN = 16;
 
+  /** Small files travel in batches, whereas keeping a part of one takes many round trips. */
+  private static final int MAX_BYTES_TO_SEND_AGAIN = 32 << 10;
+
   private final Transfer transfer;
+  private final TreeTransfer.Job job;
   private final ClusterCalls source;
   private final ClusterCalls target;
-  private final Throttle throttle;
-  private final ReplicationRule replication;
-  private final boolean sameCluster;
-  private final Permits openFiles;
+  private final FileSender sender;
+  private final Donors donors;
+  private final Suspects suspects;
+  private final Turns turns = new Turns();
 
-  FileContents(Transfer transfer, Throttle throttle, ReplicationRule replication) {
+  FileContents(Transfer transfer, FileSender sender, Donors donors, Suspects suspects) {
     this.transfer = transfer;
+    this.job = transfer.job();
     this.source = transfer.source();
     this.target = transfer.target();
-    this.throttle = throttle;
-    this.replication = replication;
-    this.sameCluster = transfer.sameCluster();
-    this.openFiles = new Permits(transfer.steps(), MAX_OPEN_FILES);
+    this.sender = sender;
+    this.donors = donors;
+    this.suspects = suspects;
   }
 
-  /** Completes with whether the copy now has the entry's content. If not, it must be replaced. */
-  CompletableFuture<Boolean> update(Side entry, FileStatus copy, Counters.Share share) {
+  /** Completes with the present copy if that can stay, and otherwise with a staged file. */
+  CompletableFuture<FileStatus> provide(
+      Side entry, Optional<FileStatus> present, Counters.Share share) {
     FileStatus wanted = entry.status();
-    if (entry.sameChunks()) {
-      return completedFuture(true);
+    if (present.isPresent() && isKnownToStay(entry, present.get())) {
+      return completedFuture(present.get());
     }
     if (wanted.lengthBytes() == 0) {
-      return completedFuture(
-          copy.lengthBytes() == 0
-              && !copy.lengthIncomplete()
-              && wanted.details().linkTarget().equals(copy.details().linkTarget()));
+      return sender.send(wanted, share);
     }
-    CompletableFuture<ChunkMap> chunks = source.sealedChunks(wanted.path());
-    if (entry.counterpart().isEmpty()) {
-      return chunks.thenCompose(now -> isFinished(now, copy));
+    if (transfer.sameCluster()) {
+      return keepOrClone(entry, present, share);
     }
-    return Steps.afterBoth(
-        source.sealedChunks(entry.counterpart().get().path()),
-        chunks,
-        (base, now) -> updateFrom(base, now, copy, share));
+    return turns.run(wanted.id(), () -> lookUp(entry, present, job.earlier(), share));
   }
 
-  private CompletableFuture<Boolean> updateFrom(
-      ChunkMap base, ChunkMap now, FileStatus copy, Counters.Share share) {
-    RangeSet<Long> changed = now.changedSince(base);
-    // An untouched copy would pass for a finished one.
-    boolean looksSame =
-        Attributes.sameTimeAndLength(now.status(), base.status()) && now.hasChecksumOf(base);
-    boolean cheap = isSmall(now.status()) && now.status().chunkCount() <= MAX_CHUNKS_TO_SEND_AGAIN;
-    boolean inPlace = !sameCluster && !cheap && !changed.equals(now.all());
-    return (looksSame ? completedFuture(false) : isFinished(now, copy))
-        .thenCompose(
-            finished ->
-                finished || !inPlace
-                    ? completedFuture(finished)
-                    : openFiles.with(1, () -> patch(now, changed, copy, share)));
-  }
-
-  /** A copy gets its modification time last. */
-  private CompletableFuture<Boolean> isFinished(ChunkMap wanted, FileStatus copy) {
-    return Attributes.sameTimeAndLength(wanted.status(), copy)
-        ? target
-            .chunks(copy.path())
-            .thenCompose(
-                has ->
-                    has.isSealed() && has.hasChecksumOf(wanted)
-                        ? isOnDisk(has)
-                        : completedFuture(false))
-        : completedFuture(false);
-  }
-
-  /**
-   * The master also has the checksums of chunks that are not synced, or were lost for that reason.
-   */
-  private CompletableFuture<Boolean> isOnDisk(ChunkMap copy) {
-    if (sameCluster) {
-      return completedFuture(true); // It is a clone from a complete round.
-    }
-    CompletableFuture<Void> synced = new CopySync(transfer, copy.status()).sync(copy.all());
-    return tolerate(synced.thenApply(_ -> true), ErrorCode.OUTCOME_UNKNOWN)
-        .thenApply(Optional::isPresent);
-  }
-
-  /** Gives up on a copy that has a fencing token or an exclusive writer, or is too short. */
-  private CompletableFuture<Boolean> patch(
-      ChunkMap wanted, RangeSet<Long> changed, FileStatus copy, Counters.Share share) {
-    return tolerate(
-            new RangeCopy(transfer, throttle, wanted, copy, share).run(changed),
-            ErrorCode.FENCED,
-            ErrorCode.FILE_IN_USE,
-            ErrorCode.INVALID_ARGUMENT)
-        .thenApply(verified -> verified.orElse(false));
-  }
-
-  /**
-   * Creates a file with the wanted content in the staging directory.
-   *
-   * @param twin a file in the target that has that content
-   */
-  CompletableFuture<FileStatus> build(
-      FileStatus wanted, Optional<FileStatus> twin, Counters.Share share) {
-    FilePath part = transfer.staging().part(wanted);
-    if (wanted.isSymlink()) {
-      var link = new PathChange.CreateSymlink(wanted.details().linkTarget().orElseThrow());
-      return tolerate(target.apply(part, link), ErrorCode.ALREADY_EXISTS)
-          .thenCompose(_ -> target.stat(part));
-    }
+  /** Creates a staged file with the content of a twin in the target. */
+  CompletableFuture<FileStatus> cloneOf(FileStatus twin, FileStatus wanted, Counters.Share share) {
     if (wanted.lengthBytes() == 0) {
-      return put(wanted, ByteBuffer.allocate(0));
+      return sender.send(wanted, share);
     }
-    if (!sameCluster && twin.isEmpty()) {
-      return send(wanted, share);
-    }
-    FilePath original = (sameCluster ? wanted : twin.orElseThrow()).path();
     FilePath clone = transfer.staging().cloned(wanted);
     return tolerate(
-            openFiles.with(1, () -> target.call(files -> files.cloneFile(original, clone))),
+            sender.opening(() -> target.call(files -> files.cloneFile(twin.path(), clone))),
             ErrorCode.ALREADY_EXISTS)
         .thenCompose(_ -> target.stat(clone))
         .exceptionallyCompose(
             failure ->
                 Futures.failureOf(failure).reason() == ErrorReason.CLONE_LIMIT
-                    ? send(wanted, share)
+                    ? sender.send(wanted, share)
                     : failedFuture(failure));
   }
 
-  private CompletableFuture<FileStatus> send(FileStatus wanted, Counters.Share share) {
-    return isSmall(wanted)
-        ? source.sealedChunks(wanted.path()).thenCompose(chunks -> sendSmall(chunks, share))
-        : openFiles.with(
-            1, () -> source.sealedChunks(wanted.path()).thenCompose(all -> sendLarge(all, share)));
+  private static boolean isKnownToStay(Side entry, FileStatus copy) {
+    FileStatus wanted = entry.status();
+    if (entry.sameChunks()) {
+      return true;
+    }
+    return wanted.lengthBytes() == 0
+        && copy.lengthBytes() == 0
+        && !copy.lengthIncomplete()
+        && wanted.details().linkTarget().equals(copy.details().linkTarget());
   }
 
-  private CompletableFuture<FileStatus> sendSmall(ChunkMap wanted, Counters.Share share) {
-    var all = new DataRange(0, wanted.status().lengthBytes());
-    return throttle.move(
-        all,
-        () ->
-            source
-                .read(source.reader(wanted), all)
-                .thenCompose(
-                    content -> {
-                      if (Crc32c.of(content) != wanted.checksum()) {
-                        throw mismatch(wanted);
-                      }
-                      share.sent(content.remaining());
-                      return put(wanted.status(), content);
-                    }));
+  private CompletableFuture<FileStatus> keepOrClone(
+      Side entry, Optional<FileStatus> present, Counters.Share share) {
+    FileStatus wanted = entry.status();
+    CompletableFuture<Boolean> cloned =
+        present.isEmpty()
+            ? completedFuture(false)
+            : Steps.afterBoth(
+                source.sealedChunks(wanted.path()),
+                target.chunks(present.get().path()),
+                (now, has) -> completedFuture(has.hasChunksOf(now)));
+    return cloned.thenCompose(
+        stays -> stays ? completedFuture(present.orElseThrow()) : cloneOf(wanted, wanted, share));
   }
 
-  private CompletableFuture<FileStatus> sendLarge(ChunkMap wanted, Counters.Share share) {
-    FilePath part = transfer.staging().part(wanted.status());
-    return target
-        .find(part)
+  private CompletableFuture<FileStatus> lookUp(
+      Side entry, Optional<FileStatus> present, Optional<String> earlier, Counters.Share share) {
+    CompletableFuture<ChunkMap> now = source.sealedChunks(entry.status().path());
+    CompletableFuture<SharerPage> sharers = donors.sharersOf(entry.status());
+    CompletableFuture<Optional<ChunkMap>> previous =
+        entry
+            .counterpart()
+            .map(old -> source.sealedChunks(old.path()).thenApply(Optional::of))
+            .orElseGet(() -> completedFuture(Optional.empty()));
+    return CompletableFuture.allOf(now, sharers, previous)
         .thenCompose(
-            begun ->
-                begun.isPresent()
-                    ? patch(wanted, wanted.all(), begun.get(), share)
-                    : completedFuture(false))
-        .thenCompose(finished -> finished ? done() : sendFromStart(wanted, share))
-        .thenCompose(_ -> target.stat(part));
-  }
-
-  private CompletableFuture<Void> sendFromStart(ChunkMap wanted, Counters.Share share) {
-    return put(wanted.status(), ByteBuffer.allocate(0))
-        .thenCompose(
-            empty -> new RangeCopy(transfer, throttle, wanted, empty, share).run(wanted.all()))
-        .thenAccept(
-            verified -> {
-              if (!verified) {
-                throw mismatch(wanted);
+            _ -> {
+              var version = new Version(entry, now.resultNow(), previous.resultNow(), share);
+              if (suspects.contains(entry)) {
+                return once(entry.status(), present, () -> sender.send(now.resultNow(), share));
               }
+              Supplier<CompletableFuture<FileStatus>> task =
+                  () -> version.provide(present, earlier, sharers.resultNow().files());
+              return sharers.resultNow().namedByOthers()
+                  ? once(entry.status(), present, task)
+                  : task.get();
             });
   }
 
-  private CompletableFuture<FileStatus> put(FileStatus wanted, ByteBuffer content) {
-    var file =
-        new SmallFiles.Create(
-            transfer.staging().part(wanted),
-            false,
-            replication.of(wanted),
-            wanted.chunkBytes(),
-            wanted.durability(),
-            wanted.mode());
-    return target.call(files -> files.put(file, content, Xattrs.NONE));
+  /** Runs a task that provides the content, unless a note says that this job has done so. */
+  private CompletableFuture<FileStatus> once(
+      FileStatus wanted,
+      Optional<FileStatus> present,
+      Supplier<CompletableFuture<FileStatus>> task) {
+    FilePath note = transfer.staging().provided(wanted);
+    return Notes.read(target, note)
+        .thenCompose(
+            id ->
+                id.isEmpty()
+                    ? completedFuture(Optional.<FileStatus>empty())
+                    : withId(id.get(), wanted, present))
+        .thenCompose(
+            noted ->
+                noted.isPresent()
+                    ? completedFuture(noted.get())
+                    : task.get()
+                        .thenCompose(
+                            file ->
+                                Notes.write(target, note, wanted, file.id().value())
+                                    .thenApply(_ -> file)));
   }
 
-  private static boolean isSmall(FileStatus file) {
-    return file.lengthBytes() <= SmallFiles.MAX_FILE_BYTES && !file.isSparse();
+  private CompletableFuture<Optional<FileStatus>> withId(
+      long id, FileStatus wanted, Optional<FileStatus> present) {
+    return present.filter(copy -> copy.id().value() == id).isPresent()
+        ? completedFuture(present)
+        : target
+            .find(transfer.staging().part(wanted))
+            .thenApply(part -> part.filter(file -> file.id().value() == id));
   }
 
-  private static LeaseFsException mismatch(ChunkMap wanted) {
-    return LeaseFsException.at(
-        wanted.status().path().text(), ErrorCode.CORRUPT, "its copy has another checksum");
+  /** Where the target has the content of a file in one of the source's snapshots. */
+  private CompletableFuture<FilePath> copyOf(FileStatus donor) {
+    if (!donors.isNew(donor.path())) {
+      return completedFuture(job.inBase(donor.path()));
+    }
+    return turns
+        .run(
+            donor.id(),
+            () ->
+                Notes.read(target, transfer.staging().provided(donor))
+                    .thenCompose(
+                        id ->
+                            id.isPresent()
+                                ? completedFuture(new FileId(id.get()))
+                                : provideEarly(donor)))
+        .thenApply(FilePath::ofId);
+  }
+
+  /** The donor's own turn then reports whether the source can read it. */
+  private CompletableFuture<FileId> provideEarly(FileStatus donor) {
+    Side entry = Change.created(donor).entry().orElseThrow();
+    Map<FileId, DataRange> failedReads = transfer.counters().failedReads;
+    LeaseFsException unreadable = ErrorReason.NO_SUCH_PATH.at(donor.path().text());
+    if (failedReads.containsKey(donor.id())) {
+      return failedFuture(unreadable);
+    }
+    Counters.Share share = transfer.counters().new Share(entry);
+    return lookUp(entry, Optional.empty(), Optional.empty(), share)
+        .thenApply(FileStatus::id)
+        .whenComplete((_, _) -> share.setLeft(Counters.expectedBytes(entry)))
+        .exceptionallyCompose(
+            why -> failedFuture(failedReads.containsKey(donor.id()) ? unreadable : why));
+  }
+
+  /** A new version of one file, whose copy can be trusted to hold the previous one or this one. */
+  private final class Version {
+    private final Side entry;
+    private final ChunkMap now;
+    private final Optional<ChunkMap> previous;
+    private final Counters.Share share;
+
+    Version(Side entry, ChunkMap now, Optional<ChunkMap> previous, Counters.Share share) {
+      this.entry = entry;
+      this.now = now;
+      this.previous = previous;
+      this.share = share;
+    }
+
+    CompletableFuture<FileStatus> provide(
+        Optional<FileStatus> present, Optional<String> earlier, List<FilePath> sharers) {
+      return finished(present)
+          .thenCompose(kept -> orElse(kept, () -> fromEarlier(earlier)))
+          .thenCompose(file -> orElse(file, () -> reuse(present, sharers)))
+          .thenCompose(
+              file -> file.isPresent() ? completedFuture(file.get()) : sender.send(now, share));
+    }
+
+    /** A copy gets its modification time last. */
+    private CompletableFuture<Optional<FileStatus>> finished(Optional<FileStatus> copy) {
+      if (copy.isEmpty()
+          || !Attributes.sameTimeAndLength(now.status(), copy.get())
+          // An untouched copy would pass for a finished one.
+          || previous.filter(this::looksSame).isPresent()) {
+        return completedFuture(Optional.empty());
+      }
+      return target
+          .chunks(copy.get().path())
+          .thenCompose(
+              has ->
+                  has.isSealed() && has.hasChecksumOf(now)
+                      ? CopySync.isOnDisk(transfer, has)
+                      : completedFuture(false))
+          .thenApply(intact -> copy.filter(_ -> intact));
+    }
+
+    private boolean looksSame(ChunkMap old) {
+      return Attributes.sameTimeAndLength(now.status(), old.status()) && now.hasChecksumOf(old);
+    }
+
+    private CompletableFuture<Optional<FileStatus>> fromEarlier(Optional<String> snapshot) {
+      if (snapshot.isEmpty()) {
+        return completedFuture(Optional.empty());
+      }
+      String relative = Transfer.relative(job.newRoot(), entry.status().path());
+      return target
+          .findFile(SnapshotApi.path(job.target(), snapshot.get()).child(relative))
+          .thenCompose(this::finished)
+          .thenCompose(
+              twin -> {
+                if (twin.isEmpty()) {
+                  return completedFuture(twin);
+                }
+                var plan =
+                    ClonePlan.of(now, List.of(new ClonePlan.Offer(twin.get(), 0, now.all())));
+                return new Assembly(transfer, sender, now, plan, share)
+                    .run(donor -> completedFuture(donor.path()));
+              });
+    }
+
+    private CompletableFuture<Optional<FileStatus>> reuse(
+        Optional<FileStatus> present, List<FilePath> sharers) {
+      List<FilePath> others = new ArrayList<>(sharers);
+      entry.counterpart().ifPresent(old -> others.remove(old.path()));
+      FileStatus wanted = now.status();
+      long kept = previous.map(old -> now.storedBytes(now.sharedWith(old, 0))).orElse(0L);
+      boolean cheap =
+          FileSender.isSmall(wanted)
+              && wanted.chunkCount() <= MAX_CHUNKS_TO_SEND_AGAIN
+              && kept <= MAX_BYTES_TO_SEND_AGAIN;
+      if (cheap && others.isEmpty()) {
+        return completedFuture(Optional.empty());
+      }
+      return donors
+          .plan(now, previous, others)
+          .thenCompose(
+              plan ->
+                  patch(present, plan)
+                      .thenCompose(patched -> orElse(patched, () -> assemble(plan))));
+    }
+
+    /** Writing in place needs no room for a second version, so it wins unless it sends more. */
+    private CompletableFuture<Optional<FileStatus>> patch(
+        Optional<FileStatus> present, ClonePlan plan) {
+      RangeSet<Long> changed = previous.map(now::changedSince).orElseGet(now::all);
+      if (present.isEmpty()
+          || changed.equals(now.all())
+          || now.storedBytes(changed) > now.storedBytes(plan.missing())) {
+        return completedFuture(Optional.empty());
+      }
+      FileStatus copy = present.get();
+      return Narrowing.apply(target, copy.path(), copy, Narrowing.common(copy, entry.status()))
+          .thenCompose(_ -> sender.patch(now, changed, copy, share))
+          .thenApply(verified -> present.filter(_ -> verified));
+    }
+
+    private CompletableFuture<Optional<FileStatus>> assemble(ClonePlan plan) {
+      return plan.hasDonors()
+          ? new Assembly(transfer, sender, now, plan, share).run(FileContents.this::copyOf)
+          : completedFuture(Optional.empty());
+    }
+  }
+
+  private static CompletableFuture<Optional<FileStatus>> orElse(
+      Optional<FileStatus> file, Supplier<CompletableFuture<Optional<FileStatus>>> next) {
+    return file.isPresent() ? completedFuture(file) : next.get();
   }
 }

@@ -11,7 +11,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,9 +33,8 @@ final class FilePlacer {
   private final Staging staging;
   private final FileContents contents;
   private final ReplicationRule replication;
-
-  /** The newest task of each file with several names that has one running, by origin. */
-  private final Map<Long, CompletableFuture<Void>> running = new HashMap<>();
+  private final Gaps gaps;
+  private final Turns linkTurns = new Turns();
 
   /** For a file with the most names possible, the one that the extra name must make way for. */
   private final Map<Long, Name> lastNames = new TreeMap<>();
@@ -46,6 +44,7 @@ final class FilePlacer {
     this.target = transfer.target();
     this.staging = transfer.staging();
     this.contents = contents;
+    this.gaps = new Gaps(transfer);
     this.replication = replication;
   }
 
@@ -53,13 +52,10 @@ final class FilePlacer {
     Counters.Share share = transfer.counters().new Share(entry);
     CompletableFuture<Void> placed =
         entry.status().hasOtherNames()
-            ? inTurn(entry.origin(), () -> placeLink(entry, path, share))
-            : placeOnlyName(entry, path, knownFree, share);
-    return placed.thenRun(
-        () -> {
-          share.setLeft(0);
-          transfer.counters().files.incrementAndGet();
-        });
+            ? linkTurns.run(
+                entry.status().id(), () -> orSkip(entry, path, () -> placeLink(entry, path, share)))
+            : orSkip(entry, path, () -> placeOnlyName(entry, path, knownFree, share));
+    return placed.thenRun(() -> share.setLeft(0));
   }
 
   /** Call it when all names have been placed. */
@@ -68,25 +64,76 @@ final class FilePlacer {
         transfer.steps(), Cursor.of(lastNames.values().iterator()), 1, this::placeLastName);
   }
 
-  private CompletableFuture<Void> placeOnlyName(
-      Side entry, FilePath path, boolean knownFree, Counters.Share share) {
-    CompletableFuture<Optional<FileStatus>> found =
-        knownFree ? completedFuture(Optional.empty()) : target.find(path);
-    return found
-        .thenCompose(
-            present ->
-                present.isEmpty() && entry.counterpart().isPresent()
-                    ? transfer.unstage(entry, path).thenCompose(_ -> target.find(path))
-                    : found)
-        .thenCompose(present -> updateOrBuild(entry, present, path, share))
-        .thenAccept(_ -> {});
+  private CompletableFuture<Void> orSkip(
+      Side entry, FilePath path, Supplier<CompletableFuture<Void>> placing) {
+    FileStatus wanted = entry.status();
+    if (gaps.isKnown(wanted) && gaps.add(wanted)) {
+      return keepOutdated(entry, path);
+    }
+    return placing
+        .get()
+        .thenRun(() -> transfer.counters().files.incrementAndGet())
+        .exceptionallyCompose(
+            failure ->
+                gaps.isUnreadable(wanted)
+                    .thenCompose(
+                        unreadable ->
+                            unreadable && gaps.add(wanted)
+                                ? keepOutdated(entry, path)
+                                : failedFuture(failure)));
   }
 
-  private CompletableFuture<Void> inTurn(long origin, Supplier<CompletableFuture<Void>> task) {
-    CompletableFuture<Void> mine =
-        running.getOrDefault(origin, done()).thenCompose(_ -> task.get());
-    running.put(origin, mine);
-    return mine.whenComplete((_, _) -> running.remove(origin, mine));
+  private CompletableFuture<Void> keepOutdated(Side entry, FilePath path) {
+    return target
+        .delete(staging.part(entry.status()))
+        .thenCompose(_ -> findCopy(entry, path, false))
+        .thenCompose(
+            copy ->
+                copy.isEmpty()
+                    ? done()
+                    : gaps.keep(entry, copy.get())
+                        .thenCompose(_ -> bringTo(path, entry, copy.get())));
+  }
+
+  /** The present copy is at its path, or {@link DetachPhase} has moved it. */
+  private CompletableFuture<Optional<FileStatus>> findCopy(
+      Side entry, FilePath path, boolean knownFree) {
+    CompletableFuture<Optional<FileStatus>> found =
+        knownFree ? completedFuture(Optional.empty()) : target.find(path);
+    return found.thenCompose(
+        present ->
+            present.isEmpty() && entry.counterpart().isPresent()
+                ? target.find(staging.moved(entry))
+                : found);
+  }
+
+  private CompletableFuture<Void> bringTo(FilePath path, Side entry, FileStatus copy) {
+    if (copy.path().equals(path)) {
+      return done();
+    }
+    return entry.status().hasOtherNames()
+        ? linkFrom(copy.path(), entry, path).thenAccept(_ -> {})
+        : transfer.unstage(entry, path);
+  }
+
+  /**
+   * A file moves last, because its new parents may admit users who must not see its old content.
+   */
+  private CompletableFuture<Void> placeOnlyName(
+      Side entry, FilePath path, boolean knownFree, Counters.Share share) {
+    return findCopy(entry, path, knownFree)
+        .thenCompose(
+            present ->
+                updateOrBuild(entry, present, path, share)
+                    .thenCompose(
+                        updated -> {
+                          if (present.isEmpty() || present.get().path().equals(path)) {
+                            return done();
+                          }
+                          return updated
+                              ? transfer.unstage(entry, path)
+                              : target.delete(present.get().path()).thenAccept(_ -> {});
+                        }));
   }
 
   private CompletableFuture<Void> placeLink(Side entry, FilePath path, Counters.Share share) {
@@ -98,9 +145,7 @@ final class FilePlacer {
       Side entry, FilePath path, Counters.Share share) {
     FilePath linked = staging.linked(entry.status());
     FilePath moved = staging.moved(entry);
-    return target
-        .find(path)
-        .thenCompose(present -> present.isPresent() ? completedFuture(present) : target.find(moved))
+    return findCopy(entry, path, false)
         .thenCompose(present -> updateOrBuild(entry, present, linked, share))
         .thenCompose(updated -> linkFrom(updated ? moved : linked, entry, path))
         .thenAccept(_ -> {});
@@ -133,7 +178,7 @@ final class FilePlacer {
 
   private CompletableFuture<Void> addName(FileStatus staged, Side entry, FilePath path) {
     if (staged.details().links() >= PathChange.CreateLink.MAX_NAMES
-        && lastNames.putIfAbsent(entry.origin(), new Name(entry, path)) == null) {
+        && lastNames.putIfAbsent(entry.status().id().value(), new Name(entry, path)) == null) {
       return done();
     }
     return target.apply(path, new PathChange.CreateLink(staged.path())).thenAccept(_ -> {});
@@ -152,17 +197,16 @@ final class FilePlacer {
   private CompletableFuture<Boolean> updateOrBuild(
       Side entry, Optional<FileStatus> present, FilePath builtPath, Counters.Share share) {
     FileStatus wanted = entry.status();
-    return present
-        .map(copy -> contents.update(entry, copy, share))
-        .orElseGet(() -> completedFuture(false))
+    return contents
+        .provide(entry, present, share)
         .thenCompose(
-            current -> {
-              if (current && hasRightNames(entry, present.orElseThrow())) {
-                return updateAttributes(entry, present.orElseThrow().path()).thenApply(_ -> true);
+            file -> {
+              boolean kept = present.filter(copy -> copy.id().equals(file.id())).isPresent();
+              if (kept && hasRightNames(entry, file)) {
+                return updateAttributes(entry, file).thenApply(_ -> true);
               }
-              return contents
-                  .build(wanted, present.filter(_ -> current), share)
-                  .thenCompose(staged -> publish(wanted, staged, builtPath))
+              return (kept ? contents.cloneOf(file, wanted, share) : completedFuture(file))
+                  .thenCompose(staged -> publish(wanted, staged, present, builtPath))
                   .thenApply(_ -> false);
             });
   }
@@ -173,22 +217,33 @@ final class FilePlacer {
         || !(entry.status().hasOtherNames() || copy.hasOtherNames());
   }
 
-  private CompletableFuture<Void> updateAttributes(Side entry, FilePath path) {
+  private CompletableFuture<Void> updateAttributes(Side entry, FileStatus copy) {
     FileStatus wanted = entry.status();
-    CompletableFuture<?> replicated = done();
-    if (entry.counterpart().orElse(wanted).replication() != wanted.replication()) {
-      Optional<Integer> replicas = Optional.of(replication.of(wanted));
-      var change = new PathChange.SetAttributes(replicas, Optional.empty(), Optional.empty());
-      replicated = target.apply(path, change);
-    }
-    return replicated
+    FilePath path = copy.path();
+    boolean changed = entry.counterpart().orElse(wanted).replication() != wanted.replication();
+    return target
+        .applyAll(changed ? replicate(wanted, copy, Optional.of(copy)) : List.of())
         .thenCompose(_ -> transfer.copyAttributes(wanted, path))
         // The copy's content version is certain only once it has an extended attribute.
         .thenCompose(_ -> S3Stamp.isOn(wanted) ? transfer.copyAttributes(wanted, path) : done());
   }
 
-  private CompletableFuture<Void> publish(FileStatus wanted, FileStatus staged, FilePath path) {
-    List<PathChange.At> changes = new ArrayList<>(Attributes.changes(wanted, staged));
+  /** Nothing that users do at the source takes replicas away from a file in another cluster. */
+  private List<PathChange.At> replicate(
+      FileStatus wanted, FileStatus file, Optional<FileStatus> before) {
+    int least = transfer.sameCluster() ? 0 : before.map(FileStatus::replication).orElse(0);
+    int replicas = Math.max(least, replication.of(wanted));
+    var change =
+        new PathChange.SetAttributes(Optional.of(replicas), Optional.empty(), Optional.empty());
+    return replicas == file.replication() || wanted.isSymlink()
+        ? List.of()
+        : List.of(change.at(file.path()));
+  }
+
+  private CompletableFuture<Void> publish(
+      FileStatus wanted, FileStatus staged, Optional<FileStatus> replaced, FilePath path) {
+    List<PathChange.At> changes = new ArrayList<>(replicate(wanted, staged, replaced));
+    changes.addAll(Attributes.changes(wanted, staged));
     changes.add(new PathChange.Rename(path, PathChange.Rename.Mode.OVERWRITE).at(staged.path()));
     // A file that was written under a fenced lock cannot be replaced, but it can be deleted.
     return target

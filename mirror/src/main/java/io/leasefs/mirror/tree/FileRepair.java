@@ -174,9 +174,9 @@ public final class FileRepair {
             target,
             staging,
             transfer.counters());
-    var contents = new FileContents(own, new Throttle(steps, 0), _ -> file.status().replication());
+    var sender = new FileSender(own, new Throttle(steps, 0), _ -> file.status().replication());
     Counters.Share share = own.counters().new Share(new Side(copy, 0, Optional.empty(), false));
-    return own.createStaging().thenCompose(_ -> contents.build(copy, Optional.empty(), share));
+    return own.createStaging().thenCompose(_ -> sender.send(copy, share));
   }
 
   /** An older version has its own times and extended attributes, but the present permissions. */

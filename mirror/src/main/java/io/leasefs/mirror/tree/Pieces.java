@@ -5,18 +5,17 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
-import io.leasefs.client.read.AsyncReader;
 import io.leasefs.common.model.DataRange;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
 
 /** Cuts ranges of a file into pieces for reading, in order, and leaves out holes where it may. */
 final class Pieces implements Cursor<DataRange> {
   /** Each search for data costs a round trip, so holes this close behind data are read as zeros. */
   private static final int MIN_RUN_BYTES = 64 << 10;
 
-  private final Steps steps;
-  private final AsyncReader file;
+  private final LongFunction<CompletableFuture<Optional<DataRange>>> findData;
   private final RangeSet<Long> left;
   private final RangeSet<Long> zeroed;
   private final int pieceBytes;
@@ -28,9 +27,11 @@ final class Pieces implements Cursor<DataRange> {
    * @param zeroed where the file's holes need not be read
    */
   Pieces(
-      Steps steps, AsyncReader file, RangeSet<Long> ranges, RangeSet<Long> zeroed, int pieceBytes) {
-    this.steps = steps;
-    this.file = file;
+      LongFunction<CompletableFuture<Optional<DataRange>>> findData,
+      RangeSet<Long> ranges,
+      RangeSet<Long> zeroed,
+      int pieceBytes) {
+    this.findData = findData;
     this.left = TreeRangeSet.create(ranges);
     this.zeroed = zeroed;
     this.pieceBytes = pieceBytes;
@@ -56,8 +57,8 @@ final class Pieces implements Cursor<DataRange> {
   }
 
   private CompletableFuture<Void> skipHole(long start, long limit) {
-    return steps
-        .call(() -> file.findData(start))
+    return findData
+        .apply(start)
         .thenAccept(
             found -> {
               Optional<DataRange> data = found.filter(run -> run.start() < limit);

@@ -6,18 +6,15 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
-import com.google.common.primitives.Longs;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.common.api.HoleChange;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SealedChunk;
-import io.leasefs.common.model.Xattrs;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,8 +33,8 @@ import java.util.function.Function;
 final class RangeCopy {
   private static final int PIECES_IN_FLIGHT = 16;
   private static final int PIECES_PER_SAVE = 8;
-  private static final String OFFSET_XATTR = "mirror.offset";
 
+  private final Transfer transfer;
   private final Steps steps;
   private final ClusterCalls source;
   private final ClusterCalls target;
@@ -65,18 +62,21 @@ final class RangeCopy {
   private long pieces;
   private Optional<SealedChunk> seal = Optional.empty();
 
+  /** The copy gets the first {@code lengthBytes} of the wanted file. */
   RangeCopy(
       Transfer transfer,
       Throttle throttle,
       ChunkMap wanted,
+      long lengthBytes,
       FileStatus copy,
       Counters.Share share) {
+    this.transfer = transfer;
     this.steps = transfer.steps();
     this.source = transfer.source();
     this.target = transfer.target();
     this.throttle = throttle;
     this.wanted = wanted;
-    this.lengthBytes = wanted.status().lengthBytes();
+    this.lengthBytes = lengthBytes;
     this.reader = source.reader(wanted);
     this.copy = copy;
     this.progress = transfer.staging().progress(copy);
@@ -86,9 +86,7 @@ final class RangeCopy {
 
   /** Completes with whether the whole copy then has the checksum of the original. */
   CompletableFuture<Boolean> run(RangeSet<Long> changed) {
-    return savedOffset()
-        .thenCompose(
-            offset -> steps.closing(write(changed.subRangeSet(Range.atLeast(offset))), () -> saved))
+    return resume(changed)
         .thenCompose(_ -> target.sealedChunks(copy.path()))
         .thenCompose(
             has ->
@@ -97,12 +95,35 @@ final class RangeCopy {
                     : completedFuture(false));
   }
 
+  /** Like {@link #run}, but the caller verifies the copy once it is complete. */
+  CompletableFuture<Void> fill(RangeSet<Long> changed) {
+    return resume(changed).thenCompose(_ -> syncBefore(lengthBytes));
+  }
+
+  private CompletableFuture<Void> resume(RangeSet<Long> changed) {
+    return savedOffset()
+        .thenApply(offset -> changed.subRangeSet(Range.atLeast(offset)))
+        .thenCompose(left -> probe(left).thenCompose(_ -> steps.closing(write(left), () -> saved)));
+  }
+
+  /** What is sent before a lost chunk would be sent in vain, in every round. */
+  private CompletableFuture<?> probe(RangeSet<Long> ranges) {
+    RangeSet<Long> doubtful = TreeRangeSet.create(wanted.unreachable());
+    doubtful.removeAll(ranges.complement());
+    if (doubtful.isEmpty()) {
+      return done();
+    }
+    long start = doubtful.span().lowerEndpoint();
+    return read(new DataRange(start, start + 1));
+  }
+
+  private CompletableFuture<ByteBuffer> read(DataRange range) {
+    return transfer.reading(wanted, range, source.read(reader, range));
+  }
+
   private CompletableFuture<Void> write(RangeSet<Long> ranges) {
     unsynced.addAll(ranges);
-    RangeSet<Long> stored = TreeRangeSet.create(ranges);
-    stored.removeAll(wanted.holes());
-    share.setLeft(
-        stored.asRanges().stream().mapToLong(it -> it.upperEndpoint() - it.lowerEndpoint()).sum());
+    share.setLeft(wanted.storedBytes(ranges));
 
     Range<Long> tail = ranges.rangeContaining(lengthBytes - 1);
     long keptBytes = tail == null ? lengthBytes : tail.lowerEndpoint();
@@ -196,8 +217,13 @@ final class RangeCopy {
 
   private CompletableFuture<Void> send(
       RangeSet<Long> ranges, RangeSet<Long> zeroed, Writer writer) {
-    var cursor = new Pieces(steps, reader, ranges, zeroed, throttle.pieceBytes());
+    var cursor = new Pieces(this::findData, ranges, zeroed, throttle.pieceBytes());
     return ForEach.run(steps, cursor, PIECES_IN_FLIGHT, piece -> sendPiece(piece, writer));
+  }
+
+  private CompletableFuture<Optional<DataRange>> findData(long start) {
+    var first = new DataRange(start, start + 1);
+    return transfer.reading(wanted, first, steps.call(() -> reader.findData(start)));
   }
 
   /** Reads may end in any order, but each write begins after that of the previous piece. */
@@ -215,7 +241,7 @@ final class RangeCopy {
         throttle.move(
             piece,
             () -> {
-              Futures.pass(source.read(reader, piece), read);
+              Futures.pass(read(piece), read);
               return started.thenCompose(_ -> ended);
             });
     Futures.onDone(
@@ -238,7 +264,7 @@ final class RangeCopy {
 
   private CompletableFuture<Void> syncAndSave(long offset) {
     saveWaits = false;
-    return syncBefore(offset).thenCompose(_ -> saveOffset(offset));
+    return syncBefore(offset).thenCompose(_ -> Notes.write(target, progress, copy, offset));
   }
 
   private CompletableFuture<Void> syncBefore(long offset) {
@@ -248,20 +274,8 @@ final class RangeCopy {
   }
 
   private CompletableFuture<Long> savedOffset() {
-    if (endsAt(0)) {
-      return completedFuture(0L);
-    }
-    return target
-        .find(progress)
-        .thenApply(found -> found.flatMap(file -> file.details().xattrs().get(OFFSET_XATTR)))
-        .thenApply(value -> value.map(Longs::fromByteArray).orElse(0L));
-  }
-
-  private CompletableFuture<Void> saveOffset(long offset) {
-    var file =
-        new SmallFiles.Create(
-            progress, false, 1, copy.chunkBytes(), copy.durability(), Staging.PRIVATE_MODE);
-    Xattrs value = Xattrs.NONE.with(OFFSET_XATTR, Longs.toByteArray(offset));
-    return target.call(files -> files.put(file, ByteBuffer.allocate(0), value)).thenAccept(_ -> {});
+    return endsAt(0)
+        ? completedFuture(0L)
+        : Notes.read(target, progress).thenApply(offset -> offset.orElse(0L));
   }
 }

@@ -34,6 +34,21 @@ record Staging(FilePath directory) {
     return name("progress-", copy);
   }
 
+  /** A clone that is about to be appended to a file. */
+  FilePath joined(FileStatus file) {
+    return name("join-", file);
+  }
+
+  /** Records the {@link ClonePlan} with which a file in the target was begun. */
+  FilePath plan(FileStatus copy) {
+    return name("plan-", copy);
+  }
+
+  /** Records the id of the file in the target that has the content of a new version. */
+  FilePath provided(FileStatus wanted) {
+    return name("provided-", wanted);
+  }
+
   private FilePath name(String prefix, FileStatus file) {
     return directory.child(prefix + Long.toHexString(file.id().value()));
   }

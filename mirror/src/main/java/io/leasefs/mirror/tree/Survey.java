@@ -8,9 +8,11 @@ import java.util.concurrent.CompletableFuture;
 /** Estimates the entries that a job has to visit, and the bytes that it has to send. */
 final class Survey {
   private final Transfer transfer;
+  private final Changes changes;
   private long entries;
 
-  Survey(Transfer transfer) {
+  Survey(Transfer transfer, Changes changes) {
+    this.changes = changes;
     this.transfer = transfer;
   }
 
@@ -18,7 +20,7 @@ final class Survey {
   CompletableFuture<Long> run() {
     FilePath root = transfer.job().newRoot();
     if (transfer.job().from().isPresent()) {
-      return countBelow(root).thenApply(_ -> entries);
+      return countAll(changes.inNewRoot()).thenApply(_ -> entries);
     }
     return transfer
         .source()
@@ -27,16 +29,14 @@ final class Survey {
         .thenApply(_ -> Long.MAX_VALUE);
   }
 
-  private CompletableFuture<Void> countBelow(FilePath directory) {
-    return transfer
-        .walk()
-        .visit(transfer.changesInNew(directory), Change::isDirectory, this::count);
+  private CompletableFuture<Void> countAll(Cursor<Change> directory) {
+    return transfer.walk().visit(directory, Change::isDirectory, this::count);
   }
 
   private CompletableFuture<Void> count(Change change) {
     entries++;
     if (change.isDirectory()) {
-      return countBelow(change.entry().orElseThrow().status().path());
+      return countAll(changes.inNew(change.entry().orElseThrow()));
     }
     transfer.counters().bytesLeft.addAndGet(change.entry().map(Counters::expectedBytes).orElse(0L));
     return done();

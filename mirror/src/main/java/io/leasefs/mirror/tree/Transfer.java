@@ -5,6 +5,7 @@ import static io.leasefs.mirror.tree.Steps.tolerate;
 import io.leasefs.common.api.DirectoryComparison.Side;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.concurrent.CompletableFuture;
@@ -20,30 +21,19 @@ record Transfer(
     Staging staging,
     Counters counters) {
 
-  /** What differs in a directory of the new snapshot. In a first copy, that is every entry. */
-  Cursor<Change> changesInNew(FilePath directory) {
-    return job.from().isPresent()
-        ? changes(job.newRoot(), directory, job.oldRoot())
-        : Cursor.ofPages(
-            after ->
-                source
-                    .call(files -> files.list(directory, after))
-                    .thenApply(page -> page.map(Change::created)));
+  /** A path within a root, without a leading slash. It is empty for the root itself. */
+  static String relative(FilePath root, FilePath path) {
+    return path.equals(root) ? "" : path.text().substring(root.text().length() + 1);
   }
 
-  /** What differs in a directory of the old snapshot. */
-  Cursor<Change> changesInOld(FilePath directory) {
-    return changes(job.oldRoot(), directory, job.newRoot());
-  }
-
-  private Cursor<Change> changes(FilePath snapshot, FilePath directory, FilePath other) {
-    String path =
-        directory.equals(snapshot) ? "" : directory.text().substring(snapshot.text().length() + 1);
-    return Cursor.ofPages(
-        after ->
-            source
-                .call(it -> it.compare(job.directory(), other.name(), snapshot.name(), path, after))
-                .thenApply(page -> new Page<>(page.pairs(), page.next()).map(Change::of)));
+  /** Notes the failure of a read at the source, for {@link Gaps}. */
+  <T> CompletableFuture<T> reading(ChunkMap file, DataRange range, CompletableFuture<T> read) {
+    return read.whenComplete(
+        (_, failure) -> {
+          if (failure != null) {
+            counters.failedReads.putIfAbsent(file.status().id(), range);
+          }
+        });
   }
 
   /** Gives an entry of the target the attributes of its original. */

@@ -225,7 +225,12 @@ public final class TreeComparison {
     AsyncReader one = originals.reader(original);
     AsyncReader other = copies.reader(copy);
     Set<Kind> kinds = EnumSet.noneOf(Kind.class);
-    var pieces = new Pieces(steps, one, original.all(), copy.holes(), throttle.pieceBytes());
+    var pieces =
+        new Pieces(
+            start -> steps.call(() -> one.findData(start)),
+            original.all(),
+            copy.holes(),
+            throttle.pieceBytes());
     Function<DataRange, CompletableFuture<Void>> comparePiece =
         piece ->
             read(originals, one, piece, kinds, Kind.UNREADABLE_ORIGINAL)

@@ -77,6 +77,11 @@ public final class TreeTransfer {
     FilePath newRoot() {
       return SnapshotApi.path(directory, to);
     }
+
+    /** Where the base has its copy of a file of the old snapshot. */
+    FilePath inBase(FilePath old) {
+      return SnapshotApi.path(target, base.orElseThrow()).child(Transfer.relative(oldRoot(), old));
+    }
   }
 
   /**
@@ -88,7 +93,7 @@ public final class TreeTransfer {
     DETACH,
     /** Creates, places and updates entries. */
     BUILD,
-    /** Like {@link #DETACH}, but pairs entries by their paths first. */
+    /** Like {@link #DETACH}, but pairs entries as {@link SnapshotApi#matchDirectories} does. */
     DETACH_BY_PATH,
     BUILD_BY_PATH;
 
@@ -198,10 +203,8 @@ public final class TreeTransfer {
               var walk = new TreeWalk(steps);
               var transfer =
                   new Transfer(job, sameCluster, steps, walk, source, target, staging, counters);
-              return new Survey(transfer)
-                  .run()
-                  .thenCompose(
-                      count -> count > 0 ? runPhases(transfer, count, resumeAt, save) : done())
+              return Suspects.of(transfer)
+                  .thenCompose(suspects -> runPhases(transfer, root, suspects, resumeAt, save))
                   .thenCompose(_ -> transfer.copyAttributes(root, job.target()));
             })
         .thenRun(() -> counters.bytesLeft.set(0));
@@ -218,24 +221,46 @@ public final class TreeTransfer {
   }
 
   private CompletableFuture<Void> runPhases(
-      Transfer transfer, long entries, Phase resumeAt, Function<Phase, CompletableFuture<?>> save) {
-    return (resumeAt.isDetach() ? detach(transfer, save) : transfer.createStaging())
-        .thenCompose(_ -> replicationRule())
+      Transfer transfer,
+      FileStatus root,
+      Suspects suspects,
+      Phase resumeAt,
+      Function<Phase, CompletableFuture<?>> save) {
+    var changes = new Changes(transfer, suspects, resumeAt);
+    Phase build = resumeAt.isByPath() ? Phase.BUILD_BY_PATH : Phase.BUILD;
+    return new Survey(transfer, changes)
+        .run()
         .thenCompose(
-            rule -> {
-              var contents = new FileContents(transfer, throttle, rule);
-              var files = new FilePlacer(transfer, contents, rule);
-              return new BuildPhase(transfer, TreeWalk.over(steps, entries), files).run();
-            })
-        .thenCompose(_ -> target.delete(transfer.staging().directory()))
-        .thenAccept(_ -> {});
+            entries -> {
+              if (entries == 0) {
+                return done();
+              }
+              CompletableFuture<Void> detached =
+                  resumeAt.isDetach()
+                      ? new DetachPhase(transfer, changes)
+                          .run(root)
+                          .thenCompose(_ -> steps.call(() -> save.apply(build).thenAccept(_ -> {})))
+                      : transfer.createStaging();
+              return detached
+                  .thenCompose(_ -> placer(transfer, suspects, build))
+                  .thenCompose(
+                      files ->
+                          new BuildPhase(transfer, changes, TreeWalk.over(steps, entries), files)
+                              .run())
+                  .thenCompose(_ -> target.delete(transfer.staging().directory()))
+                  .thenAccept(_ -> {});
+            });
   }
 
-  private CompletableFuture<Void> detach(
-      Transfer transfer, Function<Phase, CompletableFuture<?>> save) {
-    return new DetachPhase(transfer)
-        .run()
-        .thenCompose(_ -> steps.call(() -> save.apply(Phase.BUILD).thenAccept(_ -> {})));
+  private CompletableFuture<FilePlacer> placer(Transfer transfer, Suspects suspects, Phase phase) {
+    return replicationRule()
+        .thenApply(
+            rule -> {
+              var sender = new FileSender(transfer, throttle, rule);
+              var donors = new Donors(transfer, suspects, phase);
+              return new FilePlacer(
+                  transfer, new FileContents(transfer, sender, donors, suspects), rule);
+            });
   }
 
   private CompletableFuture<ReplicationRule> replicationRule() {

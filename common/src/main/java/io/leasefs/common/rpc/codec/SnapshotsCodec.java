@@ -5,6 +5,7 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.api.SnapshotApi.DiffPage;
 import io.leasefs.common.api.SnapshotApi.Difference;
+import io.leasefs.common.api.SnapshotApi.SharerPage;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
@@ -16,6 +17,7 @@ import io.leasefs.proto.v1.CompareDirectoriesResponse;
 import io.leasefs.proto.v1.DiffSnapshotsResponse;
 import io.leasefs.proto.v1.DifferenceKindProto;
 import io.leasefs.proto.v1.DifferenceProto;
+import io.leasefs.proto.v1.FindSharersResponse;
 import io.leasefs.proto.v1.ListSchedulesResponse;
 import io.leasefs.proto.v1.ListSnapshotSchedulesResponse;
 import io.leasefs.proto.v1.ListSnapshotsResponse;
@@ -147,6 +149,21 @@ public final class SnapshotsCodec {
             ? Optional.of(ProtoCodec.toModel(from.getCounterpart()))
             : Optional.empty(),
         from.getSameChunks());
+  }
+
+  public static FindSharersResponse fromSharers(SharerPage page) {
+    return FindSharersResponse.newBuilder()
+        .addAllFiles(page.files().stream().map(FilePath::text).toList())
+        .setNamedByOthers(page.namedByOthers())
+        .setNextIndex(page.nextIndex())
+        .build();
+  }
+
+  public static SharerPage toSharers(FindSharersResponse from) {
+    return new SharerPage(
+        ProtoCodec.each(from.getFilesList(), FilePath::new),
+        from.getNamedByOthers(),
+        from.getNextIndex());
   }
 
   public static SnapshotScheduleProto fromSchedule(SnapshotSchedule schedule) {

@@ -16,6 +16,7 @@ import io.leasefs.proto.v1.CloneRequest;
 import io.leasefs.proto.v1.CompareDirectoriesRequest;
 import io.leasefs.proto.v1.DeleteSnapshotResponse;
 import io.leasefs.proto.v1.DiffSnapshotsRequest;
+import io.leasefs.proto.v1.FindSharersRequest;
 import io.leasefs.proto.v1.ListSchedulesRequest;
 import io.leasefs.proto.v1.ListSnapshotSchedulesRequest;
 import io.leasefs.proto.v1.ListSnapshotsRequest;
@@ -183,6 +184,61 @@ public interface SnapshotRpcs extends SnapshotApi {
             .setAfter(after);
     to.ifPresent(request::setTo);
     return COMPARE_DIRECTORIES.call(calls(), request.build());
+  }
+
+  Rpc<CompareDirectoriesRequest, DirectoryComparison> MATCH_DIRECTORIES =
+      TABLE.add(
+          SnapshotServiceGrpc.getMatchDirectoriesMethod(),
+          Access.ADMINS,
+          (api, request) ->
+              api.matchDirectories(
+                  new MatchQuery(
+                      new FilePath(request.getDirectory()),
+                      request.getFrom(),
+                      request.getTo(),
+                      request.getPath(),
+                      request.getAfter())),
+          SnapshotsCodec::toProto,
+          SnapshotsCodec::toModel);
+
+  @Override
+  default CompletableFuture<DirectoryComparison> matchDirectories(MatchQuery request) {
+    return MATCH_DIRECTORIES.call(
+        calls(),
+        CompareDirectoriesRequest.newBuilder()
+            .setDirectory(request.directory().text())
+            .setFrom(request.from())
+            .setTo(request.to())
+            .setPath(request.path())
+            .setAfter(request.after())
+            .build());
+  }
+
+  Rpc<FindSharersRequest, SharerPage> FIND_SHARERS =
+      TABLE.add(
+          SnapshotServiceGrpc.getFindSharersMethod(),
+          Access.ADMINS,
+          (api, request) ->
+              api.findSharers(
+                  new SharerQuery(
+                      new FilePath(request.getDirectory()),
+                      request.hasFrom() ? Optional.of(request.getFrom()) : Optional.empty(),
+                      request.getTo(),
+                      request.getPath(),
+                      request.getFirstIndex())),
+          SnapshotsCodec::fromSharers,
+          SnapshotsCodec::toSharers);
+
+  @Override
+  default CompletableFuture<SharerPage> findSharers(SharerQuery request) {
+    var proto =
+        FindSharersRequest.newBuilder()
+            .setDirectory(request.directory().text())
+            .setTo(request.to())
+            .setPath(request.path())
+            .setFirstIndex(request.firstIndex());
+    request.from().ifPresent(proto::setFrom);
+    return FIND_SHARERS.call(calls(), proto.build());
   }
 
   Rpc<CloneRequest, FileStatus> CLONE =

@@ -2,12 +2,14 @@ package io.leasefs.master.state.namespace;
 
 import com.google.common.collect.Lists;
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.model.FileId;
 import java.util.AbstractList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
@@ -336,6 +338,18 @@ public final class SharedSnapshots {
     }
     InodeVersion version = snapshot.history.version(origin, snapshot.ordinal);
     return version == null ? List.of() : Lists.transform(version.names(), snapshot::entry);
+  }
+
+  /** The origin of a file that a chunk refers to, if the snapshot with this root has that file. */
+  public OptionalLong originIn(Inode.Directory root, FileId stored) {
+    SnapshotView snapshot = Objects.requireNonNull(byRoot.get(root.id));
+    InodeVersion version = byCopy.first(one -> one.copy.id < stored.value());
+    return version != null
+            && version.copy.id == stored.value()
+            && version.history == snapshot.history
+            && version.isIn(snapshot.ordinal)
+        ? OptionalLong.of(version.origin)
+        : OptionalLong.empty();
   }
 
   /**

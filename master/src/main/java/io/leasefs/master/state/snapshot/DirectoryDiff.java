@@ -19,8 +19,8 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Builds one page of {@link SnapshotApi#compareDirectories}. */
-final class DirectoryDiff {
-  private static final int MAX_VISITS = 4096;
+sealed class DirectoryDiff permits PathDiff {
+  static final int MAX_VISITS = 4096;
   private static final int MAX_BYTES = 512 << 10;
 
   /** The most that a status takes in a message, besides its path, target and attributes. */
@@ -29,13 +29,15 @@ final class DirectoryDiff {
   /** Comparing this many handles counts as one visit. */
   private static final int CHUNKS_PER_VISIT = 256;
 
+  final SharedSnapshots shared;
+  final Inode.Directory fromRoot;
+  final Inode.Directory toRoot;
+  long visits;
+
   private final Namespace namespace;
-  private final SharedSnapshots shared;
   private final FileReads files;
   private final FileAccess access;
-  private final Inode.Directory fromRoot;
-  private final Inode.Directory toRoot;
-  private long visits;
+  private final BiPredicate<Inode, Inode> same;
   private long bytes;
 
   DirectoryDiff(
@@ -50,6 +52,7 @@ final class DirectoryDiff {
     this.access = access;
     this.fromRoot = fromRoot;
     this.toRoot = toRoot;
+    this.same = shared.sameness(toRoot);
   }
 
   DirectoryComparison page(String relative, String after) {
@@ -59,7 +62,7 @@ final class DirectoryDiff {
     }
     access.checkList(path);
     Inode.Directory directory = namespace.requireDirectory(path);
-    List<Inode> earlier = shared.namesIn(fromRoot, shared.origin(directory));
+    List<Inode> earlier = counterparts(directory, fromRoot);
     if (earlier.isEmpty()) {
       return compare(new Children(), directory.children, after);
     }
@@ -70,13 +73,22 @@ final class DirectoryDiff {
     return compare(counterpart.children, directory.children, after);
   }
 
+  /** The names of an entry's counterpart in the other tree. */
+  List<Inode> counterparts(Inode entry, Inode.Directory otherRoot) {
+    return shared.namesIn(otherRoot, shared.origin(entry));
+  }
+
+  /** Whether two entries with one name are known to be equal, with everything below them. */
+  boolean isUnchanged(Inode old, Inode now) {
+    return same.test(old.named(), now.named());
+  }
+
   private DirectoryComparison compare(Children before, Children after, String cursor) {
-    BiPredicate<Inode, Inode> same = shared.sameness(toRoot);
     List<Pair> pairs = new ArrayList<>();
     for (var names = new MergedEntries(before, after, Namespace.bytes(cursor)); names.next(); ) {
       Inode old = names.before();
       Inode now = names.after();
-      if (old == null || now == null || !same.test(old.named(), now.named())) {
+      if (old == null || now == null || !isUnchanged(old, now)) {
         pairs.add(new Pair(names.name(), side(old, toRoot), side(now, fromRoot)));
       }
       if (++visits >= MAX_VISITS || bytes >= MAX_BYTES) {
@@ -91,17 +103,18 @@ final class DirectoryDiff {
       return Optional.empty();
     }
     long origin = shared.origin(entry);
-    for (Inode other : shared.namesIn(otherRoot, origin)) {
+    for (Inode other : counterparts(entry, otherRoot)) {
       visits++;
       if (mayList(other.parent, otherRoot)) {
+        long common = Math.min(origin, shared.origin(other));
         return Optional.of(
-            new Side(status(entry), origin, Optional.of(status(other)), sameChunks(entry, other)));
+            new Side(status(entry), common, Optional.of(status(other)), sameChunks(entry, other)));
       }
     }
     return Optional.of(new Side(status(entry), origin, Optional.empty(), false));
   }
 
-  private boolean sameChunks(Inode entry, Inode other) {
+  final boolean sameChunks(Inode entry, Inode other) {
     if (entry.named() instanceof Inode.File one && other.named() instanceof Inode.File two) {
       visits += one.chunks.size() / CHUNKS_PER_VISIT;
       return one.chunks.equals(two.chunks);

@@ -120,6 +120,31 @@ public final class SnapshotReads {
         .page(relative, after);
   }
 
+  /** See {@link SnapshotApi#matchDirectories}. */
+  public DirectoryComparison match(FileAccess access, SnapshotApi.MatchQuery query) {
+    return new PathDiff(
+            namespace,
+            new FileReads(namespace, chunks),
+            access,
+            requireShared(query.directory(), query.from()),
+            requireShared(query.directory(), query.to()))
+        .page(query.path(), query.after());
+  }
+
+  /** See {@link SnapshotApi#findSharers}. */
+  public SnapshotApi.SharerPage sharers(SnapshotApi.SharerQuery query) {
+    return new SharerSearch(
+            namespace,
+            chunks,
+            query.from().map(name -> requireShared(query.directory(), name)),
+            requireShared(query.directory(), query.to()))
+        .page(query.path(), query.firstIndex());
+  }
+
+  private Inode.Directory requireShared(FilePath directory, String name) {
+    return requireShared(namespace.requireDirectory(directory), SnapshotApi.path(directory, name));
+  }
+
   private Inode.Directory requireShared(Inode.Directory directory, FilePath path) {
     Inode.Directory snapshot = require(directory, path);
     if (!namespace.shared.contains(snapshot)) {

@@ -1,0 +1,92 @@
+package io.leasefs.mirror.tree;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.leasefs.common.api.SnapshotApi.SharerPage;
+import io.leasefs.common.api.SnapshotApi.SharerQuery;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Finds the files in the source's snapshots that share chunks with a file. */
+final class Donors {
+  /** As many as one concatenation can join. */
+  private static final int MAX_FILES = 10_000;
+
+  private static final int LOOKUPS_IN_FLIGHT = 8;
+  private static final SharerPage NONE = new SharerPage(List.of(), false, 0);
+
+  private final Transfer transfer;
+  private final TreeTransfer.Job job;
+  private final Suspects suspects;
+  private final TreeTransfer.Phase phase;
+
+  Donors(Transfer transfer, Suspects suspects, TreeTransfer.Phase phase) {
+    this.transfer = transfer;
+    this.job = transfer.job();
+    this.suspects = suspects;
+    this.phase = phase;
+  }
+
+  /** Joins the pages of the master's answer. A master that cannot pair by path has none. */
+  CompletableFuture<SharerPage> sharersOf(FileStatus wanted) {
+    return phase.isByPath() ? addPages(wanted, NONE) : completedFuture(NONE);
+  }
+
+  private CompletableFuture<SharerPage> addPages(FileStatus wanted, SharerPage known) {
+    var query =
+        new SharerQuery(
+            job.directory(),
+            job.base().flatMap(_ -> job.from()),
+            job.to(),
+            Transfer.relative(job.newRoot(), wanted.path()),
+            known.nextIndex());
+    return transfer
+        .source()
+        .call(files -> files.findSharers(query))
+        .thenCompose(
+            page -> {
+              var all =
+                  new SharerPage(
+                      Stream.concat(known.files().stream(), page.files().stream())
+                          .distinct()
+                          .limit(MAX_FILES)
+                          .toList(),
+                      known.namedByOthers() || page.namedByOthers(),
+                      page.nextIndex());
+              return page.nextIndex() == 0 ? completedFuture(all) : addPages(wanted, all);
+            });
+  }
+
+  /** Plans with the file's previous version and with other files, as far as the target has them. */
+  CompletableFuture<ClonePlan> plan(
+      ChunkMap wanted, Optional<ChunkMap> previous, List<FilePath> others) {
+    NavigableMap<FilePath, List<ClonePlan.Offer>> offers = new TreeMap<>();
+    Consumer<ChunkMap> consider =
+        donor -> {
+          FilePath path = donor.status().path();
+          if (isNew(path) || (job.base().isPresent() && !suspects.contains(donor.status()))) {
+            offers.put(path, ClonePlan.offers(wanted, donor));
+          }
+        };
+    previous.ifPresent(consider);
+    return ForEach.run(
+            transfer.steps(),
+            Cursor.of(others.iterator()),
+            LOOKUPS_IN_FLIGHT,
+            path -> transfer.source().sealedChunks(path).thenAccept(consider))
+        .thenApply(
+            _ -> ClonePlan.of(wanted, offers.values().stream().flatMap(List::stream).toList()));
+  }
+
+  /** Whether this run or an earlier one of the job must provide the donor's copy. */
+  boolean isNew(FilePath donor) {
+    return donor.isWithin(job.newRoot());
+  }
+}

@@ -1,0 +1,129 @@
+package io.leasefs.mirror.tree;
+
+import static io.leasefs.mirror.tree.Steps.done;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.collect.Range;
+import io.leasefs.common.api.DirectoryComparison.Side;
+import io.leasefs.common.model.DataRange;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** Leaves out the files that the source cannot read, and keeps their previous versions safe. */
+final class Gaps {
+  private final Transfer transfer;
+  private final TreeTransfer.Job job;
+  private final ClusterCalls source;
+  private final ClusterCalls target;
+  private final Set<FileId> known = new HashSet<>();
+
+  Gaps(Transfer transfer) {
+    this.transfer = transfer;
+    this.job = transfer.job();
+    this.source = transfer.source();
+    this.target = transfer.target();
+  }
+
+  /**
+   * Whether a read of the file has failed, and not because the link is down. The master must
+   * answer, and either know no replica or name replicas that fail again.
+   */
+  CompletableFuture<Boolean> isUnreadable(FileStatus file) {
+    DataRange failed = transfer.counters().failedReads.get(file.id());
+    if (failed == null) {
+      return completedFuture(false);
+    }
+    return source
+        .chunks(file.path())
+        .thenCompose(
+            map ->
+                map.unreachable().intersects(Range.closedOpen(failed.start(), failed.end()))
+                    ? completedFuture(true)
+                    : source
+                        .read(source.reader(map), failed)
+                        .thenApply(_ -> false)
+                        .exceptionallyCompose(_ -> source.stat(file.path()).thenApply(_ -> true)));
+  }
+
+  /** Whether the file has been left out under another of its names. */
+  boolean isKnown(FileStatus file) {
+    return known.contains(file.id());
+  }
+
+  /** Records a name of an unreadable file. Returns false if there are too many. */
+  boolean add(FileStatus file) {
+    Set<String> skipped = transfer.counters().skipped;
+    if (skipped.size() >= TreeTransfer.MAX_SKIPPED) {
+      return false;
+    }
+    known.add(file.id());
+    skipped.add(Transfer.relative(job.newRoot(), file.path()));
+    return true;
+  }
+
+  /**
+   * Prepares an outdated copy to stay. It is closed if its directories change, because they may
+   * then admit users who could never read this version.
+   */
+  CompletableFuture<Void> keep(Side entry, FileStatus copy) {
+    return entry
+        .counterpart()
+        .map(old -> hasSameAncestors(old.path(), entry.status().path()))
+        .orElseGet(() -> completedFuture(false))
+        .thenApply(same -> same ? Narrowing.common(copy, entry.status()) : Narrowing.closed(copy))
+        .thenCompose(mode -> Narrowing.apply(target, copy.path(), copy, mode))
+        .thenCompose(
+            _ ->
+                entry.counterpart().isPresent() && job.base().isPresent()
+                    ? undoWrites(job.inBase(entry.counterpart().get().path()), copy)
+                    : done());
+  }
+
+  private CompletableFuture<Boolean> hasSameAncestors(FilePath old, FilePath now) {
+    if (old.equals(job.oldRoot()) || now.equals(job.newRoot())) {
+      return completedFuture(old.equals(job.oldRoot()) && now.equals(job.newRoot()));
+    }
+    return Steps.afterBoth(
+        source.stat(old.parent()),
+        source.stat(now.parent()),
+        (before, after) ->
+            Narrowing.sameAccess(before, after)
+                ? hasSameAncestors(old.parent(), now.parent())
+                : completedFuture(false));
+  }
+
+  /** The failed read may have come after other ranges were written in place. */
+  private CompletableFuture<Void> undoWrites(FilePath saved, FileStatus copy) {
+    return target
+        .findFile(saved)
+        .thenCompose(
+            found ->
+                found.isEmpty()
+                    ? done()
+                    : Steps.afterBoth(
+                        target.chunks(saved),
+                        target.chunks(copy.path()),
+                        (before, now) ->
+                            (now.hasChunksOf(before) ? done() : refill(copy, found.get()))
+                                .thenCompose(_ -> target.stat(copy.path()))
+                                .thenCompose(
+                                    present ->
+                                        target.applyAll(
+                                            Attributes.changesExceptAccess(
+                                                found.get(), present)))));
+  }
+
+  private CompletableFuture<Void> refill(FileStatus copy, FileStatus saved) {
+    FilePath temporary = transfer.staging().joined(copy);
+    return target
+        .delete(transfer.staging().progress(copy))
+        .thenCompose(_ -> target.truncate(copy.path(), 0))
+        .thenCompose(
+            _ -> Assembly.join(target, copy.path(), saved.path(), saved.lengthBytes(), temporary))
+        .thenAccept(_ -> {});
+  }
+}
