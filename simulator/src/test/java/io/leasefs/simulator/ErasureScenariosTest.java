@@ -713,6 +713,24 @@ class ErasureScenariosTest {
     assertEachRackMayFail(racks);
   }
 
+  /** Its data is then copied anywhere, and a lost data chunk may need that parity. */
+  @Test
+  void parityMayBeReadmittedBesideDataOnceItsStripeDissolves() {
+    convert(7);
+    var state = script.world.state();
+    ChunkEntry parity = state.read(view -> view.stripes().members(chunk(0).handle())).getLast();
+    var server = holder(0).id();
+    assertThat(state.<Boolean>read(view -> view.stripes().mayReadmit(parity, server))).isFalse();
+
+    setPolicy(null);
+    script.until(
+        5 * SECOND,
+        "the stripe dissolves",
+        () -> state.read(view -> view.stripes().of(parity.handle())).orElseThrow().dissolving());
+
+    assertThat(state.<Boolean>read(view -> view.stripes().mayReadmit(parity, server))).isTrue();
+  }
+
   @Test
   void aStripeWaitsForStoppedServersUntilItHasNoRedundancy() {
     convert(7);

@@ -208,7 +208,7 @@ public final class Readmission {
         && servers.status(server).mayReadmitReplica(() -> !replicaFacts.isHeldWhole(entry))
         && entry.active().memberAt(server).isEmpty()
         && entry.learnerAt(server).isEmpty()
-        && !metadata.read(view -> view.stripes().excludedServers(entry)).contains(server);
+        && metadata.read(view -> view.stripes().mayReadmit(entry, server));
   }
 
   private boolean hasNewSession(ServerId server) {

@@ -632,7 +632,7 @@ final class ChunkApplier {
     }
     if (chunk.active().memberAt(returned.server()).isPresent()
         || chunk.learnerAt(returned.server()).isPresent()
-        || StripeReads.excludedServers(chunks, chunk).contains(returned.server())) {
+        || !StripeReads.mayReadmit(chunks, namespace.featureLevel(), chunk, returned.server())) {
       throw stale(chunk, returned.server() + " has a replica of it or of its stripe already");
     }
     List<Member> members = new ArrayList<>(chunk.active().members());

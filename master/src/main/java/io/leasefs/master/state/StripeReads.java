@@ -5,6 +5,8 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.state.chunk.ChunkEntry;
@@ -87,6 +89,22 @@ public final class StripeReads {
   /** The servers that must not get a replica of the chunk, because they have another member. */
   public Set<ServerId> excludedServers(ChunkEntry chunk) {
     return excludedServers(view.chunks, chunk);
+  }
+
+  /** Whether the chunk's stripe, if it has one, lets this server's former replica be a member. */
+  public boolean mayReadmit(ChunkEntry chunk, ServerId server) {
+    return mayReadmit(view.chunks, view.featureLevel(), chunk, server);
+  }
+
+  /**
+   * The data of a dissolving stripe is copied to any server, also to one with the last replica of a
+   * parity chunk. That replica may be needed to compute a data chunk that is lost.
+   */
+  static boolean mayReadmit(
+      ChunkTable chunks, FeatureLevel level, ChunkEntry chunk, ServerId server) {
+    return !excludedServers(chunks, chunk).contains(server)
+        || (level.has(Feature.READMISSION_ANYWHERE)
+            && chunks.stripes().of(chunk.handle()).filter(Stripe::dissolving).isPresent());
   }
 
   static Set<ServerId> excludedServers(ChunkTable chunks, ChunkEntry chunk) {
