@@ -377,6 +377,12 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
     return unsupported("listVersions");
   }
 
+  /** The CRC32C of files, which depends only on their content. It needs feature level 4. */
+  @Internal
+  default CompletableFuture<Checksums.Page> checksums(Checksums.Request request) {
+    return unsupported("checksums");
+  }
+
   /** A part of the trash; {@code nextCursor} is 0 on the last page. */
   record TrashPage(List<Trashed> entries, long nextCursor) {
     public TrashPage {

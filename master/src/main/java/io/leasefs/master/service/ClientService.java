@@ -1,6 +1,7 @@
 package io.leasefs.master.service;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.DirectoryComparison;
@@ -580,6 +581,12 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Versions.Page> listVersions(Versions.Query query) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUp(new Scope(query.path(), true), view -> view.versions(query, caller));
+  }
+
+  @Override
+  public CompletableFuture<Checksums.Page> checksums(Checksums.Request request) {
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUp(view -> view.checksums(request, caller));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Iterables;
+import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.TrashPage;
@@ -13,6 +14,7 @@ import io.leasefs.common.api.Versions;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -28,6 +30,7 @@ import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.mirror.MirrorGuard;
 import io.leasefs.master.state.mirror.MirrorTable;
+import io.leasefs.master.state.namespace.ChecksumReads;
 import io.leasefs.master.state.namespace.ChunkReferences;
 import io.leasefs.master.state.namespace.ErasurePolicies;
 import io.leasefs.master.state.namespace.Evictions;
@@ -535,6 +538,11 @@ public abstract sealed class StateView permits MetadataState {
     // Holding a deleted file gives no right to its names.
     FileAccess access = new FileAccess(namespace, caller, _ -> Optional.empty());
     return new VersionReads(namespace, files, access).page(query);
+  }
+
+  public Checksums.Page checksums(Checksums.Request request, Optional<Identity> caller) {
+    featureLevel().require(Feature.CONTENT_CHECKSUMS);
+    return new ChecksumReads(namespace, chunks, files, access(caller)).page(request);
   }
 
   /** The number of chunks that the caller's copy would share. */

@@ -1,6 +1,5 @@
 package io.leasefs.s3.api;
 
-import io.leasefs.s3.protocol.EntityTags;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Request;
@@ -44,9 +43,7 @@ record ReadConditions(S3Request request, String prefix, StoredObject object) {
   }
 
   private Optional<Boolean> matches(String header) {
-    return request
-        .header(prefix + header)
-        .map(tags -> EntityTags.matches(tags, object.metadata().etag()));
+    return request.header(prefix + header).map(object::matches);
   }
 
   private Optional<Boolean> isModifiedSince(String header) {

@@ -28,8 +28,16 @@ final class ReadOperations {
   }
 
   private static S3Response respond(
-      S3Call call, StoredObject object, Function<ByteRange, S3Response.Body> content) {
+      S3Call call, StoredObject found, Function<ByteRange, S3Response.Body> content) {
     S3Request request = call.request();
+    // Clients that continue a download compare the answer's ETag with the one that they have sent.
+    StoredObject object =
+        request
+            .header("if-match")
+            .or(() -> request.header("if-range"))
+            .or(() -> request.header("if-none-match"))
+            .map(found::asNamedIn)
+            .orElse(found);
     call.access().checkSameTags(call.key(), object);
     // Anyone could otherwise have a public object served as a web page.
     if (call.access().isAnonymous()

@@ -1,6 +1,5 @@
 package io.leasefs.s3.store;
 
-import io.leasefs.s3.protocol.EntityTags;
 import io.leasefs.s3.protocol.S3Error;
 import java.time.Instant;
 import java.util.Optional;
@@ -13,7 +12,7 @@ public record DeleteCondition(
 
   void check(StoredObject object) {
     long seconds = Math.floorDiv(object.status().modifiedMillis(), 1000);
-    if (!EntityTags.matches(ifMatch.orElse("*"), object.metadata().etag())
+    if (!object.matches(ifMatch.orElse("*"))
         || size.orElse(object.size()) != object.size()
         || modified.map(Instant::getEpochSecond).orElse(seconds) != seconds) {
       throw S3Error.PRECONDITION_FAILED.exception(

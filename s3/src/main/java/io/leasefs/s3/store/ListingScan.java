@@ -49,7 +49,8 @@ final class ListingScan {
     if (size() == 0) {
       Lookups.requireBucket(fs, bucket);
     }
-    return new ObjectListing(objects, commonPrefixes, truncated ? last : "");
+    return new ObjectListing(
+        ContentEtags.apply(fs, objects), commonPrefixes, truncated ? last : "");
   }
 
   private static boolean isPath(String key) {
@@ -103,7 +104,7 @@ final class ListingScan {
     if (common.isPresent()) {
       commonPrefixes.add(last);
     } else if (!skipsUnavailable || !entry.status().lengthIncomplete()) {
-      objects.add(StoredObject.of(fs, last, entry.status()));
+      objects.add(StoredObject.withoutChecksum(fs, last, entry.status()));
     }
   }
 

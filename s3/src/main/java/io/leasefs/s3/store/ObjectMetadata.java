@@ -35,6 +35,10 @@ public record ObjectMetadata(
     this(etag, checksum, headers, PartSizes.NONE, "", List.of(), Tags.NONE);
   }
 
+  ObjectMetadata withEtag(String replacement) {
+    return new ObjectMetadata(replacement, checksum, headers, parts, uploadId, partChecksums, tags);
+  }
+
   public ObjectMetadata withHeaders(SortedMap<String, String> replacement) {
     return new ObjectMetadata(etag, checksum, replacement, parts, uploadId, partChecksums, tags);
   }

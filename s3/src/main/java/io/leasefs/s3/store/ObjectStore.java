@@ -104,8 +104,8 @@ public final class ObjectStore {
 
   /** Without read permission an object would seem to have no metadata and another ETag. */
   private StoredObject readable(ObjectKey key, StoredObject object) {
-    // The master shows extended attributes only to readers.
-    if (object.status().details().xattrs().isEmpty()) {
+    // The master shows extended attributes and checksums only to readers.
+    if (object.status().details().xattrs().isEmpty() && object.formerEtag().isEmpty()) {
       try {
         fs.checkAccess(key.path(), FileMode.READ);
       } catch (LeaseFsException failure) {

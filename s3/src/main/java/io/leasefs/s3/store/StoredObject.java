@@ -7,18 +7,34 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.checksum.Digests;
 import io.leasefs.s3.protocol.EntityTags;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.eclipse.jetty.http.MimeTypes;
 
-/** A file or directory seen as an object. */
-public record StoredObject(String key, FileStatus status, ObjectMetadata metadata) {
+/**
+ * A file or directory seen as an object.
+ *
+ * @param formerEtag present if the ETag follows from the content. It is the ETag that the file has
+ *     below feature level 4, which clients may still hold.
+ */
+public record StoredObject(
+    String key, FileStatus status, ObjectMetadata metadata, Optional<String> formerEtag) {
   private static final String EMPTY_MD5 = Digests.hex(Digests.md5().digest());
+
+  StoredObject(String key, FileStatus status, ObjectMetadata metadata) {
+    this(key, status, metadata, Optional.empty());
+  }
 
   /** Waits for the length of an open file, on which both the size and the ETag depend. */
   static StoredObject of(LeaseFs fs, String key, FileStatus found) {
+    return ContentEtags.apply(fs, List.of(withoutChecksum(fs, key, found))).getFirst();
+  }
+
+  /** Like {@link #of}, for a caller that applies {@link ContentEtags} to many objects at once. */
+  static StoredObject withoutChecksum(LeaseFs fs, String key, FileStatus found) {
     FileStatus status = fs.withFlushedLength(found);
     return new StoredObject(
         key,
@@ -46,12 +62,32 @@ public record StoredObject(String key, FileStatus status, ObjectMetadata metadat
     return status.isDirectory() == key.endsWith("/") && isObject(status);
   }
 
-  /** The suffix, like that of a multipart ETag, tells clients that this is not an MD5. */
+  StoredObject withChecksum(int crc32c) {
+    String etag = etagOf(crc32c + " " + status.lengthBytes() + " " + status.modifiedTime());
+    return new StoredObject(key, status, metadata.withEtag(etag), Optional.of(metadata.etag()));
+  }
+
+  /** Whether an If-Match or If-None-Match header names this object's content. */
+  public boolean matches(String header) {
+    return EntityTags.matches(header, metadata.etag())
+        || formerEtag.filter(former -> EntityTags.matches(header, former)).isPresent();
+  }
+
+  /** Returns this object under its former ETag, if the header names only that one. */
+  public StoredObject asNamedIn(String header) {
+    return matches(header) && !EntityTags.matches(header, metadata.etag())
+        ? new StoredObject(key, status, metadata.withEtag(formerEtag.orElseThrow()), formerEtag)
+        : this;
+  }
+
   private static String derivedEtag(FileStatus status) {
-    if (status.isDirectory()) {
-      return EMPTY_MD5;
-    }
-    String identity = status.id() + " " + S3Attributes.contentStamp(status);
+    return status.isDirectory()
+        ? EMPTY_MD5
+        : etagOf(status.id() + " " + S3Attributes.contentStamp(status));
+  }
+
+  /** The suffix, like that of a multipart ETag, tells clients that this is not an MD5. */
+  private static String etagOf(String identity) {
     return Digests.hex(Digests.md5().digest(identity.getBytes(UTF_8))) + "-1";
   }
 

@@ -1,6 +1,5 @@
 package io.leasefs.s3.store;
 
-import io.leasefs.s3.protocol.EntityTags;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
 import java.util.Optional;
@@ -22,15 +21,13 @@ public record WriteCondition(Optional<String> ifMatch, Optional<String> ifNoneMa
     if (ifMatch.isPresent() && current.isEmpty()) {
       throw S3Error.NO_SUCH_KEY.exception("If-Match requires an existing object.");
     }
-    current
-        .map(object -> object.metadata().etag())
-        .ifPresent(
-            etag -> {
-              if (!EntityTags.matches(ifMatch.orElse("*"), etag)
-                  || ifNoneMatch.filter(header -> EntityTags.matches(header, etag)).isPresent()) {
-                throw S3Error.PRECONDITION_FAILED.exception(
-                    "The condition does not hold for the current object.");
-              }
-            });
+    current.ifPresent(
+        object -> {
+          if (!object.matches(ifMatch.orElse("*"))
+              || ifNoneMatch.filter(object::matches).isPresent()) {
+            throw S3Error.PRECONDITION_FAILED.exception(
+                "The condition does not hold for the current object.");
+          }
+        });
   }
 }

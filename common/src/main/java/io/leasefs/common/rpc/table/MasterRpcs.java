@@ -3,6 +3,7 @@ package io.leasefs.common.rpc.table;
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
@@ -30,6 +31,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.CachingCodec;
+import io.leasefs.common.rpc.codec.ChecksumsCodec;
 import io.leasefs.common.rpc.codec.DetailsCodec;
 import io.leasefs.common.rpc.codec.MasterCodec;
 import io.leasefs.common.rpc.codec.PathChangeCodec;
@@ -61,6 +63,7 @@ import io.leasefs.proto.v1.DeleteRequest;
 import io.leasefs.proto.v1.EmptyTrashRequest;
 import io.leasefs.proto.v1.EmptyTrashResponse;
 import io.leasefs.proto.v1.FileClosedResponse;
+import io.leasefs.proto.v1.GetChecksumsRequest;
 import io.leasefs.proto.v1.GetOpeningRequest;
 import io.leasefs.proto.v1.GetQuotaRequest;
 import io.leasefs.proto.v1.GreetRequest;
@@ -933,6 +936,19 @@ public interface MasterRpcs extends MasterApi {
   @Override
   default CompletableFuture<Versions.Page> listVersions(Versions.Query query) {
     return LIST_VERSIONS.call(calls(), VersionsCodec.toProto(query));
+  }
+
+  Rpc<GetChecksumsRequest, Checksums.Page> GET_CHECKSUMS =
+      TABLE.add(
+          MasterServiceGrpc.getGetChecksumsMethod(),
+          Access.CLIENTS,
+          (master, request) -> master.checksums(ChecksumsCodec.toModel(request)),
+          ChecksumsCodec::toProto,
+          ChecksumsCodec::toModel);
+
+  @Override
+  default CompletableFuture<Checksums.Page> checksums(Checksums.Request request) {
+    return GET_CHECKSUMS.call(calls(), ChecksumsCodec.toProto(request));
   }
 
   Rpc<TrashRequest, List<Trashed>> TRASH =
