@@ -8,6 +8,7 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.s3.access.Adoption;
 import io.leasefs.server.config.Config;
 import io.leasefs.server.config.ConfigKey;
 import io.leasefs.server.config.ConfigReader;
@@ -123,6 +124,20 @@ public final class S3Command extends BaseCommand {
       description = "For tests: expire objects as if a day were this long. Default: 24h.")
   private @Nullable String lifecycleDay;
 
+  @Option(
+      names = "--adopt",
+      paramLabel = "BUCKET",
+      description =
+          "Do not serve, but put in force the settings that a mirror or a restore has copied to"
+              + " this bucket. It can be repeated.")
+  private List<String> adopt = new ArrayList<>();
+
+  @Option(
+      names = "--adopt-as",
+      paramLabel = "KEY",
+      description = "The access key for adopted settings whose signature cannot be checked.")
+  private @Nullable String adoptAs;
+
   @Option(names = "--log-file", paramLabel = "FILE", description = "Log to this rotated file.")
   private @Nullable String logFile;
 
@@ -147,6 +162,12 @@ public final class S3Command extends BaseCommand {
   @Override
   protected int run() {
     Config config = configured.get();
+    if (!adopt.isEmpty()) {
+      return adopt(config);
+    }
+    if (adoptAs != null) {
+      throw usageError("--adopt-as needs --adopt BUCKET");
+    }
     GatewayConfig gatewayConfig = gatewayConfig(config);
     DnsCache.shorten();
     LogSetup.forServer(config.get(ServerKeys.LOG_LEVEL), config.find(ServerKeys.LOG_FILE));
@@ -174,6 +195,24 @@ public final class S3Command extends BaseCommand {
       } catch (InterruptedException signalled) {
         note("stopping");
       }
+    }
+    return ExitCode.DONE;
+  }
+
+  private int adopt(Config config) {
+    boolean secure = settings().clientConfig().credentials().isPresent();
+    Adoption rules =
+        BucketAdoption.rules(keys(config, secure), Optional.ofNullable(adoptAs), secure);
+    List<BucketAdoption> plans =
+        adopt.stream().distinct().map(name -> BucketAdoption.plan(client(), name, rules)).toList();
+    List<String> preview = plans.stream().flatMap(plan -> plan.preview().stream()).toList();
+    if (!preview.isEmpty()) {
+      preview.forEach(this::warn);
+      confirm("put these settings in force");
+    }
+    for (BucketAdoption plan : plans) {
+      plan.store(client());
+      out().event(plan.json(), plan.text());
     }
     return ExitCode.DONE;
   }

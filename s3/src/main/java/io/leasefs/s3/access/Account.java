@@ -1,19 +1,16 @@
 package io.leasefs.s3.access;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.s3.checksum.Digests;
 import io.leasefs.s3.store.ObjectStore;
 import io.leasefs.s3.store.Setting;
 import io.leasefs.s3.store.StoredSetting;
-import java.security.MessageDigest;
+import java.util.List;
 import java.util.Optional;
 
 /** An access key, and the objects as its identity sees them. */
 public final class Account {
   private final String accessKey;
-  private final String secretKey;
+  private final SettingSigner signer;
   private final User user;
   private final ObjectStore store;
   private final Optional<KeyLimits> limits;
@@ -27,7 +24,7 @@ public final class Account {
       Optional<KeyLimits> limits,
       boolean createsPrivateBuckets) {
     this.accessKey = accessKey;
-    this.secretKey = secretKey;
+    this.signer = new SettingSigner(accessKey, secretKey);
     this.user = user;
     this.store = store;
     this.limits = limits;
@@ -55,28 +52,17 @@ public final class Account {
     return createsPrivateBuckets;
   }
 
-  /** Stores a setting in this key's name. */
+  /** Stores a setting in this key's name. An unchanged one stays valid at the other site. */
   public void set(FileStatus bucket, Setting setting, String document) {
     String name = bucket.path().name();
-    store
-        .buckets()
-        .set(
-            bucket,
-            setting,
-            new StoredSetting(name, accessKey, sign(bucket, setting, name, document), document));
+    StoredSetting unbound =
+        StoredSetting.ofAnyOrigin(bucket, setting)
+            .filter(old -> old.bucketName().equals(name) && old.document().equals(document))
+            .orElse(new StoredSetting(name, document, List.of()));
+    store.buckets().set(bucket, setting, signer.bind(bucket, setting, unbound));
   }
 
-  boolean hasSigned(FileStatus bucket, Setting setting, StoredSetting stored) {
-    return MessageDigest.isEqual(
-        sign(bucket, setting, stored.bucketName(), stored.document()).getBytes(UTF_8),
-        stored.signature().getBytes(UTF_8));
-  }
-
-  private String sign(FileStatus bucket, Setting setting, String name, String document) {
-    String text =
-        String.join("\0", setting.name(), Long.toString(bucket.id().value()), name, document);
-    return Digests.hex(
-        Digests.hmac(
-            "HmacSHA256", ("leasefs-setting" + secretKey).getBytes(UTF_8), text.getBytes(UTF_8)));
+  SettingSigner signer() {
+    return signer;
   }
 }

@@ -76,7 +76,7 @@ public record BucketSettings(
                 it -> BucketPolicy.parse(it.document(), it.bucketName()),
                 BucketPolicy.DENY_ALL)
             .orElse(NONE.policy),
-        StoredSetting.of(bucket, Setting.POLICY).map(StoredSetting::accessKey).orElse(""),
+        StoredSetting.of(bucket, Setting.POLICY).map(it -> it.accessKey(bucket)).orElse(""),
         setter.apply(Setting.POLICY),
         parse(bucket, Setting.LIFECYCLE, it -> LifecycleRules.parse(bytes(it)), LifecycleRules.NONE)
             .orElse(NONE.lifecycle),

@@ -143,8 +143,14 @@ public final class SettingsReader {
       return Optional.empty();
     }
     Optional<Account> setter =
-        account(stored.get().accessKey())
-            .filter(account -> account.hasSigned(bucket, setting, stored.get()))
+        stored.get().bindings().stream()
+            .filter(binding -> binding.isFor(bucket))
+            .flatMap(
+                binding ->
+                    account(binding.accessKey())
+                        .filter(it -> it.signer().hasSigned(setting, stored.get(), binding))
+                        .stream())
+            .findFirst()
             .or(
                 () ->
                     accounts.values().stream()
@@ -152,10 +158,10 @@ public final class SettingsReader {
                         .findFirst());
     if (setter.isEmpty()) {
       LOG.warn(
-          "this gateway does not act for a setting, as it lacks the key or the bucket was restored; set it again bucket={} setting={} key={}",
+          "this gateway does not act for a setting, as it lacks the key or the bucket was restored or mirrored; run 'leasefs s3 --adopt' bucket={} setting={} key={}",
           PercentEncoding.printable(bucket.path().name()),
           setting,
-          PercentEncoding.printable(stored.get().accessKey()));
+          PercentEncoding.printable(stored.get().accessKey(bucket)));
     }
     return setter;
   }

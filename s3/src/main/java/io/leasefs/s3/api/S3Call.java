@@ -157,7 +157,7 @@ public record S3Call(
 
   /** Adds the header that says when an object will expire, if it will. */
   S3Response withExpiry(S3Response response, StoredObject object) {
-    if (!object.canExpire()) {
+    if (!object.canExpire() || settings().expirer().isEmpty()) {
       return response;
     }
     settings()

@@ -17,6 +17,7 @@ import io.leasefs.s3.settings.PublicAccessBlock;
 import io.leasefs.s3.store.Setting;
 import io.leasefs.s3.store.StoredSetting;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -33,7 +34,19 @@ final class SettingOperations {
   static S3Response get(S3Call call, Setting setting, S3Error absent) {
     return S3Response.of(
         setting == Setting.POLICY ? "application/json" : XML,
-        stored(call, setting, absent).document().getBytes(UTF_8));
+        inForce(call, setting, stored(call, setting, absent).document())
+            .orElseThrow(() -> DefaultSettings.absent(call, absent))
+            .getBytes(UTF_8));
+  }
+
+  /** Leaves out what needs the permissions of a key for which this gateway does not act. */
+  private static Optional<String> inForce(S3Call call, Setting setting, String document) {
+    if (setting == Setting.POLICY && call.settings().grantor().isEmpty()) {
+      return call.settings().policy().withoutAllows(document);
+    }
+    return setting == Setting.LIFECYCLE && call.settings().expirer().isEmpty()
+        ? Optional.empty()
+        : Optional.of(document);
   }
 
   private static StoredSetting stored(S3Call call, Setting setting, S3Error absent) {
@@ -51,8 +64,8 @@ final class SettingOperations {
 
   static S3Response policyStatus(S3Call call) {
     var _ = stored(call, Setting.POLICY, S3Error.NO_SUCH_BUCKET_POLICY);
-    return S3Response.of(
-        new XmlWriter("PolicyStatus").add("IsPublic", call.settings().policy().isPublic()));
+    boolean isPublic = call.settings().grantor().isPresent() && call.settings().policy().isPublic();
+    return S3Response.of(new XmlWriter("PolicyStatus").add("IsPublic", isPublic));
   }
 
   static S3Response delete(S3Call call, Setting setting) {

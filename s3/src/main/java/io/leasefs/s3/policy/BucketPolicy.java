@@ -1,6 +1,7 @@
 package io.leasefs.s3.policy;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 
 /** The statements of a bucket's policy. Immutable. */
@@ -89,6 +90,13 @@ public final class BucketPolicy {
                 it.allows()
                     && it.isForEveryone()
                     && it.conditions().stream().noneMatch(Condition::excludesThePublic));
+  }
+
+  /** Returns this policy's document with only its denials, or empty if it only allows. */
+  public Optional<String> withoutAllows(String document) {
+    return statements.stream().noneMatch(Statement::allows)
+        ? Optional.of(document)
+        : PolicyParser.denials(document);
   }
 
   /** Fails with MalformedPolicy if it names an unknown key, which is likely to be a mistake. */

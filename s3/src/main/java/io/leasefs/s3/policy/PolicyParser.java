@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -43,6 +44,17 @@ final class PolicyParser {
     return values(policy, "Statement").stream()
         .map(element -> statement(object(element, "a Statement"), bucket))
         .toList();
+  }
+
+  /** Takes a valid document. Returns empty if it denies nothing. */
+  static Optional<String> denials(String document) {
+    JsonObject policy = StrictJson.parse(document, S3Error.MALFORMED_POLICY);
+    JsonArray denials = new JsonArray();
+    values(policy, "Statement").stream()
+        .filter(statement -> string(statement.getAsJsonObject(), "Effect").equals("Deny"))
+        .forEach(denials::add);
+    policy.add("Statement", denials);
+    return denials.isEmpty() ? Optional.empty() : Optional.of(policy.toString());
   }
 
   private static Statement statement(JsonObject json, String bucket) {

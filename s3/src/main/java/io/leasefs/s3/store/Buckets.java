@@ -1,6 +1,7 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -15,6 +16,7 @@ import io.leasefs.s3.protocol.S3Exception;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -94,8 +96,7 @@ public final class Buckets {
 
   public void set(FileStatus bucket, Setting setting, StoredSetting value) {
     try {
-      fs.setXattr(
-          FilePath.ofId(bucket.id()).text(), setting.attribute(), value.encode(bucket.id()));
+      fs.setXattr(FilePath.ofId(bucket.id()).text(), setting.attribute(), value.encode());
     } catch (LeaseFsException failure) {
       if (failure.reason() == ErrorReason.XATTRS_TOO_LARGE) {
         throw S3Error.MAX_MESSAGE_LENGTH_EXCEEDED.exception(
@@ -105,6 +106,19 @@ public final class Buckets {
       }
       throw Lookups.isMissing(failure) ? new Bucket(bucket.path().name()).missing() : failure;
     }
+  }
+
+  /** Stores all of these, or returns false if the bucket's settings have changed meanwhile. */
+  public static boolean setIfUnchanged(
+      LeaseFs fs, FileStatus bucket, Map<Setting, StoredSetting> settings) {
+    List<PathChange.At> changes = new ArrayList<>();
+    changes.add(GuardedChanges.unchanged(bucket, bucket.path()));
+    settings.forEach(
+        (setting, value) -> {
+          Xattrs attribute = Xattrs.NONE.with(setting.attribute(), value.encode());
+          changes.add(new PathChange.SetXattr(attribute, true, true).at(bucket.path()));
+        });
+    return GuardedChanges.apply(fs, changes);
   }
 
   public void remove(FileStatus bucket, Setting setting) {

@@ -12,7 +12,12 @@ public enum Setting {
   PUBLIC_ACCESS_BLOCK,
   TAGS;
 
+  /** Its name in messages. */
+  public String description() {
+    return Ascii.toLowerCase(name()).replace('_', '-');
+  }
+
   String attribute() {
-    return "s3.bucket." + Ascii.toLowerCase(name()).replace('_', '-');
+    return "s3.bucket." + description();
   }
 }
