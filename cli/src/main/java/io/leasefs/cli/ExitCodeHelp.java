@@ -27,7 +27,7 @@ final class ExitCodeHelp {
                       + " snapshot diff, snapshot schedules"),
               Map.entry("3 4 7", "cat, head, tail, checksum, md5sum, sha256sum, chunk verify"),
               Map.entry("3 4 7 10", "mirror verify"),
-              Map.entry("3 4 7 8 9 10", "mirror repair"),
+              Map.entry("3 4 7 8 9 10", "mirror repair, mirror switch"),
               Map.entry("3 4 7 9 10", "get"),
               Map.entry("3 4 7 8 9", "sync, cp, mirror"),
               Map.entry("3 4 8 9", "put, append, write, truncate, record"),
