@@ -102,10 +102,14 @@ final class RandomTreeChanges {
     }
   }
 
+  /** Concat refuses a file with other names, which may also be in the trash, so it gets a clone. */
   private void join(String file) {
-    FileStatus first = entries.get(file);
-    any(it -> isRegular(it) && !it.hasOtherNames() && !it.id().equals(first.id()))
-        .ifPresent(added -> tree.concat(file, added));
+    String added = any(RandomTreeChanges::isRegular).orElseThrow();
+    tree.cloneTo(added, "joining", CloneMode.CREATE);
+    tree.concat(file, "joining");
+    if (random.nextBoolean()) {
+      tree.delete(added);
+    }
   }
 
   private void restore() {

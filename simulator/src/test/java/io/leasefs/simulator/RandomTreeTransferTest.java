@@ -3,6 +3,8 @@ package io.leasefs.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.mirror.tree.TreeTransfer.Phase;
 import io.leasefs.simulator.runtime.SplitMixRandom;
@@ -82,7 +84,8 @@ class RandomTreeTransferTest {
 
   private static void checkOpenness(TransferScript script) {
     var before = new Openness(script.sites.dr, ScriptedTree.ROOT);
-    var after = new Openness(script.sites.main, ScriptedTree.ROOT);
+    FilePath sealed = ScriptedTree.path(".snapshot/" + script.source.snapshot());
+    var after = new Openness(script.sites.main, sealed);
     script.afterEachChange =
         () ->
             assertThat(new Openness(script.sites.dr, ScriptedTree.ROOT).beyond(before, after))
@@ -100,11 +103,20 @@ class RandomTreeTransferTest {
         });
   }
 
-  /** The length of the chunks that the newest snapshot has and the base lacks. */
+  /**
+   * The length of the chunks that the newest snapshot has and the base lacks. A clone cannot lose
+   * its beginning, so a chunk that has moved towards the beginning of a file counts too.
+   */
   private static long newBytes(TransferScript script, Optional<String> base) {
-    Map<ChunkHandle, Long> chunks = script.source.chunks(script.base.orElseThrow());
-    base.ifPresent(name -> chunks.keySet().removeAll(script.source.chunks(name).keySet()));
-    return chunks.values().stream().mapToLong(Long::longValue).sum();
+    Map<ChunkHandle, ChunkLayout> old = base.map(script.source::chunks).orElse(Map.of());
+    long bytes = 0;
+    for (ChunkLayout chunk : script.source.chunks(script.base.orElseThrow()).values()) {
+      ChunkLayout had = old.get(chunk.handle());
+      if (had == null || had.fileOffset() > chunk.fileOffset()) {
+        bytes += chunk.seal().orElseThrow().lengthBytes();
+      }
+    }
+    return bytes;
   }
 
   private static void abandonRound(TransferScript script, Random random) {

@@ -9,6 +9,7 @@ import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -22,6 +23,7 @@ import io.leasefs.simulator.workload.PlainClient;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -121,20 +124,21 @@ final class ScriptedTree {
     script.await(files.router().change("test", change));
   }
 
-  /** The length of each stored chunk in a snapshot. */
-  Map<ChunkHandle, Long> chunks(String snapshot) {
+  /** Each stored chunk in a snapshot, where it is closest to the beginning of a file. */
+  Map<ChunkHandle, ChunkLayout> chunks(String snapshot) {
     NavigableMap<String, FileStatus> entries = new TreeMap<>();
     collect("", stat(".snapshot/" + snapshot), entries);
-    Map<ChunkHandle, Long> lengths = new HashMap<>();
+    Map<ChunkHandle, ChunkLayout> chunks = new HashMap<>();
+    BinaryOperator<ChunkLayout> earlier =
+        BinaryOperator.minBy(Comparator.comparingLong(ChunkLayout::fileOffset));
     for (FileStatus file : entries.values()) {
       if (file.lengthBytes() > 0) {
         ask(master -> master.layout(file.path(), 0, 1_024))
             .storedChunks()
-            .forEach(
-                chunk -> lengths.put(chunk.handle(), chunk.seal().orElseThrow().lengthBytes()));
+            .forEach(chunk -> chunks.merge(chunk.handle(), chunk, earlier));
       }
     }
-    return lengths;
+    return chunks;
   }
 
   void delete(String name) {

@@ -110,6 +110,11 @@ class TreeTransferTest {
     source.cloneTo("earlier", "zlater", CloneMode.CREATE);
     source.concat("a", "joined");
     assertThat(script.round().bytesSent()).isEqualTo(4 * CHUNK);
+
+    source.create("twice", 3, CHUNK);
+    source.cloneTo("twice", "half", CloneMode.CREATE);
+    source.concat("twice", "half");
+    assertThat(script.round().bytesSent()).isEqualTo(3 * CHUNK);
   }
 
   @Test
@@ -148,6 +153,72 @@ class TreeTransferTest {
 
     assertThat(job.finish().bytesSent()).isBetween(1L, 6L * CHUNK);
     script.assertEqual();
+  }
+
+  @Test
+  void clonesThatAreSentAgainShareTheirChunksAgain() {
+    source.create("b", 3, CHUNK);
+    List.of("a", "c").forEach(name -> source.cloneTo("b", name, CloneMode.CREATE));
+    script.round();
+    script.again = List.of("a", "b", "c");
+
+    assertThat(script.round().bytesSent()).isEqualTo(3 * CHUNK);
+  }
+
+  @Test
+  void aRewrittenChunkThatLooksTheSameIsSentOnceForAllNames() {
+    source.create("f", 3, CHUNK);
+    source.link("f", "g");
+    source.edit("f", file -> file.write(0, ByteBuffer.allocate(1)));
+    source.setModified("f", Instant.EPOCH);
+    script.round();
+    source.edit("f", file -> file.write(0, ByteBuffer.allocate(1)));
+    source.setModified("f", Instant.EPOCH);
+
+    assertThat(script.round().bytesSent()).isEqualTo(CHUNK);
+  }
+
+  @Test
+  void aFileThatBecomesUnreadableKeepsItsPreviousVersionClosed() {
+    source.mkdirs("private");
+    source.setMode("private", 0700);
+    source.create("private/f", 5, CHUNK);
+    script.round();
+    ByteBuffer previous = script.sites.await(standby.client.read(ScriptedTree.path("private/f")));
+    source.write("private/f", 0, 1);
+    source.write("private/f", 2 * CHUNK, 1);
+    source.rename("private/f", "public");
+    source.put("empty", 0);
+    script.bytesPerSecond = CHUNK;
+    TransferScript.Job job = script.nextRound();
+    TransferScript.Run first = job.start();
+    first.runUntil(() -> first.bytesSent() >= CHUNK);
+    first.cancel();
+    Script site = script.sites.main;
+    site.world.chunkServers().nodes().forEach(node -> site.world.kill(node.host()));
+
+    assertThat(job.finish().transfer.skipped()).containsExactly("public");
+
+    assertThat(standby.entries()).containsOnlyKeys("", "private", "public", "empty");
+    assertThat(standby.stat("public").mode()).isZero();
+    assertThat(script.sites.await(standby.client.read(ScriptedTree.path("public"))))
+        .isEqualTo(previous);
+    site.heal();
+    script.bytesPerSecond = 0;
+    assertThat(script.round().transfer.skipped()).isEmpty();
+  }
+
+  @Test
+  void aRunFailsIfTooManyFilesAreUnreadable() {
+    for (int i = 0; i <= TreeTransfer.MAX_SKIPPED; i++) {
+      source.put("f" + i, 10);
+    }
+    TransferScript.Job job = script.nextRound();
+    Script site = script.sites.main;
+    site.world.chunkServers().nodes().forEach(node -> site.world.kill(node.host()));
+
+    assertThat(script.sites.failureOf(job.start().result))
+        .hasMessageContaining("copying to /data/f");
   }
 
   @Test

@@ -91,6 +91,7 @@ final class Assembly {
         .thenCompose(_ -> target.call(files -> files.concat(file, temporary)));
   }
 
+  /** A file that an earlier run has left open could not be joined with others. */
   private CompletableFuture<FileStatus> begin() {
     if (plan.missing().isEmpty()) {
       return sender.createEmpty(wanted.status());
@@ -99,7 +100,7 @@ final class Assembly {
         .find(part)
         .thenCompose(
             found ->
-                found.isEmpty()
+                found.isEmpty() || found.get().openWriters() > 0
                     ? beginAnew()
                     : Notes.read(target, transfer.staging().plan(found.get()))
                         .thenCompose(
@@ -129,7 +130,11 @@ final class Assembly {
         segment
             .offer()
             .filter(_ -> file.lengthBytes() == segment.start())
-            .map(offer -> copies.apply(offer.donor()).thenCompose(donor -> join(offer, donor)))
+            .map(
+                offer ->
+                    offer.donor().equals(wanted.status())
+                        ? join(offer, part)
+                        : copies.apply(offer.donor()).thenCompose(donor -> join(offer, donor)))
             .orElseGet(() -> completedFuture(file));
     return segment.missing().isEmpty()
         ? joined

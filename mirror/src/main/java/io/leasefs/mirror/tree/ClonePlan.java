@@ -55,6 +55,19 @@ record ClonePlan(List<Segment> segments) {
         .toList();
   }
 
+  /** Where the wanted file repeats its own beginning, as after a concatenation with its clone. */
+  static List<Offer> repetitions(ChunkMap wanted) {
+    List<Offer> offers = new ArrayList<>();
+    for (long start : wanted.positionsOf(wanted).tailSet(1L)) {
+      RangeSet<Long> shared =
+          wanted.sharedWith(wanted, start).subRangeSet(Range.lessThan(2 * start));
+      if (!shared.isEmpty()) {
+        offers.add(new Offer(wanted.status(), start, shared));
+      }
+    }
+    return offers;
+  }
+
   /** Takes the largest offers first, and of equal ones the earlier in the list. */
   static ClonePlan of(ChunkMap wanted, List<Offer> offers) {
     NavigableMap<Long, Offer> taken = new TreeMap<>();

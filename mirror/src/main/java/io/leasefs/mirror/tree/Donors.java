@@ -2,6 +2,7 @@ package io.leasefs.mirror.tree;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.leasefs.common.api.DirectoryComparison.Side;
 import io.leasefs.common.api.SnapshotApi.SharerPage;
 import io.leasefs.common.api.SnapshotApi.SharerQuery;
 import io.leasefs.common.model.FilePath;
@@ -35,18 +36,16 @@ final class Donors {
   }
 
   /** Joins the pages of the master's answer. A master that cannot pair by path has none. */
-  CompletableFuture<SharerPage> sharersOf(FileStatus wanted) {
-    return phase.isByPath() ? addPages(wanted, NONE) : completedFuture(NONE);
+  CompletableFuture<SharerPage> sharersOf(Side entry) {
+    Optional<String> from =
+        job.from().filter(_ -> job.base().isPresent() && !suspects.contains(entry));
+    return phase.isByPath() ? addPages(entry.status(), from, NONE) : completedFuture(NONE);
   }
 
-  private CompletableFuture<SharerPage> addPages(FileStatus wanted, SharerPage known) {
-    var query =
-        new SharerQuery(
-            job.directory(),
-            job.base().flatMap(_ -> job.from()),
-            job.to(),
-            Transfer.relative(job.newRoot(), wanted.path()),
-            known.nextIndex());
+  private CompletableFuture<SharerPage> addPages(
+      FileStatus wanted, Optional<String> from, SharerPage known) {
+    String path = Transfer.relative(job.newRoot(), wanted.path());
+    var query = new SharerQuery(job.directory(), from, job.to(), path, known.nextIndex());
     return transfer
         .source()
         .call(files -> files.findSharers(query))
@@ -60,22 +59,22 @@ final class Donors {
                           .toList(),
                       known.namedByOthers() || page.namedByOthers(),
                       page.nextIndex());
-              return page.nextIndex() == 0 ? completedFuture(all) : addPages(wanted, all);
+              return page.nextIndex() == 0 ? completedFuture(all) : addPages(wanted, from, all);
             });
   }
 
   /** Plans with the file's previous version and with other files, as far as the target has them. */
   CompletableFuture<ClonePlan> plan(
-      ChunkMap wanted, Optional<ChunkMap> previous, List<FilePath> others) {
+      Side entry, ChunkMap wanted, Optional<ChunkMap> previous, List<FilePath> others) {
     NavigableMap<FilePath, List<ClonePlan.Offer>> offers = new TreeMap<>();
     Consumer<ChunkMap> consider =
         donor -> {
-          FilePath path = donor.status().path();
-          if (isNew(path) || (job.base().isPresent() && !suspects.contains(donor.status()))) {
-            offers.put(path, ClonePlan.offers(wanted, donor));
+          if (mayUse(entry, donor.status())) {
+            offers.put(donor.status().path(), ClonePlan.offers(wanted, donor));
           }
         };
     previous.ifPresent(consider);
+    offers.put(wanted.status().path(), ClonePlan.repetitions(wanted));
     return ForEach.run(
             transfer.steps(),
             Cursor.of(others.iterator()),
@@ -83,6 +82,14 @@ final class Donors {
             path -> transfer.source().sealedChunks(path).thenAccept(consider))
         .thenApply(
             _ -> ClonePlan.of(wanted, offers.values().stream().flatMap(List::stream).toList()));
+  }
+
+  /** Any other donor of a suspect could give it the very chunks that are not trusted. */
+  private boolean mayUse(Side entry, FileStatus donor) {
+    if (suspects.contains(entry)) {
+      return isNew(donor.path()) && suspects.contains(donor);
+    }
+    return isNew(donor.path()) || (job.base().isPresent() && !suspects.contains(donor));
   }
 
   /** Whether this run or an earlier one of the job must provide the donor's copy. */

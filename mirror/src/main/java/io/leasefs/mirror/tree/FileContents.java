@@ -117,7 +117,7 @@ final class FileContents {
   private CompletableFuture<FileStatus> lookUp(
       Side entry, Optional<FileStatus> present, Optional<String> earlier, Counters.Share share) {
     CompletableFuture<ChunkMap> now = source.sealedChunks(entry.status().path());
-    CompletableFuture<SharerPage> sharers = donors.sharersOf(entry.status());
+    CompletableFuture<SharerPage> sharers = donors.sharersOf(entry);
     CompletableFuture<Optional<ChunkMap>> previous =
         entry
             .counterpart()
@@ -127,12 +127,15 @@ final class FileContents {
         .thenCompose(
             _ -> {
               var version = new Version(entry, now.resultNow(), previous.resultNow(), share);
-              if (suspects.contains(entry)) {
-                return once(entry.status(), present, () -> sender.send(now.resultNow(), share));
-              }
+              boolean trusted = !suspects.contains(entry);
               Supplier<CompletableFuture<FileStatus>> task =
-                  () -> version.provide(present, earlier, sharers.resultNow().files());
-              return sharers.resultNow().namedByOthers()
+                  () ->
+                      version.provide(
+                          present.filter(_ -> trusted),
+                          earlier.filter(_ -> trusted),
+                          sharers.resultNow().files());
+              // Without a note, a later name or run could not tell that this one has done the work.
+              return !trusted || version.looksUnchanged() || sharers.resultNow().namedByOthers()
                   ? once(entry.status(), present, task)
                   : task.get();
             });
@@ -204,7 +207,7 @@ final class FileContents {
             why -> failedFuture(failedReads.containsKey(donor.id()) ? unreadable : why));
   }
 
-  /** A new version of one file, whose copy can be trusted to hold the previous one or this one. */
+  /** A new version of one file. A copy that it is given holds the previous one, or this one. */
   private final class Version {
     private final Side entry;
     private final ChunkMap now;
@@ -227,12 +230,19 @@ final class FileContents {
               file -> file.isPresent() ? completedFuture(file.get()) : sender.send(now, share));
     }
 
+    /** Whether an untouched copy would pass for a finished one. */
+    boolean looksUnchanged() {
+      return previous
+          .filter(old -> Attributes.sameTimeAndLength(now.status(), old.status()))
+          .filter(now::hasChecksumOf)
+          .isPresent();
+    }
+
     /** A copy gets its modification time last. */
     private CompletableFuture<Optional<FileStatus>> finished(Optional<FileStatus> copy) {
       if (copy.isEmpty()
           || !Attributes.sameTimeAndLength(now.status(), copy.get())
-          // An untouched copy would pass for a finished one.
-          || previous.filter(this::looksSame).isPresent()) {
+          || looksUnchanged()) {
         return completedFuture(Optional.empty());
       }
       return target
@@ -243,10 +253,6 @@ final class FileContents {
                       ? CopySync.isOnDisk(transfer, has)
                       : completedFuture(false))
           .thenApply(intact -> copy.filter(_ -> intact));
-    }
-
-    private boolean looksSame(ChunkMap old) {
-      return Attributes.sameTimeAndLength(now.status(), old.status()) && now.hasChecksumOf(old);
     }
 
     private CompletableFuture<Optional<FileStatus>> fromEarlier(Optional<String> snapshot) {
@@ -283,7 +289,7 @@ final class FileContents {
         return completedFuture(Optional.empty());
       }
       return donors
-          .plan(now, previous, others)
+          .plan(entry, now, previous, others)
           .thenCompose(
               plan ->
                   patch(present, plan)

@@ -1,7 +1,6 @@
 package io.leasefs.mirror.tree;
 
 import static io.leasefs.mirror.tree.Steps.done;
-import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.leasefs.common.api.DirectoryComparison.Side;
 import io.leasefs.common.model.FileId;
@@ -54,19 +53,15 @@ final class Suspects {
 
   private CompletableFuture<?> lookUp(String path) {
     TreeTransfer.Job job = transfer.job();
-    return (job.from().isPresent() ? lookUp(job.oldRoot(), path) : completedFuture(false))
-        .thenCompose(found -> found ? completedFuture(true) : lookUp(job.newRoot(), path));
+    CompletableFuture<Void> old = job.from().isPresent() ? lookUp(job.oldRoot(), path) : done();
+    return CompletableFuture.allOf(old, lookUp(job.newRoot(), path));
   }
 
-  private CompletableFuture<Boolean> lookUp(FilePath root, String path) {
+  private CompletableFuture<Void> lookUp(FilePath root, String path) {
     return transfer
         .source()
         .findFile(root.child(path))
-        .thenApply(
-            file -> {
-              file.ifPresent(found -> add(root, found));
-              return file.isPresent();
-            });
+        .thenAccept(file -> file.ifPresent(found -> add(root, found)));
   }
 
   private void add(FilePath root, FileStatus file) {
