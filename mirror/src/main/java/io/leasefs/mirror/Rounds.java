@@ -11,6 +11,7 @@ import io.leasefs.common.api.MirrorApi.Ticket;
 import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.mirror.tree.TreeTransfer;
 import java.util.List;
 import java.util.Optional;
@@ -130,11 +131,30 @@ final class Rounds {
                         + " makes no progress; starting it again from a new snapshot");
                 return Async.done();
               }
-              return standby
-                  .awaitDrained(attempt)
+              return awaitRoom(progress)
+                  .thenCompose(_ -> standby.awaitDrained(attempt))
                   .thenCompose(_ -> send(progress, new Start(attempt.now(), List.of())))
                   .thenAccept(_ -> {});
             });
+  }
+
+  /** Each try would send again the files that do not fit, so it fails until the quota changes. */
+  private CompletableFuture<Void> awaitRoom(StandbyProgress progress) {
+    Optional<LeaseFsException> full = stalls.fullQuota(progress.snapshot());
+    String directory = full.map(TransferFailures::pathOf).orElse(null);
+    if (directory == null) {
+      return Async.done();
+    }
+    return Async.tolerate(
+        standby
+            .site
+            .ask(master -> master.quota(new FilePath(directory)))
+            .thenCompose(
+                quota ->
+                    stalls.isWorthATry(quota, attempt.now())
+                        ? Async.done()
+                        : failedFuture(full.orElseThrow())),
+        ErrorCode.NOT_FOUND);
   }
 
   /** Runs a new round, in place of any unfinished one. */

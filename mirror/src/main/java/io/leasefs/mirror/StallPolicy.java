@@ -1,6 +1,8 @@
 package io.leasefs.mirror;
 
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.mirror.tree.TreeTransfer;
 import java.util.Optional;
 
@@ -13,12 +15,17 @@ final class StallPolicy {
   private static final long MIN_PATIENCE_NANOS = 3_600_000_000_000L;
   private static final int PATIENCE_FACTOR = 20;
 
+  /** Room can appear without a change of the quota, if others have reserved it for writes. */
+  private static final long QUOTA_RETRY_NANOS = 300_000_000_000L;
+
   private String snapshot = "";
   private long fewestBytesLeft;
   private long workedNanos;
   private long stalledSinceNanos;
   private int failures;
   private Optional<LeaseFsException> lastFailure = Optional.empty();
+  private Optional<QuotaUsage> triedQuota = Optional.empty();
+  private long triedNanos;
 
   void failed(
       String sending,
@@ -30,6 +37,7 @@ final class StallPolicy {
       snapshot = sending;
       fewestBytesLeft = Long.MAX_VALUE;
       workedNanos = 0;
+      triedQuota = Optional.empty();
       stalledSinceNanos = nowNanos;
       failures = 0;
     }
@@ -42,6 +50,23 @@ final class StallPolicy {
     }
     failures++;
     lastFailure = Optional.of(failure);
+  }
+
+  /** The last failure of this round, if a quota has caused it. */
+  Optional<LeaseFsException> fullQuota(String sending) {
+    return lastFailure.filter(
+        last -> sending.equals(snapshot) && last.code() == ErrorCode.QUOTA_EXCEEDED);
+  }
+
+  /** Whether to try again under this quota. A try that is left out counts as a failure. */
+  boolean isWorthATry(QuotaUsage quota, long nowNanos) {
+    if (triedQuota.equals(Optional.of(quota)) && nowNanos - triedNanos < QUOTA_RETRY_NANOS) {
+      failures++;
+      return false;
+    }
+    triedQuota = Optional.of(quota);
+    triedNanos = nowNanos;
+    return true;
   }
 
   /** The last failure of this round, if it has failed several times without progress. */

@@ -1,5 +1,6 @@
 package io.leasefs.mirror.tree;
 
+import static io.leasefs.mirror.tree.Steps.done;
 import static io.leasefs.mirror.tree.Steps.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -215,14 +216,11 @@ public final class FileRepair {
         new PathChange.Require(
                 old.id(), Optional.of(old.details().contentVersion()), Optional.empty())
             .at(name));
-    group.add(
-        new PathChange.Require(staged.id(), Optional.empty(), Optional.empty()).at(staged.path()));
-    FilePath moved = staged.path();
-    if (!name.equals(file.names().getLast())) {
-      moved = staged.path().parent().child("link");
-      group.add(new PathChange.CreateLink(staged.path()).at(moved));
-    }
+    boolean last = name.equals(file.names().getLast());
+    FilePath moved = last ? staged.path() : staged.path().parent().child("link");
+    group.add(new PathChange.Require(staged.id(), Optional.empty(), Optional.empty()).at(moved));
     group.add(new PathChange.Rename(name, PathChange.Rename.Mode.REPLACE).at(moved));
-    return target.applyAll(group);
+    return (last ? done() : target.apply(moved, new PathChange.CreateLink(staged.path())))
+        .thenCompose(_ -> target.applyAll(group));
   }
 }

@@ -1,0 +1,311 @@
+package io.leasefs.simulator;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.Xattrs;
+import io.leasefs.mirror.MirrorEvent;
+import io.leasefs.mirror.MirrorOptions;
+import io.leasefs.simulator.world.ChunkNode;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A mirror whose sites cannot read some files. */
+class MirrorGapsTest extends MirrorFixture {
+  private static final FilePath HUGE = DATA.child("z").child("huge");
+
+  @Test
+  void lossIsReportedBetweenRoundsAndRepairedByTheNext() {
+    Program service = new Program(OPTIONS.withInterval(Duration.ofSeconds(90)));
+    var _ = service.run();
+    service.await(1, MirrorEvent.RoundCompleted.class);
+    loseDisks(script.dr);
+
+    assertThat(error(mainUser)).isEqualTo("the standby has lost 1 file (first)");
+    assertThat(error(drUser)).isEqualTo(error(mainUser));
+    assertThat(verify(false)).containsExactly("first UNREADABLE_COPY");
+
+    service.await(1, MirrorEvent.RoundCompleted.class);
+    script.main.pass(3 * SECOND);
+    assertHolds(drUser, "first");
+    assertThat(error(mainUser)).isEmpty();
+  }
+
+  @Test
+  void failbackOntoEmptyDisksSendsEverything() {
+    script.await(new Program(OPTIONS).once());
+    loseDisks(script.main);
+    promote();
+    put(drUser, "after");
+
+    Program command = new Program(OPTIONS);
+    script.await(command.mirror.switchOver(command.dr, command.main));
+
+    assertHolds(mainUser, "first", "after");
+    assertThat(command.bytesSent()).isEqualTo(2 * FILE_BYTES);
+  }
+
+  @Test
+  void fileThatWasOpenWhenTheDisksWereLostDoesNotBlockAFailback() {
+    script.await(new Program(OPTIONS).once());
+    var log = script.await(mainUser.create(DATA.child("log")));
+    script.await(log.append(content("log")));
+    loseDisks(script.main);
+    assertThat(script.failureOf(new Program(OPTIONS).once()))
+        .hasMessageContaining("open file /data/log");
+    promote();
+
+    script.await(new Program(OPTIONS).once());
+
+    assertHolds(mainUser, "first");
+    assertThat(names(mainUser, FilePath.PUT_ASIDE)).singleElement().asString().endsWith("-log");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void standbyThatLosesItsDisksInTheMiddleOfAFileRecovers(boolean promoted) {
+    script.await(new Program(OPTIONS).once());
+    var large = script.await(mainUser.create(DATA.child("large")));
+    for (int i = 0; i < 3; i++) {
+      script.await(large.appendCut(ByteBuffer.allocate(600_000), false));
+    }
+    script.await(large.close(Optional.empty(), false));
+    Program slow = new Program(OPTIONS.withBytesPerSecond(100_000));
+    var _ = slow.run();
+    script.main.pass(3 * SECOND);
+    loseDisks(script.dr);
+    slow.kill();
+
+    if (promoted) {
+      promote();
+      assertThat(names(drUser, DATA)).containsExactly("first");
+    } else {
+      service(OPTIONS);
+      assertSidesAreEqual();
+    }
+  }
+
+  @Test
+  void briefOutageRefusesASwitchButSendsNothing() {
+    script.await(new Program(OPTIONS).once());
+    Program service = service(OPTIONS);
+    killChunkServers(script.dr);
+    script.main.pass(30 * SECOND);
+
+    assertThat(error(mainUser)).contains("waits for a chunkserver", "first");
+    Program command = new Program(OPTIONS);
+    assertThat(script.failureOf(command.mirror.switchOver(command.main, command.dr)))
+        .hasMessageContaining("first");
+    assertThat(status(mainUser).writable()).isTrue();
+
+    script.dr.world.chunkServers().nodes().forEach(script.dr::restart);
+    script.main.pass(20 * SECOND);
+    service.awaitRounds();
+    assertThat(error(mainUser)).isEmpty();
+    assertThat(service.bytesSent()).isZero();
+  }
+
+  @Test
+  void filesOfServersThatStayDownAreSentToNewOnes() {
+    script.await(new Program(OPTIONS).once());
+    killChunkServers(script.dr);
+    for (int i = 0; i < 3; i++) {
+      script.dr.restart(script.dr.world.chunkServers().add());
+    }
+    script.main.pass(30 * SECOND);
+    assertThat(script.failureOf(new Program(OPTIONS).once())).hasMessageContaining("waits for");
+
+    script.main.pass(300 * SECOND);
+    script.await(new Program(OPTIONS).once());
+
+    assertHolds(drUser, "first");
+  }
+
+  @Test
+  void replaceDoesNotReuseALostFile() {
+    var file =
+        new SmallFiles.Create(DATA.child("synced"), false, 3, 1 << 20, Durability.SYNCED, 0644);
+    script.await(mainUser.stack.newClusterFiles().put(file, content("synced"), Xattrs.NONE));
+    script.await(new Program(OPTIONS).once());
+    Program command = new Program(OPTIONS);
+    script.await(command.main.end());
+    script.await(command.dr.end());
+    loseDisks(script.dr);
+
+    script.await(command.mirror.replace(command.main, command.dr));
+
+    assertHolds(drUser, "first", "synced");
+  }
+
+  @Test
+  void verifyReadsOnAfterAFileThatNobodyKnowsToBeUnreadable() {
+    put(mainUser, "second");
+    script.await(new Program(OPTIONS).once());
+    Program command = new Program(OPTIONS);
+    for (ChunkNode node : script.dr.world.chunkServers().nodes()) {
+      script.dr.cut(command.process.host(), node.host());
+    }
+
+    assertThat(verify(command, true))
+        .containsExactlyInAnyOrder("first UNREADABLE_COPY", "second UNREADABLE_COPY");
+  }
+
+  @Test
+  void unreadableFileLeavesOthersProtectedButExtendsNoLease() {
+    MirrorOptions leased = OPTIONS.withMaxLag(Duration.ofSeconds(300));
+    script.await(new Program(leased).once());
+    put(mainUser, "lost");
+    loseDisks(script.main);
+    put(mainUser, "other");
+    long remainingNanos = status(mainUser).remainingNanos();
+
+    assertThat(script.failureOf(new Program(leased).once())).hasMessageContaining("(lost)");
+
+    assertHolds(drUser, "first", "other");
+    assertThat(error(mainUser)).contains("(lost)");
+    assertThat(status(mainUser).remainingNanos()).isLessThan(remainingNanos);
+    Program command = new Program(OPTIONS);
+    assertThat(script.failureOf(command.mirror.switchOver(command.main, command.dr)))
+        .hasMessageContaining("(lost)");
+  }
+
+  @Test
+  void skippedFileArrivesOnceItCanBeRead() {
+    skipAFile();
+
+    script.await(new Program(OPTIONS).once());
+
+    assertHolds(drUser, "first", "skipped");
+    assertThat(error(drUser)).isEmpty();
+  }
+
+  @Test
+  void formerSourceDropsAFileThatThePromotedSideNeverGot() {
+    skipAFile();
+    promote();
+
+    script.await(new Program(OPTIONS).once());
+
+    assertHolds(mainUser, "first");
+    assertSidesAreEqual();
+  }
+
+  @Test
+  void blockedRoundKeepsWhatItHasSent() {
+    Program blocked = blockARound();
+    List<Object> sent = fileIds();
+
+    blocked.await(15, MirrorEvent.Retrying.class);
+
+    assertThat(fileIds()).isEqualTo(sent);
+    assertThat(blocked.told(MirrorEvent.Notice.class)).isEmpty();
+    assertThat(blocked.told(MirrorEvent.RoundStarted.class)).as("tries to send").hasSize(2);
+    limitStandby(Quota.UNLIMITED);
+    script.main.pass(15 * SECOND);
+    assertThat(names(drUser, HUGE.parent())).contains("huge");
+  }
+
+  @Test
+  void roundThatIsGivenUpLosesNoFinishedFile() {
+    Program blocked = blockARound();
+
+    script.await(mainUser.deleteTree(HUGE.parent()));
+    blocked.awaitRounds();
+
+    assertHolds(drUser, "first", "0", "1", "2");
+    assertThat(blocked.bytesSent()).isZero();
+  }
+
+  @Test
+  void roundSurvivesAnOutageOfTheStandbysServers() {
+    Program slow = service(OPTIONS.withBytesPerSecond(FILE_BYTES));
+    startARoundOfEightFiles(slow);
+    killChunkServers(script.dr);
+    put(mainUser, "later");
+
+    slow.await(6, MirrorEvent.Retrying.class);
+
+    assertThat(slow.told(MirrorEvent.Notice.class)).isEmpty();
+    script.dr.world.chunkServers().nodes().forEach(script.dr::restart);
+    slow.awaitRounds();
+    assertSidesAreEqual();
+  }
+
+  @Test
+  void progressClearsAnOldError() {
+    script.await(drUser.mkdirs(DATA));
+    limitStandby(1);
+    for (int i = 0; i < 30; i++) {
+      put(mainUser, "file" + i);
+    }
+    Program slow = new Program(OPTIONS.withBytesPerSecond(FILE_BYTES));
+    var _ = slow.run();
+    slow.await(1, MirrorEvent.Retrying.class);
+    script.main.pass(2 * SECOND);
+    assertThat(error(drUser)).contains("quota");
+
+    limitStandby(Quota.UNLIMITED);
+    script.main.pass(20 * SECOND);
+
+    assertThat(slow.told(MirrorEvent.RoundCompleted.class)).isEmpty();
+    assertThat(error(drUser)).isEmpty();
+  }
+
+  /** Returns a service whose round has sent three files, and has no room for a fourth. */
+  private Program blockARound() {
+    script.await(new Program(OPTIONS).once());
+    limitStandby(5 * FILE_BYTES);
+    for (int i = 0; i < 3; i++) {
+      put(mainUser, Integer.toString(i));
+    }
+    // The subdirectory and the limit on the rate make the large file come last.
+    script.await(mainUser.mkdirs(HUGE.parent()));
+    script.await(mainUser.put(HUGE, ByteBuffer.wrap("x".repeat(50_000).getBytes(UTF_8))));
+    Program blocked = new Program(OPTIONS.withBytesPerSecond(FILE_BYTES));
+    var _ = blocked.run();
+    blocked.await(2, MirrorEvent.Retrying.class);
+    assertThat(names(drUser, DATA)).contains("0", "1", "2");
+    return blocked;
+  }
+
+  private List<Object> fileIds() {
+    return List.of("0", "1", "2").stream()
+        .<Object>map(name -> script.await(drUser.stat(DATA.child(name))).id())
+        .toList();
+  }
+
+  private void skipAFile() {
+    script.await(new Program(OPTIONS).once());
+    put(mainUser, "skipped");
+    killChunkServers(script.main);
+    assertThat(script.failureOf(new Program(OPTIONS).once())).hasMessageContaining("(skipped)");
+    script.main.world.chunkServers().nodes().forEach(script.main::restart);
+    script.main.pass(20 * SECOND);
+  }
+
+  private static void killChunkServers(Script site) {
+    site.world.chunkServers().nodes().forEach(node -> site.world.kill(node.host()));
+  }
+
+  private List<String> verify(boolean read) {
+    return verify(new Program(OPTIONS), read);
+  }
+
+  private List<String> verify(Program command, boolean read) {
+    List<String> found = new ArrayList<>();
+    script.await(
+        command.mirror.verify(
+            command.main, command.dr, read, one -> found.add(one.path() + " " + one.kind())));
+    return found;
+  }
+}
