@@ -174,7 +174,8 @@ public final class ChunkCheck {
     boolean misplaced = entry != null && isMisplaced(entry);
     if (entry == null ? reports.isEmpty() : !misplaced && health.isHealthy(entry, reports)) {
       repair.becameHealthy(chunk);
-      if (queue.unwatch(chunk)) {
+      // A chunk that was healthy may have named a stripe that was not.
+      if (queue.unwatch(chunk) || entry == null) {
         orphans.updateQuarantine(chunk, entry, reports);
         forget(chunk);
       }

@@ -8,6 +8,7 @@ import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.gc.RemovalReason;
+import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.rules.ToleranceRules;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.workload.Driver;
@@ -44,6 +45,7 @@ final class Aftermath {
   private final StormFiles files;
   private final List<ChunkNode> survivors;
   private @Nullable ChunkNode dead;
+  private long lastOrdinalOfLoss;
 
   Aftermath(Driver driver, StormPlan plan, Damage damage, Commands commands, StormFiles files) {
     this.driver = driver;
@@ -83,6 +85,7 @@ final class Aftermath {
         && plan.servers() > plan.neededServers()
         && damage.loseForGood(victim)) {
       dead = victim;
+      lastOrdinalOfLoss = world.state().read(StateView::lastApplied);
       survivors.remove(victim);
     }
     // Otherwise the disks that are out of service must return by themselves.
@@ -113,6 +116,7 @@ final class Aftermath {
         if (unrest().isEmpty()) {
           return;
         }
+        giveUpLateChunks();
         quietSince = now;
       }
     }
@@ -201,6 +205,20 @@ final class Aftermath {
         .coverage()
         .removed()
         .getOrDefault(RemovalReason.QUARANTINE_EXPIRED.label(), 0L);
+  }
+
+  /**
+   * A client's last request may place a chunk on the server that has just been lost. If its other
+   * members restart, that chunk waits for the command that the status names.
+   */
+  private void giveUpLateChunks() {
+    ChunkNode lost = dead;
+    if (lost != null
+        && Inventory.chunks(world).stream()
+            .filter(chunk -> chunk.handle().value() > lastOrdinalOfLoss && !chunk.isSealed())
+            .anyMatch(chunk -> chunk.active().memberAt(lost.id()).isPresent())) {
+      world.masters().drain(lost, /* undo= */ false);
+    }
   }
 
   /** Returns whether there was nothing to change. */
